@@ -1527,7 +1527,7 @@ paths:
       description: |
         Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
         Drains and drills are not incidents.
-        Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+        Each node records what it served. This call merges those records by time, waiting up to 2 seconds, and needs no leader.
       parameters:
         - {name: service, in: query, description: 'Only the incidents of this service, and only their effects on it. It may have been deleted.', schema: {type: string}, example: www.example.com}
         - {name: country, in: query, description: 'Only the incidents that may have moved clients in this country out of their pool, or given them errors.', schema: {type: string}, example: BR}
@@ -1536,7 +1536,7 @@ paths:
         - {name: limit, in: query, description: 'The most incidents to return, up to 1,000. Defaults to 100.', schema: {type: integer}}
       responses:
         '200':
-          description: The incidents, newest first, without effects or reports.
+          description: The incidents, newest first, without their timelines, servers, moves, effects and reports.
           content: {application/json: {schema: {$ref: '#/components/schemas/IncidentList'}}}
         default: {$ref: '#/components/responses/Refused'}
   /incidents/{id}:
@@ -1557,10 +1557,11 @@ paths:
       tags: [seeing]
       summary: Read a service's availability
       description: |
-        Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
-        Time for which the node has no record is unknown, and never counts as up.
+        Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+        It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
       parameters:
         - {name: over, in: query, description: 'The period, which ends now. The default and the maximum are 90d.', schema: {type: string}, example: 30d}
+        - {name: month, in: query, description: 'A calendar month in UTC, such as 2026-01, in place of `over`. The current month ends now. Part of it must be within the last 90 days.', schema: {type: string}}
       responses:
         '200':
           description: The availability, in total and by day.
@@ -5365,23 +5366,56 @@ components:
       required: [id, node, title, state, summary, began, duration, services, serviceCount, targets]
       properties:
         id: {type: string, description: The incident ID.}
-        node: {type: string, description: The node whose record this is.}
+        node: {type: string, description: 'The first of `nodes`.'}
+        nodes: {type: array, items: {type: string}, description: 'The nodes whose records it comes from, sorted.'}
+        missing: {type: array, items: {type: string}, description: 'The nodes that could not be asked, and may know more. A list names them once, for all its incidents.'}
         title: {type: string, description: A one-line title.}
+        headline: {type: string, description: 'A title of a few words, for a heading.', examples: [Region sa-east went down]}
+        notes: {type: array, items: {type: string}, description: 'The sentences of `summary` that say what is uncertain, for example because no node was up to date.'}
         state: {type: string, description: 'The worst state of any service: down, degraded (clients got errors), fallback, or up if clients only moved within a pool.'}
         summary: {type: array, items: {type: string}, description: Sentences for a post-mortem.}
         began: {type: string, format: date-time, description: When the failure was found.}
         ended: {type: string, format: date-time, description: When it ended. Absent while it lasts.}
         duration: {type: string, description: 'How long it lasted, or has lasted so far.'}
-        partial: {type: boolean, description: 'The node was stopped or cut off for some of the time, so it may have lasted longer.'}
+        partial: {type: boolean, description: 'For some of the time no node was running and up to date, so it may have lasted longer.'}
         services: {type: array, items: {type: string}, description: The first 100 affected services.}
         serviceCount: {type: integer, description: The number of affected services.}
         targets: {type: array, items: {type: string}, description: The first 100 targets that failed.}
+        timeline: {type: array, items: {$ref: '#/components/schemas/IncidentEvent'}, description: 'Up to 200 events, oldest first.'}
+        servers: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'The first 100 servers that failed, in order of time. History from release 0.5.0 lacks those of whole pools.'}
+        serverCount: {type: integer, description: The number of servers that failed.}
+        moves: {type: array, items: {$ref: '#/components/schemas/IncidentMove'}, description: 'Who moved, with one entry for each pair of places, and the largest group first.'}
         effects: {type: array, items: {$ref: '#/components/schemas/IncidentEffect'}, description: 'What became of the clients, oldest first.'}
         reports: {type: array, items: {$ref: '#/components/schemas/Report'}, description: 'The reports of its failovers, which have the timings. They appear when a failover is over.'}
       examples: [{"id": "i20260102-030405", "node": "ns1", "title": "Region sa-east went down; clients of www.example.com went to eu-central", "state": "fallback", "summary": ["Region sa-east went down at 03:04:05 UTC: connection refused."], "began": "2026-01-02T03:04:05Z", "duration": "37s", "services": ["www.example.com"], "serviceCount": 1, "targets": ["pool/web-sa"]}]
+    IncidentEvent:
+      type: object
+      description: A line of an incident's timeline.
+      required: [at, kind, text]
+      properties:
+        at: {type: string, format: date-time, description: When it happened.}
+        kind: {type: string, description: 'change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, recovery, end, or omitted (stands for the events that did not fit).'}
+        text: {type: string, description: 'One sentence, without the time.'}
+        state: {type: string, description: 'For an effect, the state of its services.'}
+        targets: {type: array, items: {type: string}, description: 'The first 10 objects that it is about, such as endpoint/web/a, pool/web or service/www.example.com.'}
+        revision: {type: integer, format: int64, description: 'For a change or an operator''s action, its revision, if it has one.'}
+      examples: [{"at": "2026-01-02T03:04:05Z", "kind": "verdict", "text": "Region sa-east went down: connection refused.", "targets": ["pool/web-sa"]}]
+    IncidentServer:
+      type: object
+      description: A server that failed during an incident.
+      required: [endpoint, condition, began, failures]
+      properties:
+        endpoint: {type: string, description: Its ID. It may have been deleted since.}
+        region: {type: string, description: Its region.}
+        condition: {type: string, description: 'How it first failed: down, unreliable or failing-requests.'}
+        error: {type: string, description: What the probes reported. The text may come from the server.}
+        began: {type: string, format: date-time, description: When it was first found to have failed.}
+        recovered: {type: string, format: date-time, description: When it last recovered. Absent if that was not seen during the incident.}
+        failures: {type: integer, description: How many times it failed.}
+      examples: [{"endpoint": "endpoint/web-sa/a", "region": "sa-east", "condition": "down", "error": "connection refused", "began": "2026-01-02T03:04:05Z", "failures": 1}]
     IncidentEffect:
       type: object
-      description: Services whose clients fared alike during an incident.
+      description: An unbroken period of an incident in which the clients of some services fared alike.
       required: [state, began, until, duration, services, serviceCount]
       properties:
         state: {type: string, description: 'Their state, as in an incident.'}
@@ -5400,16 +5434,18 @@ components:
         from: {type: string, description: 'The region that they left, or "pool NAME".'}
         to: {type: string, description: 'The region that they went to, or "pool NAME".'}
         countries: {type: array, items: {type: string}, description: 'Their countries, largest first. Absent if location played no part.'}
+        share: {type: number, format: double, description: 'The share of the world''s addresses that is in those countries, from 0 to 1. Absent without countries, and in history from release 0.5.0.'}
       examples: [{"from": "sa-east", "to": "eu-central", "countries": ["BR", "AR"]}]
     Availability:
       type: object
-      description: The probes' findings about a service, as one node recorded them.
+      description: The probes' findings about a service, merged from the records of all nodes.
       required: [service, node, total, days]
       properties:
         service: {type: string, description: The service's first name.}
-        node: {type: string, description: The node whose record this is.}
+        node: {type: string, description: The node that answered.}
+        missing: {type: array, items: {type: string}, description: 'The nodes that could not be asked, and may know more.'}
         total: {$ref: '#/components/schemas/AvailabilityPeriod'}
-        days: {type: array, items: {$ref: '#/components/schemas/AvailabilityPeriod'}, description: 'Each day in UTC, oldest first. The first and the last are partial.'}
+        days: {type: array, items: {$ref: '#/components/schemas/AvailabilityPeriod'}, description: 'Each day in UTC, oldest first. The first and the last may be partial.'}
       examples: [{"service": "www.example.com", "node": "ns1", "total": {"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}, "days": [{"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}]}]
     AvailabilityPeriod:
       type: object
@@ -5422,9 +5458,23 @@ components:
         fallback: {type: number, format: double, description: 'Some were served elsewhere, because of a failure, drain or drill.'}
         degraded: {type: number, format: double, description: Some got servers that were failing or overloaded.}
         down: {type: number, format: double, description: Nothing worked for some or all clients.}
-        unknown: {type: number, format: double, description: 'The node has no record, the probes had no finding, or an operator had switched the service off.'}
+        unknown: {type: number, format: double, description: 'No node has a record, the probes had no finding, or an operator had switched the service off.'}
         available: {type: number, format: double, description: 'The share of the known time that it was up or on a fallback, from 0 to 1. Absent if no time is known.', x-go-type: '*float64'}
+        unconfirmed: {type: number, format: double, description: 'The part of the known time in which no node was up to date, so that it comes from nodes that were cut off or had no leader.'}
+        failovers: {$ref: '#/components/schemas/FailoverCost', x-go-type: '*FailoverCost'}
       examples: [{"from": "2026-01-02T00:00:00Z", "to": "2026-01-02T01:00:00Z", "up": 2900, "fallback": 70, "degraded": 0, "down": 30, "unknown": 600, "available": 0.99}]
+    FailoverCost:
+      type: object
+      description: |
+        The seconds in which some clients were sent to a failed server that was in the answers. Each failure counts from its first failed probe until its recovery or the end of its TTL window, whichever is first.
+        They overlap the time in the states. The object is absent if none of the period was measured.
+      required: [pools, servers, notMeasured]
+      properties:
+        pools: {type: number, format: double, description: A whole pool had failed.}
+        servers: {type: number, format: double, description: 'Only single servers had failed, and the rest of their pool kept its clients.'}
+        notMeasured: {type: number, format: double, description: 'The known time for which this was not measured, because release 0.5.0 recorded it or its incidents are no longer kept.'}
+        atLeast: {type: boolean, description: 'The first failed probe of some failure is not known, so it counts from its verdict.'}
+      examples: [{"pools": 36.2, "servers": 0, "notMeasured": 0}]
     LeaderChange:
       type: object
       description: The result of a step-down.

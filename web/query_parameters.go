@@ -90,7 +90,7 @@ var queryParameters = map[string][]string{
 	"POST /secondary-zones/:name/approve": {"serial", "keep"},
 
 	"GET /incidents":                   {"service", "country", "since", "until", "limit"},
-	"GET /services/:name/availability": {"over"},
+	"GET /services/:name/availability": {"over", "month"},
 
 	"GET /drills/:id":       {"until"},
 	"GET /outage-preflight": {"outage", "rto"},

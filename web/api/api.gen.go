@@ -872,14 +872,17 @@ type AuditPage struct {
 	Next uint64 `json:"next,omitempty,omitzero"`
 }
 
-// Availability The probes' findings about a service, as one node recorded them.
+// Availability The probes' findings about a service, merged from the records of all nodes.
 //
 // Examples: {"days":[{"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}],"node":"ns1","service":"www.example.com","total":{"available":0.99,"degraded":0,"down":30,"fallback":70,"from":"2026-01-02T00:00:00Z","to":"2026-01-02T01:00:00Z","unknown":600,"up":2900}}
 type Availability struct {
-	// Days Each day in UTC, oldest first. The first and the last are partial.
+	// Days Each day in UTC, oldest first. The first and the last may be partial.
 	Days []AvailabilityPeriod `json:"days"`
 
-	// Node The node whose record this is.
+	// Missing The nodes that could not be asked, and may know more.
+	Missing []string `json:"missing,omitempty,omitzero"`
+
+	// Node The node that answered.
 	Node string `json:"node"`
 
 	// Service The service's first name.
@@ -904,6 +907,13 @@ type AvailabilityPeriod struct {
 	// Down Nothing worked for some or all clients.
 	Down float64 `json:"down"`
 
+	// Failovers The seconds in which some clients were sent to a failed server that was in the answers. Each failure counts from its first failed probe until its recovery or the end of its TTL window, whichever is first.
+	// They overlap the time in the states. The object is absent if none of the period was measured.
+	//
+	//
+	// Examples: {"notMeasured":0,"pools":36.2,"servers":0}
+	Failovers *FailoverCost `json:"failovers,omitempty,omitzero"`
+
 	// Fallback Some were served elsewhere, because of a failure, drain or drill.
 	Fallback float64 `json:"fallback"`
 
@@ -913,7 +923,10 @@ type AvailabilityPeriod struct {
 	// To Its end.
 	To time.Time `json:"to"`
 
-	// Unknown The node has no record, the probes had no finding, or an operator had switched the service off.
+	// Unconfirmed The part of the known time in which no node was up to date, so that it comes from nodes that were cut off or had no leader.
+	Unconfirmed float64 `json:"unconfirmed,omitempty,omitzero"`
+
+	// Unknown No node has a record, the probes had no finding, or an operator had switched the service off.
 	Unknown float64 `json:"unknown"`
 
 	// Up All clients had their first choice.
@@ -3781,6 +3794,24 @@ type FailingService struct {
 	Service string `json:"service"`
 }
 
+// FailoverCost The seconds in which some clients were sent to a failed server that was in the answers. Each failure counts from its first failed probe until its recovery or the end of its TTL window, whichever is first.
+// They overlap the time in the states. The object is absent if none of the period was measured.
+//
+// Examples: {"notMeasured":0,"pools":36.2,"servers":0}
+type FailoverCost struct {
+	// AtLeast The first failed probe of some failure is not known, so it counts from its verdict.
+	AtLeast bool `json:"atLeast,omitempty,omitzero"`
+
+	// NotMeasured The known time for which this was not measured, because release 0.5.0 recorded it or its incidents are no longer kept.
+	NotMeasured float64 `json:"notMeasured"`
+
+	// Pools A whole pool had failed.
+	Pools float64 `json:"pools"`
+
+	// Servers Only single servers had failed, and the rest of their pool kept its clients.
+	Servers float64 `json:"servers"`
+}
+
 // FailureVerdict The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
 //
 // Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
@@ -4329,17 +4360,40 @@ type Incident struct {
 	// Ended When it ended. Absent while it lasts.
 	Ended time.Time `json:"ended,omitempty,omitzero"`
 
+	// Headline A title of a few words, for a heading.
+	//
+	// Examples: Region sa-east went down
+	Headline string `json:"headline,omitempty,omitzero"`
+
 	// Id The incident ID.
 	Id string `json:"id"`
 
-	// Node The node whose record this is.
+	// Missing The nodes that could not be asked, and may know more. A list names them once, for all its incidents.
+	Missing []string `json:"missing,omitempty,omitzero"`
+
+	// Moves Who moved, with one entry for each pair of places, and the largest group first.
+	Moves []IncidentMove `json:"moves,omitempty,omitzero"`
+
+	// Node The first of `nodes`.
 	Node string `json:"node"`
 
-	// Partial The node was stopped or cut off for some of the time, so it may have lasted longer.
+	// Nodes The nodes whose records it comes from, sorted.
+	Nodes []string `json:"nodes,omitempty,omitzero"`
+
+	// Notes The sentences of `summary` that say what is uncertain, for example because no node was up to date.
+	Notes []string `json:"notes,omitempty,omitzero"`
+
+	// Partial For some of the time no node was running and up to date, so it may have lasted longer.
 	Partial bool `json:"partial,omitempty,omitzero"`
 
 	// Reports The reports of its failovers, which have the timings. They appear when a failover is over.
 	Reports []Report `json:"reports,omitempty,omitzero"`
+
+	// ServerCount The number of servers that failed.
+	ServerCount int `json:"serverCount,omitempty,omitzero"`
+
+	// Servers The first 100 servers that failed, in order of time. History from release 0.5.0 lacks those of whole pools.
+	Servers []IncidentServer `json:"servers,omitempty,omitzero"`
 
 	// ServiceCount The number of affected services.
 	ServiceCount int `json:"serviceCount"`
@@ -4356,11 +4410,14 @@ type Incident struct {
 	// Targets The first 100 targets that failed.
 	Targets []string `json:"targets"`
 
+	// Timeline Up to 200 events, oldest first.
+	Timeline []IncidentEvent `json:"timeline,omitempty,omitzero"`
+
 	// Title A one-line title.
 	Title string `json:"title"`
 }
 
-// IncidentEffect Services whose clients fared alike during an incident.
+// IncidentEffect An unbroken period of an incident in which the clients of some services fared alike.
 //
 // Examples: {"began":"2026-01-02T03:04:05Z","duration":"37s","serviceCount":1,"services":["www.example.com"],"state":"down","until":"2026-01-02T03:04:42Z"}
 type IncidentEffect struct {
@@ -4384,6 +4441,29 @@ type IncidentEffect struct {
 
 	// Until When the last of them was last seen in it.
 	Until time.Time `json:"until"`
+}
+
+// IncidentEvent A line of an incident's timeline.
+//
+// Examples: {"at":"2026-01-02T03:04:05Z","kind":"verdict","targets":["pool/web-sa"],"text":"Region sa-east went down: connection refused."}
+type IncidentEvent struct {
+	// At When it happened.
+	At time.Time `json:"at"`
+
+	// Kind change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, recovery, end, or omitted (stands for the events that did not fit).
+	Kind string `json:"kind"`
+
+	// Revision For a change or an operator's action, its revision, if it has one.
+	Revision int64 `json:"revision,omitempty,omitzero"`
+
+	// State For an effect, the state of its services.
+	State string `json:"state,omitempty,omitzero"`
+
+	// Targets The first 10 objects that it is about, such as endpoint/web/a, pool/web or service/www.example.com.
+	Targets []string `json:"targets,omitempty,omitzero"`
+
+	// Text One sentence, without the time.
+	Text string `json:"text"`
 }
 
 // IncidentList A list of incidents.
@@ -4410,8 +4490,37 @@ type IncidentMove struct {
 	// From The region that they left, or "pool NAME".
 	From string `json:"from"`
 
+	// Share The share of the world's addresses that is in those countries, from 0 to 1. Absent without countries, and in history from release 0.5.0.
+	Share float64 `json:"share,omitempty,omitzero"`
+
 	// To The region that they went to, or "pool NAME".
 	To string `json:"to"`
+}
+
+// IncidentServer A server that failed during an incident.
+//
+// Examples: {"began":"2026-01-02T03:04:05Z","condition":"down","endpoint":"endpoint/web-sa/a","error":"connection refused","failures":1,"region":"sa-east"}
+type IncidentServer struct {
+	// Began When it was first found to have failed.
+	Began time.Time `json:"began"`
+
+	// Condition How it first failed: down, unreliable or failing-requests.
+	Condition string `json:"condition"`
+
+	// Endpoint Its ID. It may have been deleted since.
+	Endpoint string `json:"endpoint"`
+
+	// Error What the probes reported. The text may come from the server.
+	Error string `json:"error,omitempty,omitzero"`
+
+	// Failures How many times it failed.
+	Failures int `json:"failures"`
+
+	// Recovered When it last recovered. Absent if that was not seen during the incident.
+	Recovered time.Time `json:"recovered,omitempty,omitzero"`
+
+	// Region Its region.
+	Region string `json:"region,omitempty,omitzero"`
 }
 
 // Inside Separate answers for queries from your own networks (a split horizon). Other sources and zone transfers never get them, even as a last resort.
@@ -11306,6 +11415,9 @@ type PutServiceParams struct {
 type GetAvailabilityParams struct {
 	// Over The period, which ends now. The default and the maximum are 90d.
 	Over string `form:"over,omitempty" json:"over,omitempty,omitzero"`
+
+	// Month A calendar month in UTC, such as 2026-01, in place of `over`. The current month ends now. Part of it must be within the last 90 days.
+	Month string `form:"month,omitempty" json:"month,omitempty,omitzero"`
 }
 
 // DeleteSignalParams defines parameters for DeleteSignal.
@@ -12806,7 +12918,7 @@ type ClientInterface interface {
 	//
 	// Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
 	// Drains and drills are not incidents.
-	// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+	// Each node records what it served. This call merges those records by time, waiting up to 2 seconds, and needs no leader.
 	//
 	// Corresponds with GET /incidents (the `ListIncidents` operationId).
 	ListIncidents(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -13646,8 +13758,8 @@ type ClientInterface interface {
 
 	// GetAvailability Read a service's availability
 	//
-	// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
-	// Time for which the node has no record is unknown, and never counts as up.
+	// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+	// It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 	//
 	// Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
 	GetAvailability(ctx context.Context, name string, params *GetAvailabilityParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -15969,7 +16081,7 @@ func (c *Client) ResumeEndpoint(ctx context.Context, endpoint string, params *Re
 //
 // Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
 // Drains and drills are not incidents.
-// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+// Each node records what it served. This call merges those records by time, waiting up to 2 seconds, and needs no leader.
 //
 // Corresponds with GET /incidents (the `ListIncidents` operationId).
 func (c *Client) ListIncidents(ctx context.Context, params *ListIncidentsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -17789,8 +17901,8 @@ func (c *Client) PutService(ctx context.Context, name string, params *PutService
 
 // GetAvailability Read a service's availability
 //
-// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
-// Time for which the node has no record is unknown, and never counts as up.
+// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+// It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 //
 // Corresponds with GET /services/{name}/availability (the `GetAvailability` operationId).
 func (c *Client) GetAvailability(ctx context.Context, name string, params *GetAvailabilityParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -28340,6 +28452,14 @@ func NewGetAvailabilityRequest(server string, name string, params *GetAvailabili
 		var rawQueryFragments []string
 
 		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "over", params.Over, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "month", params.Month, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
 			return nil, err
 		} else {
 			for _, qp := range strings.Split(queryFrag, "&") {

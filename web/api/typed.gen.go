@@ -1989,7 +1989,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
 	// Drains and drills are not incidents.
-	// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+	// Each node records what it served. This call merges those records by time, waiting up to 2 seconds, and needs no leader.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2955,8 +2955,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetAvailabilityWithResponse Read a service's availability
 	//
-	// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
-	// Time for which the node has no record is unknown, and never counts as up.
+	// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+	// It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -16632,7 +16632,7 @@ func (c *ClientWithResponses) ResumeEndpointWithResponse(ctx context.Context, en
 //
 // Lists what real failures did to clients in the last 90 days, including incidents that have not ended.
 // Drains and drills are not incidents.
-// Each node keeps its own record. This call merges them, waiting up to 2 seconds, and needs no leader.
+// Each node records what it served. This call merges those records by time, waiting up to 2 seconds, and needs no leader.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -18186,8 +18186,8 @@ func (c *ClientWithResponses) PutServiceWithResponse(ctx context.Context, name s
 
 // GetAvailabilityWithResponse Read a service's availability
 //
-// Returns the time that the service spent in each state, by the probes' findings as this node recorded them.
-// Time for which the node has no record is unknown, and never counts as up.
+// Returns the time that the service spent in each state, by the probes' findings, and what its failovers cost.
+// It merges the records of all nodes, waiting up to 2 seconds. Time that no node recorded is unknown, and never counts as up.
 //
 // Returns a wrapper object for the known response body format(s).
 //
