@@ -1,28 +1,34 @@
-import { Group, Stack, Text } from '@mantine/core'
+import { Alert, Group, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
 import { CopyAs } from '../../shared/CopyAs'
-import { countryName } from '../../shared/Effect'
 import { Go } from '../../shared/Go'
 import { count } from '../../shared/number'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
+import { Points } from '../../shared/Points'
 import { StatusBadge } from '../../shared/Status'
 import { Time, age } from '../../shared/Time'
 import { Outage } from '../drills/Outage'
 import ReportPage from '../drills/Report'
+import { Folded } from './Folded'
+import css from './Incident.module.css'
+import { Moves } from './Moves'
+import { Servers } from './Servers'
 import { badgeOf } from './states'
-import { Summary } from './Summary'
+import { Sentences, Summary } from './Summary'
+import { Timeline } from './Timeline'
+import { caveats, lasted } from './words'
 
 const route = getRouteApi('/app/incidents/$id')
 
 /** An incident, or the report of one of its failovers. */
 export default function IncidentPage() {
   const { id } = route.useParams()
-  return id.startsWith('i') ? <Incident id={id} /> : <ReportPage />
+  return id.startsWith('i') ? <Incident key={id} id={id} /> : <ReportPage />
 }
 
 function Incident({ id }: { id: string }) {
@@ -38,61 +44,109 @@ function Incident({ id }: { id: string }) {
     )
   }
 
+  const { timeline = [], servers = [], moves = [], effects = [], reports = [], nodes = [incident.node] } = incident
+  const doubts = caveats(incident)
+
   return (
     <Page
-      title={incident.title}
-      lead={`Incident ${id} ${incident.ended ? 'is over' : 'is ongoing'}. This is the record of node ${incident.node}.`}
-      actions={<CopyAs curl={{ path: `/incidents/${id}` }} cli={`incidents ${id}`} json={incident} />}
+      title={incident.headline ?? incident.title}
+      lead={`Incident ${incident.id}, as recorded by ${nodes.join(', ')}.`}
+      actions={<CopyAs curl={{ path: `/incidents/${incident.id}` }} cli={`incidents ${incident.id}`} json={incident} />}
     >
-      <Summary sentences={incident.summary} />
-      {incident.reports?.map((report) => (
-        <dl key={report.id} className="facts">
-          {report.outage && <Outage of={report.outage} />}
-          <div>
-            <dt>Failover report</dt>
-            <dd>
-              <Go to="/incidents/$id" params={{ id: report.id }} className="mono">
-                {report.id}
-              </Go>
-            </dd>
-          </div>
-        </dl>
-      ))}
-      <Panel title="Services and clients">
-        <Stack>
-          {incident.effects?.map((effect, i) => (
-            <Effect key={i} effect={effect} />
-          ))}
-        </Stack>
-      </Panel>
+      <Facts incident={incident} />
+      {doubts.length > 0 && (
+        <Alert color="yellow" variant="light" p="xs" role="note" aria-label="What is uncertain">
+          <Points of={doubts} />
+        </Alert>
+      )}
+      <div className={css.columns}>
+        {timeline.length > 0 ? <Timeline events={timeline} /> : <Summary sentences={incident.summary} />}
+        {moves.length > 0 && <Moves moves={moves} servers={servers} />}
+      </div>
+      <Servers servers={servers} total={incident.serverCount ?? 0} ongoing={!incident.ended} />
+      {effects.length > 0 && (
+        <Panel title="Services">
+          <Stack gap="xs">
+            <Folded of={effects} most={6} noun="periods">
+              {(shown) => shown.map((effect, i) => <Effect key={i} effect={effect} />)}
+            </Folded>
+          </Stack>
+        </Panel>
+      )}
+      <Folded of={reports} most={2} noun="reports">
+        {(shown) => shown.map((report) => <Timings key={report.id} report={report} />)}
+      </Folded>
+      {timeline.length > 0 && (
+        <Panel>
+          <details className={css.summary}>
+            <summary>Summary for a post-mortem</summary>
+            <Sentences of={incident.summary} />
+          </details>
+        </Panel>
+      )}
     </Page>
   )
 }
 
-function Effect({ effect }: { effect: Schemas['IncidentEffect'] }) {
-  const more = effect.serviceCount - effect.services.length
+function Facts({ incident }: { incident: Schemas['Incident'] }) {
   return (
-    <Stack gap={4}>
-      <Group gap="xs" fz="sm">
-        <StatusBadge {...badgeOf(effect.state)} />
-        <span>
-          for {age(effect.duration)} from <Time at={effect.began} full />
-        </span>
-        {effect.services.map((name) => (
-          <Go key={name} to="/services/$name" params={{ name }} size="sm" className="mono">
-            {name}
+    <dl className="facts">
+      <div>
+        <dt>At worst</dt>
+        <dd>
+          <StatusBadge {...badgeOf(incident.state)} />
+        </dd>
+      </div>
+      <div>
+        <dt>Lasted</dt>
+        <dd className="num">{lasted(incident)}</dd>
+      </div>
+      <div>
+        <dt>Began</dt>
+        <dd>
+          <Time at={incident.began} full />
+        </dd>
+      </div>
+      <div>
+        <dt>Services</dt>
+        <dd className="num">{count(incident.serviceCount)}</dd>
+      </div>
+    </dl>
+  )
+}
+
+function Effect({ effect }: { effect: Schemas['IncidentEffect'] }) {
+  return (
+    <Group gap="2px 10px" fz="sm">
+      <StatusBadge {...badgeOf(effect.state)} />
+      <span>
+        for {age(effect.duration)} from <Time at={effect.began} full />
+      </span>
+      <Folded of={effect.services} total={effect.serviceCount} most={4} noun="services">
+        {(shown) =>
+          shown.map((name) => (
+            <Go key={name} to="/services/$name" params={{ name }} className="mono anywhere">
+              {name}
+            </Go>
+          ))
+        }
+      </Folded>
+    </Group>
+  )
+}
+
+function Timings({ report }: { report: Schemas['Report'] }) {
+  return (
+    <dl className="facts">
+      <div>
+        <dt>Failover report</dt>
+        <dd>
+          <Go to="/incidents/$id" params={{ id: report.id }} className="mono">
+            {report.id}
           </Go>
-        ))}
-        {more > 0 && <span>and {count(more)} more</span>}
-      </Group>
-      {effect.moves?.map((move, i) => (
-        <Text key={i} size="sm">
-          <b>
-            From {move.from} to {move.to}
-          </b>
-          {move.countries && `: ${move.countries.map((code) => countryName(code)).join(', ')}`}
-        </Text>
-      ))}
-    </Stack>
+        </dd>
+      </div>
+      {report.outage && <Outage of={report.outage} />}
+    </dl>
   )
 }

@@ -11,18 +11,14 @@ import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { useZone } from '../../shared/prefs'
 import { StatusBadge } from '../../shared/Status'
-import { Time, age } from '../../shared/Time'
+import { Time } from '../../shared/Time'
 import { badgeOf, serviceStates } from './states'
+import { lasted, notAsked } from './words'
 
 type Incident = Schemas['Incident']
 type Filter = { service?: string; country?: string; from?: string; to?: string }
 
 const route = getRouteApi('/app/incidents')
-
-function lasted({ ended, partial, duration }: Incident) {
-  if (!ended) return <b>ongoing, {age(duration)}</b>
-  return partial ? `at least ${age(duration)}` : age(duration)
-}
 
 const columns: Column<Incident>[] = [
   {
@@ -43,7 +39,13 @@ const columns: Column<Incident>[] = [
     sort: (v) => serviceStates.findIndex((s) => s.key === v.state),
     cell: (v) => <StatusBadge {...badgeOf(v.state)} />,
   },
-  { key: 'lasted', title: 'Lasted', width: '170px', cell: lasted },
+  {
+    key: 'lasted',
+    title: 'Lasted',
+    width: '170px',
+    wrap: true,
+    cell: (v) => (v.ended ? lasted(v) : <b>{lasted(v)}</b>),
+  },
   {
     key: 'at',
     title: 'Began',
@@ -121,7 +123,7 @@ export function List() {
             <Text size="sm" c="dimmed">
               {body.items.length === 0 && 'No matching incidents are on record. '}
               {body.more && 'There are older ones; choose earlier days. '}
-              {body.missing && `The records of ${body.missing.join(', ')} could not be read.`}
+              {body.missing && notAsked(body.missing)}
             </Text>
           </>
         )}

@@ -1,0 +1,53 @@
+import type { Schemas } from '../../api/client'
+import type { Arc, Marker, Shade } from '../../shared/map'
+import type { State } from '../../shared/Status'
+
+type Server = Pick<Schemas['IncidentServer'], 'region' | 'condition'>
+type Point = Pick<Schemas['RegionPoint'], 'region' | 'lat' | 'lon'>
+
+const mostArcs = 12 // more would hide the countries
+
+/** Returns the state of a region that clients left. Older records do not say how its servers failed. */
+function stateLeft(region: string, servers: readonly Server[]): State {
+  const failed = servers.filter((s) => s.region === region)
+  if (failed.length === 0) return 'unknown'
+  return failed.some((s) => s.condition === 'down') ? 'down' : 'degraded'
+}
+
+/** Returns what the map shows of an incident's moves. A country in several has the colour of the first. */
+export function drawMoves(
+  moves: readonly Schemas['IncidentMove'][],
+  servers: readonly Server[],
+  points: readonly Point[],
+  color: (place: string) => string,
+) {
+  const shades = new Map<string, Shade>()
+  for (const { from, to, countries = [] } of moves) {
+    for (const country of countries) {
+      if (!shades.has(country)) shades.set(country, { fill: color(to), title: `from ${from} to ${to}` })
+    }
+  }
+
+  const left = new Set(moves.map((m) => m.from))
+  const reached = new Set(moves.map((m) => m.to))
+  const markers = points
+    .filter((p) => left.has(p.region) || reached.has(p.region))
+    .map(({ region, lat, lon }): Marker => ({
+      id: region,
+      lat,
+      lon,
+      label: region,
+      title: `${region}\n${left.has(region) ? 'Clients left it' : 'Clients went to it'}`,
+      state: left.has(region) ? stateLeft(region, servers) : 'up',
+      color: reached.has(region) ? color(region) : undefined,
+    }))
+
+  const places = new Map(points.map((p): [string, Arc['from']] => [p.region, [p.lat, p.lon]]))
+  const arcs = moves.flatMap((move): Arc[] => {
+    const from = places.get(move.from)
+    const to = places.get(move.to)
+    return from && to ? [{ id: `${move.from}>${move.to}`, from, to, color: 'var(--m-arc)' }] : []
+  })
+
+  return { shade: (country: string) => shades.get(country), markers, arcs: arcs.slice(0, mostArcs) }
+}

@@ -1,0 +1,18 @@
+import type { Schemas } from '../../api/client'
+import { age } from '../../shared/Time'
+
+type Incident = Schemas['Incident']
+
+/** Says how long an incident lasted, or has lasted so far. */
+export function lasted({ ended, partial, duration }: Incident) {
+  const time = partial ? `at least ${age(duration)}` : age(duration)
+  return ended ? time : `ongoing, ${time}`
+}
+
+/** Names the nodes whose records are missing from a response. */
+export const notAsked = (nodes: readonly string[]) =>
+  `${nodes.length > 1 ? 'Nodes' : 'Node'} ${nodes.join(', ')} could not be asked, and may know more.`
+
+/** Returns the sentences that say what is uncertain about an incident. */
+export const caveats = ({ notes = [], missing = [] }: Incident) =>
+  missing.length > 0 ? [...notes, notAsked(missing)] : notes
