@@ -64,7 +64,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const explain = useQuery({ ...get('/explain', { params: { query: { name: asked, client } } }), placeholderData: (old) => old })
   const x = explain.data?.body as Explained | undefined
   return (
-    <Page title={name} status={s.all > 0 && <StatusBadge state={s.state} word={s.word ?? (s.count.unknown < s.all ? ratioText(s) : 'not checked yet')} />}
+    <Page title={name} status={s.all > 0 && <StatusBadge state={s.sign ?? s.state} word={s.word ?? (s.count.unknown < s.all ? ratioText(s) : 'not checked yet')} />}
       lead={service.names && service.names.length > 0 ? `Also serves ${service.names.filter((n) => n !== name).slice(0, 8).join(', ')}` : undefined}
       actions={<>
         <EditLink to={`/edit/service/${encodeURIComponent(name)}`}>Edit</EditLink>

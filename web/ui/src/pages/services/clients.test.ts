@@ -2,6 +2,7 @@ import { expect, test } from 'vitest'
 
 import type { PoolHealth } from '../../api/standing'
 import { type State, states } from '../../shared/Status'
+import { badgeOf } from '../incidents/states'
 import { clientStates, serviceStanding } from './clients'
 
 const none = { up: 0, degraded: 0, down: 0, drained: 0, unknown: 0 }
@@ -36,4 +37,9 @@ test.each<[State, State, string | undefined, State, string | undefined]>([
 test('the node says which side is down', () => {
   const report = { byService: { a: 'down', b: 'down' }, downSides: { b: 'inside' } }
   expect(clientStates(report)).toEqual({ a: 'down', b: 'inside down' })
+})
+
+test.each(['fallback', 'degraded', 'down'])('%s has the same sign now as in the history', (clients) => {
+  const got = serviceStanding({ steer: { pool: 'up' } }, new Map(), byPool, clients)
+  expect({ state: got.sign ?? got.state, word: got.word }).toEqual(badgeOf(clients))
 })

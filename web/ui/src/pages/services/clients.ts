@@ -4,10 +4,13 @@ import { useMemo } from 'react'
 import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
 import { type PoolHealth, type Standing, poolsOf, standing } from '../../api/standing'
+import type { State } from '../../shared/Status'
+import { badgeOf } from '../incidents/states'
 
 /** How a service stands. `word` replaces the state's own word where that would mislead. */
 export interface ServiceStanding extends Standing {
   word?: string
+  sign?: State // drawn beside `word` in place of the state's own, as in the service's history
   unmonitored: boolean
 }
 
@@ -25,13 +28,13 @@ export function useClientStates(): Record<string, string> | undefined {
   return useMemo(() => byService && clientStates({ byService, downSides }), [byService, downSides])
 }
 
-const shown: Record<string, Pick<ServiceStanding, 'state' | 'word'> | undefined> = {
+const shown: Record<string, Pick<ServiceStanding, 'state' | 'word' | 'sign'> | undefined> = {
   up: { state: 'up' },
   down: { state: 'down', word: 'down' },
   'inside down': { state: 'down', word: 'inside down' },
   'outside down': { state: 'down', word: 'outside down' },
   degraded: { state: 'degraded', word: 'with errors' },
-  fallback: { state: 'degraded', word: 'on a fallback' },
+  fallback: { state: 'degraded', word: 'on a fallback', sign: badgeOf('fallback').state },
   unmonitored: { state: 'unknown', word: 'not monitored' },
 }
 
