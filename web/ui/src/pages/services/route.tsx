@@ -20,7 +20,7 @@ const index = createRoute({
 const one = createRoute({
   getParentRoute: () => appRoute,
   path: '/services/$name',
-  validateSearch: (s: Record<string, unknown>): { client?: string; over?: Span } => ({ client: text(s.client), over: text(s.over) && text(s.over)! in spans ? (s.over as Span) : undefined }),
+  validateSearch: (s: Record<string, unknown>): { client?: string; over?: Span; month?: string } => ({ client: text(s.client), month: text(s.month), over: text(s.over) && text(s.over)! in spans ? (s.over as Span) : undefined }),
   component: lazyRouteComponent(() => import('./Service')),
 })
 
