@@ -8,6 +8,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 const (
@@ -22,6 +24,8 @@ const (
 	lineAll  = "all"  // lists every service, and says nothing about the time before
 	lineHeld = "held" // the earlier states held until now
 	lineGap  = "gap"  // the states since the previous line are not known
+	// lineBehind is like lineHeld, but the node was not up to date. Release 0.5.0 reads it as a gap.
+	lineBehind = "behind"
 )
 
 // A StateLog stores the changes of the services' states. Each line has the form
@@ -31,7 +35,9 @@ const (
 // The times are in Unix milliseconds, and the listed states begin at TO. FROM is the TO of the previous line, which
 // reveals a line that was lost. Each file, and each run of the node, starts with a list of all services.
 //
-// Periods may be called concurrently with the other methods, which are for one goroutine.
+// Lines that were copied from other nodes start with such a list too, and may be about any time.
+//
+// The methods that read may be called concurrently with those that write, which are for one goroutine at a time.
 type StateLog struct {
 	lines     lineLog
 	states    map[string]string
@@ -39,15 +45,16 @@ type StateLog struct {
 	changedAt int64     // the TO of the last line that has states
 	retryAt   time.Time // after a failed write
 
-	reading sync.Mutex // limits Periods to one core
+	reading sync.Mutex // limits reading to one core
 
 	mu            sync.Mutex
-	written, seen int64 // the TO of the last line, and until when its states have held
+	written, seen int64  // the TO of the last line, and until when its states have held
+	held          string // the kind of line for that time
 }
 
 // OpenStateLog returns the log in dir.
 func OpenStateLog(dir string) *StateLog {
-	return &StateLog{lines: lineLog{dir: dir, name: "states", limit: maxStateLogBytes}}
+	return &StateLog{held: lineHeld, lines: lineLog{dir: dir, name: "states", limit: maxStateLogBytes}}
 }
 
 // Record notes the states at a time, by service. held reports whether the previous ones held until then. states is nil if
@@ -57,11 +64,11 @@ func (l *StateLog) Record(now time.Time, held bool, states map[string]string) (e
 	switch {
 	case !l.listed:
 	case !held:
-		if err = l.write(l.seen, lineHeld, nil); l.listed {
+		if err = l.write(l.seen, l.held, nil); l.listed {
 			err = l.write(at, lineGap, changed)
 		}
 	case len(changed) > 0, at-l.written >= min(heartbeat.Milliseconds(), max(1000, 3*(l.written-l.changedAt))):
-		err = l.write(at, lineHeld, changed)
+		err = l.write(at, l.held, changed)
 	default:
 		l.advance(l.written, at)
 	}
@@ -72,6 +79,22 @@ func (l *StateLog) Record(now time.Time, held bool, states map[string]string) (e
 	if err != nil {
 		l.retryAt = now.Add(heartbeat)
 	}
+	return err
+}
+
+// SetBehind sets whether the node has been behind the cluster since the last call of Record.
+func (l *StateLog) SetBehind(behind bool) (err error) {
+	kind := lineHeld
+	if behind {
+		kind = lineBehind
+	}
+	if kind != l.held && l.listed {
+		err = l.write(l.seen, l.held, nil)
+	}
+
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.held = kind
 	return err
 }
 
@@ -103,23 +126,27 @@ func (l *StateLog) advance(written, seen int64) {
 	l.written, l.seen = written, seen
 }
 
-// write appends a line that ends at the given time.
-func (l *StateLog) write(at int64, kind string, states map[string]string) error {
+// appendStateLine appends the text of a line to text.
+func appendStateLine(text []byte, from, to int64, kind string, states map[string]string) []byte {
 	byState := map[string][]string{}
 	for service, state := range states {
 		byState[state] = append(byState[state], service)
 	}
 
-	body := fmt.Appendf(nil, "%d %d %s", l.written, at, kind)
+	body := fmt.Appendf(nil, "%d %d %s", from, to, kind)
 	for state, services := range byState {
 		body = fmt.Appendf(body, "\t%s %s ", state, strings.Join(services, " "))
 	}
 
-	var line []byte
 	if kind == lineAll {
-		line = []byte("\n") // a crash may have left part of a line
+		text = append(text, '\n') // a crash may have left part of a line
 	}
-	err := l.lines.append(fmt.Appendf(line, "%08x %s\n", crc32.ChecksumIEEE(body), body))
+	return fmt.Appendf(text, "%08x %s\n", crc32.ChecksumIEEE(body), body)
+}
+
+// write appends a line that ends at the given time.
+func (l *StateLog) write(at int64, kind string, states map[string]string) error {
+	err := l.lines.append(appendStateLine(nil, l.written, at, kind, states))
 
 	if len(states) > 0 {
 		l.changedAt = at
@@ -132,7 +159,7 @@ func (l *StateLog) write(at int64, kind string, states map[string]string) error 
 // Close writes what is left to write.
 func (l *StateLog) Close() {
 	if l.listed {
-		_ = l.write(l.seen, lineHeld, nil) // otherwise that time is not known
+		_ = l.write(l.seen, l.held, nil) // otherwise that time is not known
 	}
 	l.listed = false
 	l.lines.close()
@@ -141,40 +168,53 @@ func (l *StateLog) Close() {
 // Periods calls visit, in order, for the periods between from and to in which a service's state is known. They never
 // overlap, even if the clock was set back.
 func (l *StateLog) Periods(service string, from, to time.Time, visit func(state string, from, to time.Time)) error {
-	l.reading.Lock()
-	defer l.reading.Unlock()
+	return l.All(service, func(state string, behind bool, p policy.Period) {
+		begin, end := max(p.From.UnixMilli(), from.UnixMilli()), min(p.To.UnixMilli(), to.UnixMilli())
+		if !behind && begin < end {
+			from = time.UnixMilli(end)
+			visit(state, time.UnixMilli(begin), from)
+		}
+	})
+}
 
-	l.mu.Lock()
-	unwritten := stateLine{from: l.written, to: l.seen, kind: lineHeld}
-	l.mu.Unlock()
-
+// All calls visit for every period in which a service's state was recorded, including those that were copied or in
+// which the node was behind. They may overlap, and come in any order.
+func (l *StateLog) All(service string, visit func(state string, behind bool, p policy.Period)) error {
 	var state string
-	var previous int64
-	visited, name := from.UnixMilli(), []byte(" "+service+" ")
-	follow := func(line stateLine) {
-		if line.kind == lineAll || line.from != previous {
+	name := []byte(" " + service + " ")
+	return l.read(func(line stateLine, continues bool) {
+		if !continues {
 			state = ""
 		}
-
-		begin, end := max(line.from, visited), min(line.to, to.UnixMilli())
-		if state != "" && line.kind == lineHeld && begin < end {
-			visit(state, time.UnixMilli(begin), time.UnixMilli(end))
-			visited = end
+		if state != "" && line.holds() {
+			visit(state, line.kind == lineBehind, line.period())
 		}
 
-		previous = line.to
 		if before, _, ok := bytes.Cut(line.states, name); ok {
 			word, _, _ := bytes.Cut(before[bytes.LastIndexByte(before, '\t')+1:], []byte(" "))
 			state = string(word)
 		}
-	}
+	})
+}
 
+// read calls follow for each intact line, and for the one that is yet to be written. continues reports whether the
+// states of the earlier lines still apply.
+func (l *StateLog) read(follow func(line stateLine, continues bool)) error {
+	l.reading.Lock()
+	defer l.reading.Unlock()
+
+	l.mu.Lock()
+	unwritten := stateLine{from: l.written, to: l.seen, kind: l.held}
+	l.mu.Unlock()
+
+	var previous int64
 	err := l.lines.grep(nil, func(text []byte) {
 		if line, ok := parseStateLine(text); ok {
-			follow(line)
+			follow(line, line.kind != lineAll && line.from == previous)
+			previous = line.to
 		}
 	})
-	follow(unwritten)
+	follow(unwritten, unwritten.from == previous)
 	return err
 }
 
@@ -183,6 +223,15 @@ type stateLine struct {
 	from, to int64
 	kind     string
 	states   []byte
+}
+
+// holds reports whether the line says that the earlier states held for some time.
+func (line stateLine) holds() bool {
+	return (line.kind == lineHeld || line.kind == lineBehind) && line.from < line.to
+}
+
+func (line stateLine) period() policy.Period {
+	return policy.Period{From: time.UnixMilli(line.from), To: time.UnixMilli(line.to)}
 }
 
 // parseStateLine parses a line, and reports whether it is intact.
