@@ -309,9 +309,12 @@ func drillListCommand(g *globalFlags) *cobra.Command {
 				var rows [][]string
 				for _, r := range list.Items {
 					phase := markPractice(string(r.Phase), r.Practice)
-					rows = append(rows, []string{r.Id, r.Plan.Name, formatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, orDash(r.Code)})
+					rows = append(rows, []string{
+						r.Id, r.Plan.Name, formatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, orDash(r.Code),
+						orDash(r.Achieved), orDash(r.TargetResult),
+					})
 				}
-				printTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE"}, rows)
+				printTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
 			})
 		},
 	}
