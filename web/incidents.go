@@ -21,10 +21,16 @@ import (
 type Incidents interface {
 	// List asks every node for its matching incidents, and merges them.
 	List(ctx context.Context, params api.ListIncidentsParams) api.IncidentList
-	// Find is like List for one ID, and includes the incident's effects.
+	// Find is like List for one ID, and includes the incident's details. Of its reports, it has at most the IDs.
 	Find(ctx context.Context, id string) api.IncidentList
-	// Availability returns this node's record of a service over a period that ends now.
+	// Availability returns the record of a service over a period that ends now.
 	Availability(service string, period time.Duration) (api.Availability, error)
+}
+
+// timeline is what a node's [Incidents] has gained since that interface was released.
+type timeline interface {
+	// AvailabilityBetween is like Availability for any period. It leaves out the part that is yet to come.
+	AvailabilityBetween(ctx context.Context, service string, from, to time.Time) (api.Availability, error)
 }
 
 // recordsIncidents reports whether the node keeps a record, and responds with an error if it does not.
@@ -112,8 +118,10 @@ func (s *server) GetIncident(c *gin.Context, id string) {
 	}
 
 	incident := found.Items[0]
+	incident.Missing, incident.Reports = found.Missing, nil
 	for _, v := range s.cfg.Node.State().Reports.Refs {
-		if slices.Contains(v.Incidents, id) {
+		named := slices.ContainsFunc(found.Items[0].Reports, func(r api.Report) bool { return r.Id == v.ID })
+		if named || slices.Contains(v.Incidents, id) {
 			incident.Reports = append(incident.Reports, s.renderReport(v, false))
 		}
 	}
@@ -121,16 +129,9 @@ func (s *server) GetIncident(c *gin.Context, id string) {
 	s.writeJSON(c, http.StatusOK, incident)
 }
 
-// GetAvailability responds with the time that a service spent in each state, as this node recorded it.
+// GetAvailability responds with the time that a service spent in each state, and what its failovers cost.
 func (s *server) GetAvailability(c *gin.Context, name string, params api.GetAvailabilityParams) {
 	if !s.recordsIncidents(c) {
-		return
-	}
-
-	var period units.Duration
-	err := period.UnmarshalText([]byte(cmp.Or(params.Over, "90d")))
-	if err != nil || period < units.Duration(time.Second) || period > policy.HistorySpan {
-		s.writeError(c, apierr.Errorf(badRequest, "the period must be a duration from 1s to 90d, such as 30d, not %q", params.Over))
 		return
 	}
 
@@ -141,10 +142,39 @@ func (s *server) GetAvailability(c *gin.Context, name string, params api.GetAvai
 	}
 
 	s.yield(c)
-	v, err := s.cfg.Incidents.Availability(service, time.Duration(period))
+	v, err := s.availability(c.Request.Context(), service, params)
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 	s.writeJSON(c, http.StatusOK, v)
+}
+
+// availability returns a service's availability in the period that the parameters select.
+func (s *server) availability(ctx context.Context, service string, params api.GetAvailabilityParams) (none api.Availability, err error) {
+	if params.Month == "" {
+		var period units.Duration
+		err := period.UnmarshalText([]byte(cmp.Or(params.Over, "90d")))
+		if err != nil || period < units.Duration(time.Second) || period > policy.HistorySpan {
+			return none, apierr.Errorf(badRequest, "the period must be a duration from 1s to 90d, such as 30d, not %q", params.Over)
+		}
+		return s.cfg.Incidents.Availability(service, time.Duration(period))
+	}
+
+	from, err := time.Parse("2006-01", params.Month)
+	record, ok := s.cfg.Incidents.(timeline)
+	switch {
+	case params.Over != "":
+		return none, apierr.Errorf(badRequest, `give either "month" or "over", not both`)
+	case err != nil:
+		return none, apierr.Errorf(badRequest, "write the month as in 2026-01, not %q", params.Month)
+	case !ok:
+		return none, apierr.Errorf(apierr.NotFound, "this node keeps no record by month")
+	}
+
+	v, err := record.AvailabilityBetween(ctx, service, from, from.AddDate(0, 1, 0))
+	if err == nil && len(v.Days) == 0 {
+		return none, apierr.Errorf(badRequest, "no part of %s is within the last 90 days", params.Month)
+	}
+	return v, err
 }

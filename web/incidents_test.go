@@ -55,6 +55,8 @@ func TestIncidentParameters(t *testing.T) {
 		{"/incidents/i2", 404, "ns3 could not be asked"},
 		{"/services/WWW.example.com/availability", 200, "7776000"},
 		{"/services/www.example.com/availability?over=91d", 400, "from 1s to 90d"},
+		{"/services/www.example.com/availability?month=2026-13", 400, "as in 2026-01"},
+		{"/services/www.example.com/availability?month=2026-01&over=1d", 400, "not both"},
 	} {
 		if got := r.call("GET", c.path, ""); got.status != c.status || !strings.Contains(string(got.body), c.want) {
 			t.Errorf("GET %s returned %d %s, want %d with %q", c.path, got.status, got.body, c.status, c.want)

@@ -1864,7 +1864,7 @@ paths:
       operationId: testNotification
       tags: [notifications]
       summary: Send a test notification
-      description: The leader makes one attempt. Any incident or alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
+      description: The leader makes one attempt. Any alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
       parameters: [{name: name, in: path, required: true, description: The name of the receiver., schema: {type: string}, example: oncall}]
       responses:
         '200': {description: The result of the delivery., content: {application/json: {schema: {$ref: '#/components/schemas/Delivery'}}}}
@@ -5434,7 +5434,7 @@ components:
         from: {type: string, description: 'The region that they left, or "pool NAME".'}
         to: {type: string, description: 'The region that they went to, or "pool NAME".'}
         countries: {type: array, items: {type: string}, description: 'Their countries, largest first. Absent if location played no part.'}
-        share: {type: number, format: double, description: 'The share of the world''s addresses that is in those countries, from 0 to 1. Absent without countries, and in history from release 0.5.0.'}
+        share: {type: number, format: double, description: 'The share of the world''s addresses that is in those countries, from 0 to 1. Absent without countries.'}
       examples: [{"from": "sa-east", "to": "eu-central", "countries": ["BR", "AR"]}]
     Availability:
       type: object
@@ -7353,7 +7353,7 @@ components:
         rate: {type: integer, minimum: 0, maximum: 100, description: 'The percentage of failed probes that steering compares. For an unreliable check, it is the one measured while it failed.'}
         settled: {type: boolean, description: The rate rests on enough probes to be compared with that of another unreliable check.}
         flaky: {type: boolean, description: 'The check is down but still passes some probes. It keeps its clients if all their destinations fail about as often.'}
-        began: {type: integer, format: int64, description: 'When the incident began, in nanoseconds. Relapses keep it.'}
+        began: {type: integer, format: int64, description: 'When it first became unreliable, in nanoseconds. Relapses keep it.'}
         calm: {type: integer, format: int64, description: 'Since when an unreliable check has gone without a relapse, in nanoseconds.'}
         wait: {$ref: '#/components/schemas/Duration', description: How long that must last.}
         ramp: {type: integer, minimum: 0, maximum: 100, description: The percentage of its clients that it has regained.}

@@ -168,6 +168,19 @@ func (a *Assessment) failuresIn(p *steer.Pool, c consequence, regional bool, ser
 	return list
 }
 
+// FailureOf returns the failure of member i of a pool, whatever the controls on it, and reports whether it has one. The
+// fields that depend on a service are not set.
+func (a *Assessment) FailureOf(p *steer.Pool, i int) (f Failure, failed bool) {
+	m := &p.Members[i]
+	f = Failure{Code: a.Endpoint(p, i), Target: m.ID, Site: snapshot.Site{Pool: p.Name, Region: m.Region}}
+	if f.Code != Down && f.Code != Unreliable {
+		return Failure{}, false
+	}
+
+	f.Since, f.Why = a.onset(p, m, f.Code)
+	return f, true
+}
+
 // onset returns when and why a member of a pool became Down or Unreliable.
 func (a *Assessment) onset(p *steer.Pool, m *steer.Member, code Code) (since int64, why string) {
 	pool, e := a.spec(p, slices.IndexFunc(p.Members, func(other steer.Member) bool { return other.ID == m.ID }))

@@ -373,20 +373,33 @@ func (b PutReport) apply(tx *txn) error {
 	}
 
 	tx.Reports.Set(v.ID, v)
-	var all []policy.EvacuationReport
-	for _, o := range tx.Reports.All {
-		all = append(all, o)
-	}
-
-	slices.SortFunc(all, func(a, b policy.EvacuationReport) int {
-		return cmp.Or(cmp.Compare(a.At.Ended, b.At.Ended), strings.Compare(a.ID, b.ID))
-	})
-	for i := 0; i < len(all)-policy.MaxReports; i++ {
-		tx.Reports.Delete(all[i].ID)
-	}
-
+	tx.evictReports()
 	tx.outcome.Made = v.ID
 	return nil
+}
+
+// evictReports drops the oldest reports that exceed the limit. From feature.Timeline, routine ones only take the room
+// that the others leave, or drill.MinRoutineReports.
+func (tx *txn) evictReports() {
+	var routine, others []policy.EvacuationReport
+	for _, v := range tx.Reports.All {
+		if tx.Feature >= feature.Timeline && drill.IsRoutine(&v) {
+			routine = append(routine, v)
+		} else {
+			others = append(others, v)
+		}
+	}
+
+	keep := func(list []policy.EvacuationReport, limit int) {
+		slices.SortFunc(list, func(a, b policy.EvacuationReport) int {
+			return cmp.Or(cmp.Compare(a.At.Ended, b.At.Ended), strings.Compare(a.ID, b.ID))
+		})
+		for i := range len(list) - limit {
+			tx.Reports.Delete(list[i].ID)
+		}
+	}
+	keep(others, policy.MaxReports)
+	keep(routine, max(drill.MinRoutineReports, policy.MaxReports-len(others)))
 }
 
 // WithoutExpiredDrills returns s without the drill controls that have outlived their time limit and policy.DrillGrace. A node

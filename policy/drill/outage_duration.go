@@ -22,7 +22,8 @@ type Outage struct {
 	Recovered bool // Total ends with the recovery of the targets, which came before the window closed
 }
 
-// OutageOf computes the outage from a failover report. If some clients had nowhere to go, it has only the detection.
+// OutageOf computes the outage from a failover report. If some clients had nowhere to go before the window closed, it
+// has no total, and if that was so from the start, only the detection.
 func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	at, end := v.At, v.At.Closed
 	for _, n := range v.Nodes {
@@ -46,10 +47,14 @@ func OutageOf(v *policy.EvacuationReport) (o Outage) {
 	o.Detection = between(at.First, at.Decided)
 	o.Publication = between(at.Decided, published)
 	o.Caches = between(published, end)
-	if hadOutage(v) {
-		return Outage{Detection: o.Detection}
+
+	switch {
+	case beforeOutage(v, end):
+		return o
+	case beforeOutage(v, published):
+		return Outage{Detection: o.Detection, Publication: o.Publication, Caches: o.Caches}
 	}
-	return o
+	return Outage{Detection: o.Detection}
 }
 
 // summaryRows returns the first rows of a failover report's summary, as label and value.

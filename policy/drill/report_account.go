@@ -3,6 +3,7 @@ package drill
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -43,7 +44,9 @@ func (a Account) AddTo(v policy.EvacuationReport) policy.EvacuationReport {
 		v.Code, v.Reached = cmp.Or(v.Code, CodeOutage), 0
 		v.Problem = cmp.Or(v.Problem, a.Outages[0].Text+", and clients that have nowhere to go have no recovery time")
 		v.Timeline = slices.Concat(v.Timeline, a.Outages)
-		v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase == "published" }) // failed endpoints were still served
+		if !beforeOutage(&v, v.At.Published) { // failed endpoints were still served
+			v.Timeline = slices.DeleteFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase == "published" })
+		}
 		slices.SortStableFunc(v.Timeline, func(x, y policy.DrillNote) int { return cmp.Compare(x.At, y.At) })
 	}
 	return shrinkReport(v)
@@ -52,4 +55,16 @@ func (a Account) AddTo(v policy.EvacuationReport) policy.EvacuationReport {
 // hadOutage reports whether some clients had nowhere to go during a failover.
 func hadOutage(v *policy.EvacuationReport) bool {
 	return v.Code == CodeOutage || slices.ContainsFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase == CodeOutage })
+}
+
+// beforeOutage reports whether a step of a failover was complete before any outage began. Verdicts on servers that fail
+// together can be moments apart, which does not count.
+func beforeOutage(v *policy.EvacuationReport, at int64) bool {
+	const margin = int64(2 * time.Second)
+
+	i := slices.IndexFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase == CodeOutage })
+	if i < 0 {
+		return !hadOutage(v)
+	}
+	return at != 0 && at+margin < v.Timeline[i].At
 }

@@ -45,140 +45,98 @@ type FailureNotes struct {
 // polls.
 func LocalKey(dep *policy.Departure) string { return fmt.Sprint(dep.Endpoint, "@", dep.Index) }
 
-// firstFailure returns the time of the first failed probe that led to the departure, or 0 if it is unknown.
-func (n *FailureNotes) firstFailure(dep *policy.Departure) int64 {
-	if dep.Cause == policy.DepartureIsland {
-		return n.Local[LocalKey(dep)]
-	}
-	return n.onset(dep.Endpoint, nanos(dep.DecidedAt))
+// phaseAbsorbed marks the report of a failure that moved no client out of its pool.
+const phaseAbsorbed = "absorbed"
+
+// A Failover holds what the nodes recorded about endpoints that left the answers in one incident. Its times are on the
+// state's clock.
+type Failover struct {
+	Endpoints map[string]bool
+	Absorbed  bool // their pools kept the clients
+	Rate      int  // the highest share of failed probes, in percent, if they were unreliable
+
+	First, Decided, Committed int64
+	Relapses                  []int64
+	Recovered                 int64 // when the last failure ended; 0 while one lasts
+
+	Nodes       []policy.EvacuationNode
+	Unconfirmed []string // the nodes that may have gone on returning the endpoints
+
+	Elected   int64           // if it began without a leader, when there was one again
+	Undecided bool            // it also ended without one
+	Witnesses map[string]bool // the nodes that saw it
+	Minority  bool            // most nodes were running, and did not
 }
 
-// Failovers returns the reports that are due for endpoints that left the answers because they were found down. A report
-// is due when its TTL window has closed and the endpoints have recovered, or have stayed down for half an hour. pending
-// reports whether other reports are not due yet.
-func Failovers(s *policy.State, d policy.Departures, noted FailureNotes, now int64) (due []policy.EvacuationReport, pending bool) {
-	all, pending := incidents(&d)
-	all = slices.DeleteFunc(all, func(one incident) bool { return one.reported(s) })
-	for _, one := range noted.joinRelapses(all) {
-		v, over := failoverReport(s, one, &d, noted, now)
-		switch {
-		case !over:
-			pending = true
-		case (v.Code != CodeNoLeader && v.Code != CodeOneView) || now-one.elected < leaderlessRetention+max(0, v.At.Ended-one.elected):
-			due = append(due, v)
-		}
+// Report returns the failover's report, without an ID or a title, and reports whether it is due. It is due when the TTL
+// window has closed and the endpoints have recovered, or have stayed down for half an hour.
+func (f Failover) Report(s *policy.State, now int64) (v policy.EvacuationReport, due bool) {
+	v = policy.EvacuationReport{Kind: "failover", Result: "recovered", Nodes: f.Nodes}
+	v.At = policy.EvacuationTimes{First: f.First, Decided: f.Decided, Committed: f.Committed}
+	for _, n := range f.Nodes {
+		v.At.Published, v.At.Closed = max(v.At.Published, n.Published), max(v.At.Closed, n.Closes)
 	}
 
-	return due, pending
-}
-
-// failoverReport returns the report of one incident, and whether the incident is over.
-func failoverReport(s *policy.State, one incident, d *policy.Departures, noted FailureNotes, now int64) (v policy.EvacuationReport, over bool) {
-	endpoints := map[string]bool{}
-	regions := map[string]bool{}
-	decided := map[int64]bool{}
-	index := one.departures[0].Index
-	up := true     // whether all endpoints are up again
-	var back int64 // when the last of them came back
-	v.At.Decided = one.decided
-
-	for _, dep := range one.departures {
-		index = min(index, dep.Index)
-		decided[nanos(dep.DecidedAt)] = true
-		if first := noted.firstFailure(&dep); first != 0 && first <= one.decided {
-			v.At.First = min(cmp.Or(v.At.First, first), first)
-		}
-		if endpoints[dep.Endpoint] {
-			continue
-		}
-
-		endpoints[dep.Endpoint] = true
-		region, since, ok := endpointRecovery(s, dep.Endpoint, now)
-		regions[cmp.Or(region, dep.Endpoint)] = true
-		up = up && ok
-		since = max(since, noted.unreliable[dep.Endpoint].back)
-		if ok && since > one.decided {
-			back = max(back, since)
-		}
-	}
-
-	truncated := mayBeTruncated(one.departures, d)
-	if truncated && anyDownSince(s, one.decided) {
-		up = false
-	}
-
-	v.Targets = slices.Sorted(maps.Keys(endpoints))
-	if len(v.Targets) > maxTargets {
-		v.Targets, v.Cut = v.Targets[:maxTargets], true
-	}
-
-	for s.Reports.Has(fmt.Sprintf("f%d", index)) { // a removal in island mode has the index of the state before it
-		index++
-	}
-
-	v.ID = fmt.Sprintf("f%d", index)
-	v.Kind = "failover"
-	v.Result = "recovered"
-	v.Title = fmt.Sprintf("%s failed: %d of its endpoints removed from %s", summarizeNames(regions), len(endpoints), summarizeNames(one.services(d)))
-	seen := slices.DeleteFunc(slices.Clone(d.Outside), func(o policy.AnswerObservation) bool {
-		return o.Cause != policy.DepartureVerdict || !decided[o.Decided]
-	})
-	unconfirmed := mergeDepartures(&v, one.departures, seen, d)
-
-	for _, text := range noted.Rules {
-		v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckSafety, Result: policy.CheckWarn, Text: text})
-	}
-
-	if len(noted.Rules) == 0 {
-		v.Checks = []policy.DrillCheck{{Name: CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
-	}
-
-	noted.addUnreliable(&v, one)
 	switch {
-	case now < v.At.Closed || (one.elected != 0 && now < one.elected+confirmationWait):
+	case now < v.At.Closed, f.Elected != 0 && now < f.Elected+confirmationWait:
 		return v, false
-	case up:
-		v.At.Restored, v.At.Ended = back, max(back, v.At.Closed, one.elected)
-	case now-v.At.Closed >= recoveryWait:
-		v.Result = "ended"
-		v.At.Ended = now
-		back = 0
+	case f.Recovered != 0 && (now-f.Recovered >= recoveryWait || f.isStable(s, now)):
+		v.At.Restored, v.At.Ended = f.Recovered, max(f.Recovered, v.At.Closed, f.Elected)
+	case f.Recovered == 0 && now-v.At.Closed >= recoveryWait:
+		v.Result, v.At.Ended = "ended", now
 		v.Problem = "some endpoints were still down 30 minutes after the TTL window closed"
 	default:
 		return v, false
 	}
 
-	if up && back == 0 && one.elected != 0 {
-		v.Code = CodeNoLeader
-		v.Problem = "the cluster had no leader throughout the failure, so the time of the recovery was not measured"
-	}
-	relapsed := len(one.relapses) > 0 && one.relapses[0] < v.At.Closed
-	if (back != 0 && back < v.At.Closed) || relapsed { // the endpoints were back before the window could close
+	relapsed := len(f.Relapses) > 0 && f.Relapses[0] < v.At.Closed
+	if (v.At.Restored != 0 && v.At.Restored < v.At.Closed) || relapsed { // the endpoints were back before the window could close
 		v.At.Closed = 0
 	}
 
-	switch witnesses := one.witnesses(); {
-	case one.minority:
-		v.Title = fmt.Sprintf("Seen only by %s: %s", summarizeNames(witnesses), v.Title)
+	switch {
+	case f.Minority:
+		v.Title = fmt.Sprintf("Seen only by %s: %s failed", summarizeNames(f.Witnesses), summarizeNames(f.Endpoints))
 		v.Code = CodeOneView
-		v.Problem = "most nodes did not see this failure, so the cause was probably the network of " + summarizeNames(witnesses)
-		unconfirmed = nil // the others had no reason to remove anything
-	case v.Code == CodeNoLeader && 2*len(witnesses) < len(d.Asked)+len(d.Missing):
-		v.Problem += "; only " + summarizeNames(witnesses) + " saw it"
+		v.Problem = "most nodes did not see this failure, so the cause was probably the network of " + summarizeNames(f.Witnesses)
+		f.Unconfirmed = nil // the others had no reason to remove anything
+	case f.Undecided:
+		v.Code = CodeNoLeader
+		v.Problem = "the cluster had no leader throughout the failure, so this is the view of " + summarizeNames(f.Witnesses)
 	}
 
-	if truncated {
-		markTruncated(&v)
+	v.Targets = slices.Sorted(maps.Keys(f.Endpoints))
+	if len(v.Targets) > maxTargets {
+		v.Targets, v.Cut = v.Targets[:maxTargets], true
 	}
 
-	markIncomplete(&v, unconfirmed)
+	markIncomplete(&v, f.Unconfirmed)
 	setRecoveryTime(&v)
-	v.Timeline = failoverTimeline(s, &v, one, summarizeNames(endpoints))
+	v.Checks, v.Timeline = f.checks(), f.timeline(s, &v)
 	return shrinkReport(v), true
 }
 
-// failoverTimeline returns the known events of a failover, in order of time.
-func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident, targets string) (list []policy.DrillNote) {
+// isStable reports whether the endpoints are no longer expected to relapse. A much later failure is another incident.
+func (f Failover) isStable(s *policy.State, now int64) bool {
+	for id := range f.Endpoints {
+		if _, since, up := endpointRecovery(s, id, now); !up && since <= f.Recovered+int64(time.Minute) {
+			return false
+		}
+	}
+	return true
+}
+
+// checks returns the warning that the endpoints were unreliable, if they were.
+func (f Failover) checks() []policy.DrillCheck {
+	if f.Rate == 0 && len(f.Relapses) == 0 {
+		return nil
+	}
+	return []policy.DrillCheck{unreliableCheck(f.Rate, len(f.Relapses) > 0)}
+}
+
+// timeline returns the known events of a failover, in order of time.
+func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []policy.DrillNote) {
+	targets := summarizeNames(f.Endpoints)
 	add := func(at int64, phase, text string) {
 		if at != 0 {
 			list = append(list, policy.DrillNote{At: at, Phase: phase, Text: text})
@@ -191,21 +149,25 @@ func failoverTimeline(s *policy.State, v *policy.EvacuationReport, one incident,
 		add(enough, "waiting", "enough probes had failed, but the endpoints were not yet marked down: the cluster waited for a quorum of its probing locations to agree, or for a leader to be elected")
 	}
 
-	if one.elected != 0 {
+	if f.Elected != 0 {
 		add(v.At.Decided, "down", targets+" removed in island mode, while the cluster had no leader")
-		add(one.elected, "leader", "the cluster had a leader again")
+		add(f.Elected, "leader", "the cluster had a leader again")
 	} else {
 		add(v.At.Decided, "down", targets+" marked down")
 	}
 
-	if one.minority {
-		add(v.At.Published, "published", summarizeNames(one.witnesses())+" stopped returning the endpoints")
+	if f.Minority {
+		add(v.At.Published, "published", summarizeNames(f.Witnesses)+" stopped returning the endpoints")
 	} else {
 		add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
 	}
+	if f.Absorbed {
+		add(v.At.Decided, phaseAbsorbed, "other servers of the same pools took the clients")
+	}
+
 	add(v.At.Closed, "closed", "the TTL window closed")
-	for _, at := range one.relapses {
-		add(at, "down", "unreliable endpoints that had returned left the answers again")
+	for _, at := range f.Relapses {
+		add(at, "down", "endpoints that had recovered failed again")
 	}
 	add(v.At.Restored, "up", "all endpoints recovered")
 	slices.SortStableFunc(list, func(a, b policy.DrillNote) int { return cmp.Compare(a.At, b.At) })

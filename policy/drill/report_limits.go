@@ -59,3 +59,27 @@ func timeByWindowStep(v *policy.EvacuationReport, r *policy.Drill) {
 	v.Missing = nil
 	markIncomplete(v, r.Steps[i].Nodes)
 }
+
+// MinRoutineReports is how many routine reports are kept even if the others fill policy.MaxReports.
+const MinRoutineReports = 100
+
+// IsRoutine reports whether v is about one server, or about servers whose pools kept their clients, and nobody had an
+// outage. It decides what the state keeps, so a change needs a feature level.
+func IsRoutine(v *policy.EvacuationReport) bool {
+	if v.Kind != "failover" || v.Result == resultPromoted || hadOutage(v) {
+		return false
+	}
+	return len(v.Targets) == 1 || slices.ContainsFunc(v.Timeline, func(n policy.DrillNote) bool { return n.Phase == phaseAbsorbed })
+}
+
+// predatesReports reports whether a decision is so old that its report has made room for newer ones. The nodes may
+// remember its departures for longer.
+func predatesReports(s *policy.State, decided int64) bool {
+	newer := 0
+	for _, v := range s.Reports.Refs {
+		if v.At.Ended >= decided {
+			newer++
+		}
+	}
+	return newer >= policy.MaxReports
+}

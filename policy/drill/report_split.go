@@ -23,7 +23,7 @@ type Split struct {
 }
 
 // SplitOf returns the split in a failover report, or nil if all nodes or none followed the decision in time, or if
-// some clients had nowhere to go.
+// some clients had nowhere to go before the window closed.
 func SplitOf(v *policy.EvacuationReport) *Split {
 	s := &Split{AtLeast: v.At.First == 0}
 	var first, closed int64
@@ -47,7 +47,7 @@ func SplitOf(v *policy.EvacuationReport) *Split {
 		}
 	}
 
-	if len(s.Prompt) == 0 || len(s.Lost) == 0 || hadOutage(v) {
+	if len(s.Prompt) == 0 || len(s.Lost) == 0 || !beforeOutage(v, closed) {
 		return nil
 	}
 	if len(v.Missing) > 0 {

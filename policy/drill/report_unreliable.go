@@ -118,18 +118,21 @@ func (n *FailureNotes) addUnreliable(v *policy.EvacuationReport, one incident) {
 		rate = max(rate, e.rate)
 		noted = noted || ok
 	}
-	if !noted {
-		return
+	if noted {
+		v.Checks = append(v.Checks, unreliableCheck(rate, len(one.relapses) > 0))
 	}
+}
 
+// unreliableCheck returns the warning about endpoints that failed a share of their probes, or that flapped if it is 0.
+func unreliableCheck(rate int, relapsed bool) policy.DrillCheck {
 	text := "the endpoints were unreliable: they failed again soon after they had recovered"
 	if rate > 0 {
 		text = fmt.Sprintf("the endpoints were unreliable: up to %d%% of their probes failed", rate)
 	}
-	if len(one.relapses) > 0 {
+	if relapsed {
 		text += "; they returned to the answers and left again, and the times are those of their first departure"
 	}
-	v.Checks = append(v.Checks, policy.DrillCheck{Name: CheckFailureRate, Result: policy.CheckWarn, Text: text})
+	return policy.DrillCheck{Name: CheckFailureRate, Result: policy.CheckWarn, Text: text}
 }
 
 // partOf reports whether the incident is a relapse that a report of unreliable endpoints covers.

@@ -63,6 +63,7 @@ const (
 	Responsive = 15 // verdicts record how a target fails, and lastResort can be responsive
 	Pages      = 15 // the record of an open page lists its problems, and alerts have the label cause
 	Undrains   = 15 // the state records the drains that have just ended
+	Timeline   = 15 // the reports of single servers evict no others
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -68,3 +68,19 @@ func (s *Snapshot) Countries(c Clients) []string {
 		return cmp.Or(cmp.Compare(part[b], part[a]), cmp.Compare(a, b))
 	})
 }
+
+// CountryShares returns each country's share of the addresses that have a country.
+func (s *Snapshot) CountryShares() map[string]float64 {
+	shares, total := map[string]float64{}, 0.0
+	for _, b := range s.census.load(s.geo).countries {
+		if b.country != "" && b.addresses > 0 {
+			shares[b.country] += b.addresses
+			total += b.addresses
+		}
+	}
+
+	for country := range shares {
+		shares[country] /= total
+	}
+	return shares
+}

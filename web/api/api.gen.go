@@ -3816,7 +3816,7 @@ type FailoverCost struct {
 //
 // Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
 type FailureVerdict struct {
-	// Began When the incident began, in nanoseconds. Relapses keep it.
+	// Began When it first became unreliable, in nanoseconds. Relapses keep it.
 	Began int64 `json:"began,omitempty,omitzero"`
 
 	// Calm Since when an unreliable check has gone without a relapse, in nanoseconds.
@@ -4490,7 +4490,7 @@ type IncidentMove struct {
 	// From The region that they left, or "pool NAME".
 	From string `json:"from"`
 
-	// Share The share of the world's addresses that is in those countries, from 0 to 1. Absent without countries, and in history from release 0.5.0.
+	// Share The share of the world's addresses that is in those countries, from 0 to 1. Absent without countries.
 	Share float64 `json:"share,omitempty,omitzero"`
 
 	// To The region that they went to, or "pool NAME".
@@ -13098,7 +13098,7 @@ type ClientInterface interface {
 
 	// TestNotification Send a test notification
 	//
-	// The leader makes one attempt. Any incident or alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
+	// The leader makes one attempt. Any alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
 	//
 	// Corresponds with POST /notifications/{name}/test (the `TestNotification` operationId).
 	TestNotification(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -16461,7 +16461,7 @@ func (c *Client) PutNotification(ctx context.Context, name string, params *PutNo
 
 // TestNotification Send a test notification
 //
-// The leader makes one attempt. Any incident or alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
+// The leader makes one attempt. Any alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
 //
 // Corresponds with POST /notifications/{name}/test (the `TestNotification` operationId).
 func (c *Client) TestNotification(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {

@@ -2193,7 +2193,7 @@ type ClientWithResponsesInterface interface {
 
 	// TestNotificationWithResponse Send a test notification
 	//
-	// The leader makes one attempt. Any incident or alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
+	// The leader makes one attempt. Any alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -16956,7 +16956,7 @@ func (c *ClientWithResponses) PutNotificationWithResponse(ctx context.Context, n
 
 // TestNotificationWithResponse Send a test notification
 //
-// The leader makes one attempt. Any incident or alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
+// The leader makes one attempt. Any alert that the test opens is resolved immediately. A failed delivery also returns 200; check `status`.
 //
 // Returns a wrapper object for the known response body format(s).
 //

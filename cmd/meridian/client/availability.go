@@ -15,28 +15,35 @@ import (
 )
 
 func availabilityCommand(g *globalFlags) *cobra.Command {
-	var over string
+	var params api.GetAvailabilityParams
 	c := &cobra.Command{
 		Use:   "availability SERVICE",
 		Short: "Show for how long a service was up or down in the last 90 days",
-		Long: `Show for how long a service was up, on a fallback, with errors, down and not known.
+		Long: `Show for how long a service was up, on a fallback, with errors, down and not known,
+and for how long some of its clients were sent to servers that had failed.
 
-These are the probes' findings, as the node that you ask recorded them. Time for which
-it has no record is never counted as up. -o json has the figures of each day.`,
-		Example:           "  meridian availability www.example.com\n  meridian availability www.example.com --over 30d",
+These are the probes' findings, merged from the records of all nodes. Time that no node
+recorded is never counted as up. -o json has the figures of each day.`,
+		Example:           "  meridian availability www.example.com\n  meridian availability www.example.com --over 30d\n  meridian availability www.example.com --month 2026-01",
 		Args:              exactlyOneArg("SERVICE", "such as www.example.com"),
 		ValidArgsFunction: completeArgs(g, kindNames("services")),
-		RunE:              func(cmd *cobra.Command, args []string) error { return showAvailability(cmd, g, args[0], over) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if params.Month != "" && !cmd.Flags().Changed("over") {
+				params.Over = ""
+			}
+			return showAvailability(cmd, g, args[0], params)
+		},
 	}
 
-	c.Flags().StringVar(&over, "over", "90d", "the period before now")
+	c.Flags().StringVar(&params.Over, "over", "90d", "the period before now")
+	c.Flags().StringVar(&params.Month, "month", "", "a calendar month in UTC, such as 2026-01")
 	return c
 }
 
-// showAvailability prints a service's availability over a period before now.
-func showAvailability(cmd *cobra.Command, g *globalFlags, service, over string) error {
+// showAvailability prints a service's availability.
+func showAvailability(cmd *cobra.Command, g *globalFlags, service string, params api.GetAvailabilityParams) error {
 	get := func(ctx context.Context, conn *apiClient) (*http.Response, error) {
-		return conn.GetAvailability(ctx, strings.TrimPrefix(service, "service/"), &api.GetAvailabilityParams{Over: over})
+		return conn.GetAvailability(ctx, strings.TrimPrefix(service, "service/"), &params)
 	}
 	return callAndPrint(cmd, g, get, printAvailability)
 }
@@ -50,6 +57,7 @@ func printAvailability(out io.Writer, v api.Availability) {
 		percent := math.Floor(*t.Available*1e5) / 1e3 // so that any downtime shows
 		fmt.Fprintf(out, "%s was available for %s%% of the known time (%s).\n", v.Service, formatFloat(percent), known)
 	}
+	printFailoverCost(out, t.Failovers)
 
 	var bar []byte
 	for _, day := range v.Days {
@@ -64,12 +72,35 @@ func printAvailability(out io.Writer, v api.Availability) {
 		{"x", "down", secondsText(t.Down)},
 		{".", "not known", secondsText(t.Unknown)},
 	})
-	fmt.Fprintf(out, "\nThese are the probes' findings, as %s recorded them; another node may know more.\n", v.Node)
-	fmt.Fprintln(out, "They leave out the errors before a failure is detected, and until cached answers expire.")
+
+	fmt.Fprintln(out, "\nThese are the probes' findings. The percentage leaves out detection and cached answers.")
+	if t.Unconfirmed > 0 {
+		fmt.Fprintf(out, "For %s no node was up to date, so that time comes from those that were running.\n", secondsText(t.Unconfirmed))
+	}
+	printMissingRecords(out, v.Missing)
 	fmt.Fprintf(out, "For failures, run: meridian incidents %s. For drains and drills: meridian audit\n", ShellQuote(v.Service))
 }
 
-// daySign returns the sign of a day's worst state. A restart does not make a day unknown, but a longer gap does.
+// printFailoverCost prints for how long clients were sent to failed servers. c is nil if that was not measured.
+func printFailoverCost(out io.Writer, c *api.FailoverCost) {
+	if c == nil {
+		fmt.Fprintln(out, "The time in which clients were sent to failed servers was not measured.")
+		return
+	}
+
+	text := func(seconds float64) string {
+		if c.AtLeast && seconds > 0 {
+			return "at least " + secondsText(seconds)
+		}
+		return secondsText(seconds)
+	}
+	fmt.Fprintf(out, "Some clients were sent to a failed pool for %s, and to single failed servers for %s.\n", text(c.Pools), text(c.Servers))
+	if c.NotMeasured > 0 {
+		fmt.Fprintf(out, "That was not measured for %s of the known time.\n", secondsText(c.NotMeasured))
+	}
+}
+
+// daySign returns the sign of a day's worst known state.
 func daySign(day api.AvailabilityPeriod) byte {
 	switch {
 	case day.Down > 0:
@@ -78,7 +109,7 @@ func daySign(day api.AvailabilityPeriod) byte {
 		return '!'
 	case day.Fallback > 0:
 		return '~'
-	case day.Up > 99*day.Unknown:
+	case day.Up > 0:
 		return '='
 	}
 	return '.'

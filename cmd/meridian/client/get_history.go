@@ -22,7 +22,7 @@ func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args 
 	}
 
 	if name := strings.TrimPrefix(args[1], "service/"); !strings.Contains(name, "/") && strings.Contains(name, ".") {
-		return showAvailability(cmd, g, name, period.String())
+		return showAvailability(cmd, g, name, api.GetAvailabilityParams{Over: period.String()})
 	}
 	if period == time.Duration(policy.HistorySpan) {
 		period -= time.Minute // the start must still be in range when the node reads it

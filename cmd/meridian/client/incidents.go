@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -29,7 +31,8 @@ func incidentsCommand(g *globalFlags) *cobra.Command {
 ended. Drains and drills are not incidents; meridian audit lists those.
 
 With an ID, print sentences for a post-mortem: what failed and why, which clients were
-affected, where they went, for how long, and which change came just before.`,
+affected, where they went, for how long, and which change came just before. A timeline
+and the failed servers follow.`,
 		Example: `  meridian incidents
   meridian incidents www.example.com --since 2d --country BR
   meridian incidents i20260102-030405`,
@@ -97,8 +100,37 @@ func printIncidents(out io.Writer, list api.IncidentList) {
 	if list.More {
 		fmt.Fprintln(out, "There are older ones; use --until or --limit.")
 	}
-	if len(list.Missing) > 0 {
-		fmt.Fprintf(out, "The records of %s could not be read.\n", strings.Join(list.Missing, ", "))
+	printMissingRecords(out, list.Missing)
+}
+
+// printMissingRecords names the nodes that could not be asked for their history, if there are any.
+func printMissingRecords(out io.Writer, nodes []string) {
+	if len(nodes) > 0 {
+		fmt.Fprintf(out, "The records of %s could not be read.\n", strings.Join(nodes, ", "))
+	}
+}
+
+// printTimeline prints the events of an incident under their dates, and its servers.
+func printTimeline(out io.Writer, v api.Incident) {
+	var date string
+	for _, e := range v.Timeline {
+		if day := e.At.UTC().Format(time.DateOnly); day != date {
+			date = day
+			fmt.Fprintf(out, "\nTimeline of %s, in UTC:\n", date)
+		}
+		fmt.Fprintf(out, "  %s  %s\n", e.At.UTC().Format(time.TimeOnly), escape(e.Text))
+	}
+
+	var rows [][]string
+	for _, s := range v.Servers[:min(len(v.Servers), 20)] {
+		rows = append(rows, []string{strings.TrimPrefix(s.Endpoint, "endpoint/"), orDash(s.Region), fmt.Sprint(s.Failures), orDash(s.Error)})
+	}
+	if len(rows) > 0 {
+		fmt.Fprintln(out)
+		printTable(out, []string{"SERVER", "REGION", "FAILURES", "ERROR"}, rows)
+	}
+	if v.ServerCount > len(rows) {
+		fmt.Fprintf(out, "and %d more\n", v.ServerCount-len(rows))
 	}
 }
 
@@ -107,16 +139,12 @@ func printIncident(out io.Writer, v api.Incident) {
 	for _, sentence := range v.Summary {
 		fmt.Fprintln(out, escape(sentence))
 	}
+	printTimeline(out, v)
 
 	fmt.Fprintf(out, "\nServices: %s\n", shortListOf(v.Services, v.ServiceCount))
-	var moves []string
-	for _, e := range v.Effects {
-		for _, m := range e.Moves {
-			line := fmt.Sprintf("From %s to %s: %s", m.From, m.To, strings.Join(m.Countries, " "))
-			if len(m.Countries) > 0 && !slices.Contains(moves, line) {
-				moves = append(moves, line)
-				fmt.Fprintln(out, strings.Join(wrapText(line, 100), "\n  "))
-			}
+	for _, m := range v.Moves {
+		if len(m.Countries) > 0 {
+			fmt.Fprintf(out, "From %s to %s: %s\n", m.From, m.To, shortListOf(m.Countries, len(m.Countries)))
 		}
 	}
 
@@ -126,7 +154,8 @@ func printIncident(out io.Writer, v api.Incident) {
 	if len(v.Reports) == 0 {
 		fmt.Fprintln(out, "Timings: none. They appear when a failover is over and its TTL window has closed.")
 	}
-	fmt.Fprintf(out, "Recorded by %s.\n", v.Node)
+	fmt.Fprintf(out, "Recorded by %s.\n", cmp.Or(strings.Join(v.Nodes, ", "), v.Node))
+	printMissingRecords(out, v.Missing)
 }
 
 // timingsText lists the measured parts of a failover. o may be nil.

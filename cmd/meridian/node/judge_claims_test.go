@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -102,8 +103,16 @@ func (j *simJudge) checkReports() {
 
 		var targets []*simEndpoint
 		for _, e := range j.endpoints {
-			if slices.Contains(r.Targets, e.String()) || slices.Contains(r.Targets, "region/r"+string(rune('0'+e.region))) {
+			names := []string{e.String(), "pool/" + e.pool.name, "region/r" + string(rune('0'+e.region))}
+			if slices.ContainsFunc(names, func(name string) bool { return slices.Contains(r.Targets, name) }) {
 				targets = append(targets, e)
+			}
+		}
+
+		for i, v := range j.servers {
+			since := j.history[j.moment(cmp.Or(r.At.First, r.At.Decided)):]
+			if strings.HasPrefix(r.ID, "f") && slices.Contains(r.Missing, v.name) && !slices.ContainsFunc(since, func(m simMoment) bool { return !m.led[i] }) {
+				j.fault("report of nodes", "%s says that %s missed the decision, but it followed the leader throughout", r.ID, v.name)
 			}
 		}
 

@@ -22,6 +22,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
@@ -191,7 +192,9 @@ func (j *simJudge) lead(v *simVantage) {
 	j.duties.Promote = func(context.Context) error { return nil } // simLog replaces Raft
 	j.duties.RollCookies = func(context.Context) {}               // the nodes have no cluster key
 	j.duties.Begin()
-	j.steps = slices.Concat(j.duties.Steps(), drills.NewRunner(term, simDrillEnv{v.drillEnv}).Steps())
+	runner := drills.NewRunner(term, simDrillEnv{v.drillEnv})
+	runner.Incidents = v.incidents
+	j.steps = slices.Concat(j.duties.Steps(), runner.Steps())
 	j.steps = append(j.steps, timing.Step{Interval: hostnames.ResolveInterval, Do: func(ctx context.Context) { v.hostnames.CommitResolutions(ctx, term) }})
 }
 
@@ -256,6 +259,8 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 		reply = to.freshness.Exchange(from.name, in.(freshness.Progress))
 	case island.Call:
 		reply = to.island.Exchange(from.name, in.(island.Message))
+	case incidents.CallPages:
+		reply = to.incidents.Pages(from.name, in.(incidents.PagesRequest))
 	case "window":
 		reply = to.windows.LocalWindows(ctx, in.(window.Request))
 	case "settle":
@@ -331,7 +336,7 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	n.breakGlass = &breakglass.Controller{Now: time.Now}
 	n.connectCluster()
 	n.connectReporting()
-	v.steps = n.steps()
+	v.steps = append(n.steps(), n.incidents.Steps()...)
 	n.confirmer.CatchingUp = func() bool { return false } // simLog replaces Raft
 	n.peers.Call = func(ctx context.Context, addr, name string, in, out any) error {
 		return j.handleCall(ctx, v, addr, name, in, out)

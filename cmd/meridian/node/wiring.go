@@ -81,7 +81,6 @@ func (n *Node) openRecorder() {
 		Initial: n.journal.Initial,
 		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
 			n.telemetry.metrics.ObserveSnapshot(s, at, failovers)
-			n.incidents.NotePublished(s)
 		},
 	}
 }
@@ -114,13 +113,6 @@ func (n *Node) connectReporting() {
 		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, Vantage: n.vantage,
 		Snapshot: served, Local: n.publisher.LocalInputs, RecentChanges: n.events.RecentChanges,
 	}
-	n.incidents = incidents.New(incidents.Deps{
-		Node: n.cfg.Node, Dir: n.dir.Path(datadir.HistoryDir), Log: n.log, Peers: n.peers, State: n.State, Snapshot: served, Yield: n.yield,
-		ClockAhead: n.members.ClockAhead,
-		Logs:       n.requests.Logs,
-		Current:    func() bool { return n.freshness.Lag().For == 0 },
-		CutOff:     func() bool { return n.freshness.Behind() > 0 },
-	})
 	n.windows = &window.Service{
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
 		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.stateAge, Started: n.started, ClockAhead: n.members.ClockAhead,
@@ -132,6 +124,16 @@ func (n *Node) connectReporting() {
 		Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,
 		Logs: n.requests.Logs,
 	}
+	n.incidents = incidents.New(incidents.Deps{
+		Node: n.cfg.Node, Dir: n.dir.Path(datadir.HistoryDir), Log: n.log, Peers: n.peers, State: n.State, Snapshot: served, Yield: n.yield,
+		ClockAhead: n.members.ClockAhead,
+		Onset:      n.drillEnv.FailureOnset,
+		Departures: n.drillEnv.Departures,
+		Logs:       n.requests.Logs,
+		Current:    func() bool { return n.freshness.Lag().For == 0 },
+		CutOff:     func() bool { return n.freshness.Behind() > 0 },
+	})
+	n.recorder.Tracker.OnRemovals = n.incidents.NoteSwap
 	n.backups = &datadir.BackupScheduler{
 		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal, Log: n.log,
 		Audit: func(a auditlog.LocalEntry) error { return n.breakGlass.Note(a) },
@@ -179,6 +181,8 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle(freshness.Call, rpc.JSONHandler(n.freshness.Exchange))
 	n.port.Handle(island.Call, rpc.JSONHandler(n.island.Exchange))
 	n.port.Handle(incidents.Call, rpc.JSONHandler(n.incidents.Local))
+	n.port.Handle(incidents.CallPages, rpc.JSONHandler(n.incidents.Pages))
+	n.port.Handle(incidents.CallStates, rpc.JSONHandler(n.incidents.States))
 	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))
 	n.port.Handle("settle", n.confirmer.HandleConfirm)
 	n.port.Handle(dnsreach.CallAnswers, n.dnsReach.HandleAnswers)

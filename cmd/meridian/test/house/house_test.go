@@ -189,7 +189,7 @@ var allowedImports = map[string][]string{
 	component + "find":       {"policy"},
 	component + "freshness":  {"policy", component + "rpc"},
 	component + "hostnames":  {"policy", "policy/change", "policy/health", "cmd/meridian/internal/resolver", component + "find", component + "leader", component + "rpc", component + "timing", component + "vantage"},
-	component + "incidents":  {"policy", "policy/assess", "policy/drill", "policy/snapshot", "web/api", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/history", component + "find", component + "rpc", component + "timing"},
+	component + "incidents":  {"policy", "policy/assess", "policy/drill", "policy/snapshot", "policy/steer", "policy/wording", "web/api", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/history", component + "find", component + "rpc", component + "timing", component + "window"},
 	component + "island":     {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "datadir", component + "find", component + "freshness", component + "rpc", component + "vantage"},
 	component + "leader":     {"dnsserver", "policy", "policy/change", "policy/health", "policy/shed", "policy/snapshot", "probes", "cmd/meridian/node/cadence", component + "datadir", component + "timing", component + "vantage"},
 	component + "membership": {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},

@@ -26,9 +26,9 @@ func (env *ClusterEnv) onStateClock() func(time.Time) time.Time {
 	}
 }
 
-// LastFailover is like the method of [Windows], but on the state's clock.
-func (env *ClusterEnv) LastFailover() time.Time {
-	return env.onStateClock()(env.Windows.LastFailover())
+// LastPromotion is like the method of [Windows], but on the state's clock.
+func (env *ClusterEnv) LastPromotion() time.Time {
+	return env.onStateClock()(env.Windows.LastPromotion())
 }
 
 // Departures is like the method of [Windows], but on the state's clock.

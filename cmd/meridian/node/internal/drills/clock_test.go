@@ -15,7 +15,7 @@ type windowsAt struct {
 	at time.Time
 }
 
-func (w windowsAt) LastFailover() time.Time { return w.at }
+func (w windowsAt) LastPromotion() time.Time { return w.at }
 
 func (w windowsAt) Departures(context.Context) policy.Departures {
 	return policy.Departures{
@@ -33,8 +33,8 @@ func TestDeparturesIgnoreTheLeadersWallClock(t *testing.T) {
 	right := windowsAt{at: time.Unix(1000, 0)}
 	for _, ahead := range []time.Duration{7 * time.Minute, -time.Hour} {
 		env := &ClusterEnv{Windows: windowsAt{at: right.at.Add(ahead)}, ClockAhead: func() time.Duration { return ahead }}
-		if got := env.Departures(t.Context()); !reflect.DeepEqual(got, right.Departures(t.Context())) || !env.LastFailover().Equal(right.at) {
-			t.Errorf("%v ahead: %+v, last at %v", ahead, got, env.LastFailover())
+		if got := env.Departures(t.Context()); !reflect.DeepEqual(got, right.Departures(t.Context())) || !env.LastPromotion().Equal(right.at) {
+			t.Errorf("%v ahead: %+v, last at %v", ahead, got, env.LastPromotion())
 		}
 	}
 }

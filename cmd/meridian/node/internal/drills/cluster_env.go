@@ -42,7 +42,7 @@ type ClusterEnv struct {
 type Windows interface {
 	AcrossNodes(ctx context.Context, q policy.WindowQuery) policy.Window
 	Departures(ctx context.Context) policy.Departures
-	LastFailover() time.Time
+	LastPromotion() time.Time
 }
 
 func (env *ClusterEnv) served() *snapshot.Snapshot { return env.Snapshot() }

@@ -1,6 +1,7 @@
 package drills
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"time"
@@ -8,12 +9,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// failureOnset returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it
-// begin.
-func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decided int64) (first int64) {
+// FailureOnset returns when the first probe failed in the failure that led to a decision, or 0 if no vantage saw it
+// begin, and the latest error of a probe.
+func (env *ClusterEnv) FailureOnset(ctx context.Context, endpoint string, decided int64) (first int64, why string) {
 	h, err := env.Evidence(ctx, endpoint)
 	if err != nil || h.Unreliable != "" { // the latest samples do not show when intermittent failures began
-		return 0
+		return 0, ""
 	}
 
 	ahead := decided - env.onStateClock()(time.Unix(0, decided)).UnixNano() // samples are dated by the wall clock
@@ -24,11 +25,26 @@ func (env *ClusterEnv) failureOnset(ctx context.Context, endpoint string, decide
 			at -= ahead
 		}
 		if c.Verdict.Since == decided {
-			return at
+			return at, lastError(c.Samples)
 		}
+
+		why = cmp.Or(why, lastError(c.Samples))
 		first = max(first, at) // another check may have been failing for long without effect
 	}
-	return first
+	return first, why
+}
+
+// lastError returns the error of the newest sample that failed, or "".
+func lastError(vantages []policy.VantageSamples) string {
+	var last policy.SampleView
+	for _, v := range vantages {
+		for _, e := range v.Samples {
+			if !e.OK && !e.Refused && e.At.After(last.At) {
+				last = e
+			}
+		}
+	}
+	return last.Error
 }
 
 // onset returns the earliest start of a failure that is within two intervals of the median over vantages.

@@ -13,10 +13,10 @@ import (
 
 // Incidents knows what real failures did to clients.
 type Incidents interface {
-	// Explain adds the effect on clients to the report of a failover. It returns false if the report should wait.
-	Explain(ctx context.Context, v *policy.EvacuationReport, now int64) bool
-	// Unreported returns the report of an outage that has ended and has none, or nil.
-	Unreported(s *policy.State) *policy.EvacuationReport
+	// Reports returns the reports of incidents that are due, and reports whether others will be.
+	Reports(ctx context.Context) (due []policy.EvacuationReport, pending bool)
+	// Explain adds to the report of a promotion the incident in which the old primary failed, if there is one.
+	Explain(v policy.EvacuationReport) policy.EvacuationReport
 }
 
 // reportDrill writes the report of a finished drill, unless it has one. A report is written only once, so it waits
@@ -45,87 +45,82 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 	d.TryCommit(ctx, change.PutReport{Report: v})
 }
 
-// ReportFailovers writes the reports of failovers that have ended. It queries the nodes only while there may be an
-// unreported one, which includes the start of a term: a new leader does not know what the others removed without it.
+// ReportFailovers writes the reports of the failovers and promotions that are over.
 func (d *Runner) ReportFailovers(ctx context.Context) {
-	defer d.reportOutage(ctx)
+	if d.Incidents != nil && d.State().Feature >= feature.Drill {
+		d.reportPromotions(ctx)
+		d.reportIncidents(ctx)
+	}
+}
 
-	newest := d.env.LastFailover()
+// reportIncidents writes the reports of incidents, with the safety rules that took effect while they were awaited.
+func (d *Runner) reportIncidents(ctx context.Context) {
+	due, pending := d.Incidents.Reports(ctx)
+	if len(due) == 0 && !pending {
+		d.rules = nil
+		return
+	}
+
+	for _, text := range d.env.activeRules() {
+		if len(d.rules) < maxNoted && !slices.ContainsFunc(d.rules, func(c policy.DrillCheck) bool { return c.Text == text }) {
+			d.rules = append(d.rules, policy.DrillCheck{Name: drill.CheckSafety, Result: policy.CheckWarn, Text: text})
+		}
+	}
+
+	checks := d.rules
+	if len(checks) == 0 {
+		checks = []policy.DrillCheck{{Name: drill.CheckSafety, Result: policy.CheckOK, Text: "no safety rule was seen to intervene"}}
+	}
+	for _, v := range due {
+		v.Checks = slices.Concat(checks, v.Checks)
+		d.putFailover(ctx, v)
+	}
+}
+
+// reportPromotions writes the reports of promotions, which need not stem from a failure. It queries the nodes only while
+// there may be an unreported one, which includes the start of a term.
+func (d *Runner) reportPromotions(ctx context.Context) {
+	newest := d.env.LastPromotion()
 	s := d.State() // read second, so that it includes the decision behind newest
-	if s.Feature < feature.Drill || (d.idle && !newest.After(d.reportedUpTo)) {
+	if d.idle && !newest.After(d.reportedUpTo) {
 		return
 	}
 
 	all := d.env.Departures(ctx)
-	d.collectFailureFacts(ctx, &all)
-	d.noted.NoteUnreliable(s, d.Clock())
-	due, pending := drill.Failovers(s, all, d.noted, d.Clock())
-
-	promoted, open := drill.Promotions(s, all, d.Clock())
-	for i := range promoted {
-		d.noted.AddFirstFailure(&promoted[i])
-	}
-
-	due = append(due, promoted...)
-	pending = pending || open || (len(all.Missing) > 0 && time.Since(d.began) < missingNodeWait)
-	for _, v := range due {
-		if len(all.Missing) > 0 && v.Result == "recovered" && d.Clock()-v.At.Ended < int64(missingNodeWait) {
-			continue
-		}
-		if d.Incidents != nil && !d.Incidents.Explain(ctx, &v, d.Clock()) {
-			continue
-		}
-		d.TryCommit(ctx, change.PutReport{Report: d.addTail(ctx, d.addResidualTraffic(ctx, v, v.Targets), v.Targets)})
-	}
-
-	d.idle = len(due) == 0 && !pending
-	if d.idle {
-		d.reportedUpTo, d.noted = newest, drill.FailureNotes{}
-	}
-}
-
-// reportOutage writes the report of an outage that no failover's report covers. While one of those is still to come, it
-// waits for up to outageWait.
-func (d *Runner) reportOutage(ctx context.Context) {
-	const outageWait = 2 * time.Minute
-
-	s := d.State()
-	if d.Incidents == nil || s.Feature < feature.Drill {
-		return
-	}
-	if v := d.Incidents.Unreported(s); v != nil && (d.idle || d.Clock()-v.At.Ended > int64(outageWait)) {
-		d.TryCommit(ctx, change.PutReport{Report: *v})
-	}
-}
-
-// collectFailureFacts records facts that are available only while a failure lasts: when it began, and which safety
-// rules took effect.
-func (d *Runner) collectFailureFacts(ctx context.Context, all *policy.Departures) {
-	if len(all.Items) == 0 {
-		return
-	}
-	if d.noted.Local == nil {
-		d.noted.Local = map[string]int64{}
-	}
-
-	d.noted.NoteOnsets(all, d.reportedUpTo, func(endpoint string, decided int64) int64 { return d.env.failureOnset(ctx, endpoint, decided) })
-
 	for _, gone := range all.Items {
-		if gone.Cause != policy.DepartureIsland {
-			continue
-		}
-
-		key := drill.LocalKey(&gone)
-		if _, known := d.noted.Local[key]; !known && gone.PublishedAt.After(d.reportedUpTo) && len(d.noted.Local) < maxNotedFailures {
-			d.noted.Local[key] = d.env.failureOnset(ctx, gone.Endpoint, gone.PublishedAt.UnixNano())
+		key := promotion{gone.Endpoint, gone.DecidedAt.UnixNano()}
+		_, known := d.onsets[key]
+		if !known && gone.Cause == policy.DeparturePromotion && gone.DecidedAt.After(d.reportedUpTo) && len(d.onsets) < maxNoted {
+			d.onsets[key], _ = d.env.FailureOnset(ctx, key.endpoint, key.decided)
 		}
 	}
 
-	for _, text := range d.env.activeRules() {
-		if len(d.noted.Rules) < maxNotedFailures && !slices.Contains(d.noted.Rules, text) {
-			d.noted.Rules = append(d.noted.Rules, text)
-		}
+	due, pending := drill.Promotions(s, all, d.Clock())
+	for _, v := range due {
+		noted := drill.FailureNotes{First: map[int64]int64{v.At.Decided: d.onsets[promotion{v.Targets[0], v.At.Decided}]}}
+		noted.AddFirstFailure(&v)
+		d.putFailover(ctx, d.Incidents.Explain(v))
 	}
+
+	d.idle = len(due) == 0 && !pending && (len(all.Missing) == 0 || time.Since(d.began) >= missingNodeWait)
+	if d.idle {
+		d.reportedUpTo = newest
+		clear(d.onsets)
+	}
+}
+
+// A promotion is identified by the old primary and the time of the decision.
+type promotion struct {
+	endpoint string
+	decided  int64
+}
+
+// putFailover stores the report of a failover, with the traffic of the endpoints that left the answers.
+func (d *Runner) putFailover(ctx context.Context, v policy.EvacuationReport) {
+	if len(v.Nodes) > 0 {
+		v = d.addTail(ctx, d.addResidualTraffic(ctx, v, v.Targets), v.Targets)
+	}
+	d.TryCommit(ctx, change.PutReport{Report: v})
 }
 
 // addResidualTraffic adds to a report the clients that still came after its TTL window had closed.

@@ -26,7 +26,7 @@ func (w envWithMissingNode) Departures(context.Context) (d policy.Departures) {
 	return d
 }
 
-func (w envWithMissingNode) LastFailover() time.Time { return time.Time{} }
+func (w envWithMissingNode) LastPromotion() time.Time { return time.Time{} }
 
 // A report is written only once, so it waits for a restarting node, but not forever.
 func TestReportWaitsForNodes(t *testing.T) {

@@ -22,7 +22,7 @@ const (
 	failureTick    = time.Second     // vantages forget when a failure began soon after it ends
 	requestTimeout = 3 * time.Minute // for one preflight, window or webhook request
 
-	maxNotedFailures = 50 // the most onsets in island mode, and safety rules, noted for one report
+	maxNoted = 50 // the most onsets of promotions, and safety rules, that are noted for reports
 )
 
 // Env is everything outside the state that drills and their reports depend on.
@@ -38,17 +38,17 @@ type Env interface {
 	// windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
 	// reached. The change removes the drill's targets from the answers or, if back is set, restores them.
 	windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, nodes []string, err error)
-	// LastFailover returns when an endpoint last left this node's answers because it was found down or another was
-	// promoted, or the zero time.
-	LastFailover() time.Time
+	// LastPromotion returns when an endpoint last left this node's answers because another was promoted, or the zero time.
+	LastPromotion() time.Time
 	// Departures returns the endpoints that recently left the nodes' answers.
 	Departures(ctx context.Context) policy.Departures
 	// residual returns the clients that were observed at the endpoints between two times.
 	residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals
 	// tail returns the traffic that a query selects, or nil if there is no data.
 	tail(ctx context.Context, q tail.Query) *tail.Curve
-	// failureOnset returns when the first probe failed in the failure that led to a verdict, or 0 if that is unknown.
-	failureOnset(ctx context.Context, endpoint string, decided int64) int64
+	// FailureOnset returns when the first probe failed in the failure that led to a verdict, or 0 if that is unknown,
+	// and the probes' error.
+	FailureOnset(ctx context.Context, endpoint string, decided int64) (first int64, why string)
 	// activeRules describes the safety rules for automation that are taking effect.
 	activeRules() []string
 	// callStepWebhook calls the webhook of a step, and returns its HTTP status.
@@ -61,10 +61,11 @@ type Runner struct {
 	Incidents Incidents // may be nil
 
 	env          Env
-	reportedUpTo time.Time          // failovers up to this time have been reported
-	noted        drill.FailureNotes // facts collected about failovers that are not reported yet
-	began        time.Time          // start of the leader's term
-	idle         bool               // the last check found no failover to report, now or later
+	reportedUpTo time.Time           // promotions up to this time have been reported
+	onsets       map[promotion]int64 // the first failed probes before later ones
+	rules        []policy.DrillCheck // the safety rules that took effect in failovers that are not reported yet
+	began        time.Time           // start of the leader's term
+	idle         bool                // the last check found no promotion to report, now or later
 
 	// Tick owns these.
 	assessed assessment
@@ -89,7 +90,7 @@ const missingNodeWait = 15 * time.Second
 
 // NewRunner returns a runner for a term that starts now.
 func NewRunner(term *leader.Term, env Env) *Runner {
-	return &Runner{Term: term, env: env, began: time.Now(), running: map[taskKey]bool{}}
+	return &Runner{Term: term, env: env, began: time.Now(), onsets: map[promotion]int64{}, running: map[taskKey]bool{}}
 }
 
 // Run advances drills and reports failovers until ctx is done.

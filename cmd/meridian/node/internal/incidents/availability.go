@@ -1,8 +1,14 @@
 package incidents
 
 import (
+	"context"
+	"slices"
+	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -10,59 +16,173 @@ import (
 
 const day = 24 * time.Hour
 
-// A tally holds the time that a service spent in each state.
-type tally map[assess.State]time.Duration
+// stateSpans holds the times that a service spent in each state.
+type stateSpans map[assess.State]spans
 
-// render returns the tally of a period in its API form. Whatever it does not account for is unknown.
-func (t tally) render(from, to time.Time) api.AvailabilityPeriod {
-	working := t[assess.StateUp] + t[assess.StateFallback]
-	known := working + t[assess.StateDegraded] + t[assess.StateDown]
-	p := api.AvailabilityPeriod{
-		From: from, To: to, Up: t[assess.StateUp].Seconds(), Fallback: t[assess.StateFallback].Seconds(),
-		Degraded: t[assess.StateDegraded].Seconds(), Down: t[assess.StateDown].Seconds(), Unknown: (to.Sub(from) - known).Seconds(),
+// statesOf returns this node's record of a service in a span, apart by whether its recorder was up to date.
+func (r *Recorder) statesOf(service string, within span) (current, behind stateSpans, err error) {
+	found := map[bool]stateSpans{false: {}, true: {}}
+	err = r.states.All(service, func(state string, behind bool, p policy.Period) {
+		s, list := span{max(within.From, nanos(p.From)), min(within.To, nanos(p.To))}, found[behind][assess.State(state)]
+		switch last := len(list) - 1; {
+		case s.length() == 0:
+		case last >= 0 && list[last].To == s.From:
+			list[last].To = s.To
+		default:
+			found[behind][assess.State(state)] = append(list, s)
+		}
+	})
+	return found[false], found[true], err
+}
+
+// A tally holds the merged times of one service.
+type tally struct {
+	states      stateSpans // these never overlap
+	known       spans
+	unconfirmed spans
+
+	pools, servers spans // when clients were sent to failed ones
+	undated        spans // the parts of those that began earlier than is known
+	unmeasured     spans
+}
+
+// tallyStates merges the nodes' records of a service's states as merge does, and adds the outages of its incidents.
+func (st *story) tallyStates(service string, records []statesReply) *tally {
+	all, confirmed := stateSpans{}, slices.Clone(st.current)
+	for _, one := range records {
+		for state, list := range one.Current {
+			all[state], confirmed = append(all[state], list...), append(confirmed, list...)
+		}
 	}
-	if known > 0 {
-		p.Available = new(float64(working) / float64(known))
+
+	confirmed = unite(confirmed)
+	for _, one := range records {
+		for state, list := range one.Behind {
+			for _, s := range unite(list) {
+				all[state] = append(all[state], confirmed.gapsIn(s)...)
+			}
+		}
+	}
+
+	for _, p := range st.believed {
+		switch {
+		case p.Kind != kindEffect, !fails(p.State), !has(p.Services, service):
+		case p.Incident == "":
+			all[p.State] = append(all[p.State], p.span)
+		case p.Lasted >= p.length()-skew: // release 0.5.0 recorded no states without a leader
+			all[p.State] = append(all[p.State], confirmed.gapsIn(p.span)...)
+		}
+	}
+
+	t := &tally{states: stateSpans{}}
+	for _, state := range slices.Backward(severity) {
+		t.states[state] = unite(all[state]).without(t.known)
+		t.known = unite(append(t.known, t.states[state]...))
+	}
+	t.unconfirmed = t.known.without(confirmed)
+	return t
+}
+
+// addCost adds the times in which some clients of a service were sent to failed servers. Periods before forgotten may
+// have been evicted.
+func (t *tally) addCost(st *story, service string, forgotten int64) {
+	var dated []span
+	for _, p := range st.believed {
+		if (p.Kind != kindServed && p.Kind != kindCached) || p.Late || !has(p.Services, service) {
+			continue
+		}
+
+		s := span{p.From, earliest(p.To, p.Closes)}
+		switch {
+		case p.Onset && p.First != 0:
+			s.From = min(s.From, p.First)
+			dated = append(dated, s)
+		case p.Onset:
+			s.From = min(s.From, p.Since)
+			t.undated = append(t.undated, span{s.From, s.From + 1})
+		}
+
+		if p.Whole {
+			t.pools = append(t.pools, s)
+		} else {
+			t.servers = append(t.servers, s)
+		}
+	}
+
+	t.pools = unite(t.pools)
+	t.servers = unite(t.servers).without(t.pools)
+	t.undated = unite(t.undated).without(unite(dated))
+	t.unmeasured = t.known.without(st.measured.within(span{forgotten, forever}))
+}
+
+// render returns the tally of a span in its API form. Whatever it does not account for is unknown.
+func (t *tally) render(s span) api.AvailabilityPeriod {
+	in := func(set spans) float64 { return time.Duration(set.within(s).length()).Seconds() }
+	p := api.AvailabilityPeriod{
+		From: clockTime(s.From), To: clockTime(s.To), Up: in(t.states[assess.StateUp]), Fallback: in(t.states[assess.StateFallback]),
+		Degraded: in(t.states[assess.StateDegraded]), Down: in(t.states[assess.StateDown]),
+		Unknown: in(spans{s}.without(t.known)), Unconfirmed: in(t.unconfirmed),
+	}
+	if working := p.Up + p.Fallback; in(t.known) > 0 {
+		p.Available = new(working / (working + p.Degraded + p.Down))
+	}
+
+	cost := api.FailoverCost{Pools: in(t.pools), Servers: in(t.servers), NotMeasured: in(t.unmeasured), AtLeast: in(t.undated) > 0}
+	if cost.NotMeasured < in(t.known) || cost.Pools+cost.Servers > 0 {
+		p.Failovers = &cost
 	}
 	return p
 }
 
-// Availability returns this node's record of a service over a period that ends now, in total and by day in UTC. The
-// service may have been deleted since.
+// Availability returns the record of a service over a period that ends now.
 func (r *Recorder) Availability(service string, period time.Duration) (api.Availability, error) {
-	to := r.now().Truncate(time.Millisecond)
-	from := to.Add(-period).Truncate(time.Millisecond)
-	total, days := tally{}, map[int64]tally{}
-	err := r.states.Periods(service, from, to, func(state string, from, to time.Time) {
-		total[assess.State(state)] += to.Sub(from)
-		eachDay(from, to, func(number int64, from, to time.Time) {
-			if days[number] == nil {
-				days[number] = tally{}
-			}
-			days[number][assess.State(state)] += to.Sub(from)
-		})
-	})
+	to := clockTime(r.now()).Truncate(time.Millisecond)
+	return r.AvailabilityBetween(context.Background(), service, to.Add(-period), to)
+}
 
-	v := api.Availability{Service: service, Node: r.Node, Total: total.render(from, to)}
-	if err != nil {
-		return v, apierr.Errorf(apierr.Unavailable, "%s cannot read its history: %v; ask another node", r.Node, err)
+// AvailabilityBetween returns the record of a service between two times, up to now, in total and by day in UTC. It has
+// no days if none is within the time that is kept. The service may have been deleted since.
+func (r *Recorder) AvailabilityBetween(ctx context.Context, service string, from, to time.Time) (api.Availability, error) {
+	v, now := api.Availability{Service: service, Node: r.Node}, clockTime(r.now())
+	if !from.Before(now) || now.Sub(to) > history.Retention {
+		return v, nil
 	}
-	if len(total) == 0 && !r.State().Services.Has(service) {
+
+	var copying sync.WaitGroup
+	copying.Go(func() { r.copyPages(ctx, rpc.ConfirmTimeout) })
+
+	all := span{nanos(from), min(nanos(to), nanos(now))}
+	req := StatesRequest{Service: service, Spans: []span{all}}
+	nodes := append(r.otherNodes(), policy.Member{ID: r.Peers.Self(), Node: r.Node})
+	replies := rpc.Broadcast(ctx, r.Peers, nodes, rpc.ConfirmTimeout, CallStates, req, func(context.Context) (statesReply, error) {
+		return r.States("", req), nil
+	})
+	copying.Wait()
+
+	var records []statesReply
+	for _, reply := range replies {
+		if reply.Err != nil || reply.Value.Problem != "" {
+			v.Missing = append(v.Missing, reply.Node)
+		} else if len(reply.Value.Current)+len(reply.Value.Behind) > 0 {
+			records = append(records, reply.Value)
+		}
+	}
+	slices.Sort(v.Missing)
+
+	if len(v.Missing) == len(nodes) {
+		return v, apierr.Errorf(apierr.Unavailable, "%s cannot read its history: %s; ask another node", r.Node, replies[len(nodes)-1].Value.Problem)
+	}
+	if len(records) == 0 && !r.State().Services.Has(service) {
 		return v, apierr.Errorf(apierr.NotFound, "there is no service %q, and %s has no record of one in this period", service, r.Node)
 	}
 
-	eachDay(from, to, func(number int64, from, to time.Time) { v.Days = append(v.Days, days[number].render(from, to)) })
-	return v, nil
-}
+	st := r.archive.story()
+	t := st.tallyStates(service, records)
+	t.addCost(st, service, max(r.archive.forgottenUpTo(), nanos(now.Add(-history.Retention))-minute))
 
-// eachDay splits a period at each midnight in UTC, and visits the parts with the numbers of their days.
-func eachDay(from, to time.Time, visit func(number int64, from, to time.Time)) {
-	for from.Before(to) {
-		end := from.Truncate(day).Add(day)
-		if end.After(to) {
-			end = to
-		}
-		visit(from.UnixNano()/int64(day), from, end)
-		from = end
+	v.Total = t.render(all)
+	for at := nanos(from.Truncate(day)); at < all.To; at += int64(day) {
+		v.Days = append(v.Days, t.render(span{max(at, all.From), min(at+int64(day), all.To)}))
 	}
+	return v, nil
 }

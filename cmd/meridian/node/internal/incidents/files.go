@@ -1,31 +1,35 @@
 package incidents
 
 import (
-	"encoding/json"
+	"crypto/sha256"
+	"fmt"
+	"maps"
 	"os"
+	"path/filepath"
 	"slices"
-	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 )
 
 const (
-	maxRecords = 2000
-	maxBytes   = 16 << 20
-	// saveInterval is how often an open incident is saved while only its duration changes. A young one is saved sooner.
-	saveInterval = time.Minute
+	// saveInterval is how often a node renews its head while only its time changes.
+	saveInterval = minute
+	headFile     = "head"
 )
 
-// load reads the incidents of earlier runs. It removes files that a crash has left incomplete.
-func (r *Recorder) load() {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// path returns the path of a file in the directory of the pages.
+func (r *Recorder) path(name string) string { return filepath.Join(r.Dir, "periods", name) }
 
+// fileName returns the file of a page other than the node's own head. Names come from other nodes, so it is a hash.
+func fileName(page string) string { return fmt.Sprintf("%.12x.json.gz", sha256.Sum256([]byte(page))) }
+
+// load reads the pages of earlier runs. It removes files that a crash has left incomplete.
+func (r *Recorder) load() {
 	r.logFailure(os.MkdirAll(r.path(""), 0o700))
-	files, err := os.ReadDir(r.path("")) // sorted by name, and so by time
+	files, err := os.ReadDir(r.path(""))
 	r.logFailure(err)
 
+	var own *page
 	for _, file := range files {
 		path := r.path(file.Name())
 		data, err := os.ReadFile(path)
@@ -34,41 +38,69 @@ func (r *Recorder) load() {
 			continue
 		}
 
-		one := &record{size: len(data)}
-		if json.Unmarshal(data, one) != nil || one.fileName() != file.Name() || len(one.Effects) == 0 {
-			r.Log.Warn("removing the damaged record of an incident", "file", path)
+		switch p, err := decodePage(data); {
+		case err == nil && file.Name() == headFile && p.Head != nil:
+			own = p
+		case err == nil && file.Name() == fileName(p.Name):
+			r.archive.add(p)
+		default:
+			r.Log.Warn("removing a damaged file of the history", "file", path)
 			r.logFailure(os.Remove(path))
-			continue
-		}
-
-		r.tracker.records = append(r.tracker.records, one)
-		if one.Open {
-			r.tracker.interrupt(one)
 		}
 	}
+
+	r.archive.takeUnsaved()
+	if own != nil {
+		r.resume(own)
+	}
+	r.loadRecords()
 }
 
-func (r *record) fileName() string { return r.ID + ".json" }
+// resume continues from the head of the previous run, whose open periods end where they were last seen.
+func (r *Recorder) resume(old *page) {
+	t := &r.tracker
+	t.watches, t.booting = slices.Clone(old.Head.Watches), map[string]bool{}
+	for _, id := range old.Head.Booting {
+		t.booting[id] = true
+	}
+	maps.Copy(r.asked, old.Head.Asked)
+	r.ahead.Store(old.Head.Ahead)
 
-// save writes the incidents that have changed, and the open ones that were saved more than maxAge ago. It drops the oldest
-// that exceed the limits.
-func (r *Recorder) save(maxAge time.Duration) {
-	count, size := 0, 0
-	for _, one := range slices.Backward(r.tracker.records) {
-		if one.changed || (one.Open && one.Until.Sub(one.saved) > min(maxAge, one.saved.Sub(one.Began))) {
-			data, _ := json.Marshal(one) // it holds nothing that could fail
-			one.changed, one.saved, one.size = false, one.Until, len(data)
-			r.logFailure(atomicfile.WriteBytes(r.path(one.fileName()), atomicfile.Options{}, data))
-		}
-
-		count, size = count+1, size+one.size
-		if !one.Open && (count > maxRecords || size > maxBytes || r.observed.Sub(one.Until) > history.Retention) {
-			one.dropped = true
-			r.logFailure(os.Remove(r.path(one.fileName())))
+	for _, p := range old.Periods {
+		p.To, p.Cut = max(old.Head.Until, p.From+1), true
+		for _, target := range p.Targets {
+			t.interrupted[target] = true
 		}
 	}
 
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tracker.records = slices.DeleteFunc(r.tracker.records, func(one *record) bool { return one.dropped })
+	r.archive.mu.Lock()
+	r.archive.own = old.Name
+	r.archive.mu.Unlock()
+
+	next := &page{Name: old.Name, Node: old.Node, Version: old.Version + 1, Head: old.Head}
+	r.archive.add(append(closedPages(next, old.Periods), next.seal())...)
+}
+
+// save writes the pages that have changed, and removes those that exceed the limits.
+func (r *Recorder) save() {
+	own := r.archive.ownHead()
+	if r.Current() { // otherwise the clock may be wrong
+		r.archive.evict(r.now())
+	}
+
+	write := func(file string, p *page) {
+		r.logFailure(atomicfile.WriteBytes(r.path(file), atomicfile.Options{Durable: file == headFile}, p.data))
+	}
+
+	changed := r.archive.takeUnsaved()
+	for name, p := range changed {
+		if p == nil {
+			r.logFailure(os.RemoveAll(r.path(fileName(name))))
+		} else if name != own.Name {
+			write(fileName(name), p)
+		}
+	}
+	if p := changed[own.Name]; p != nil { // last, because it lacks the periods that the others have closed
+		write(headFile, p)
+	}
 }

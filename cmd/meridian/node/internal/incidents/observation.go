@@ -2,62 +2,65 @@ package incidents
 
 import (
 	"cmp"
-	"slices"
-	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// maxMoves limits the moves of one effect.
-const maxMoves = 32
-
 // An observation is one look at what the node serves.
 type observation struct {
 	snap     *snapshot.Snapshot
-	now      time.Time
-	afterGap bool // the node did not watch just before
-	cutOff   bool // the node does not follow the cluster
+	previous *snapshot.Snapshot // nil at first
+	removals []window.Removal   // between the two
+	now      int64
+	ahead    time.Duration // how far the wall clock is ahead of the state's
+	behind   bool
+
+	// These are set if the assessment may have changed.
+	assessment *assess.Assessment
+	impacts    []*assess.Impact
 
 	countries map[snapshot.Clients][]string
+	names     map[*snapshot.ServiceRef][]string
 	suspects  *assess.Suspects
 }
 
-// clockTime converts a reading of the state's clock.
-func clockTime(clock int64) time.Time { return time.Unix(0, clock).UTC() }
-
-// isRecent reports whether something at the given time may have happened since the previous observation.
-func (o *observation) isRecent(at time.Time) bool { return o.now.Sub(at) <= maxStep }
-
-// onset returns when trouble that is new to the recorder began: with the last of its failures, unless the node has seen
-// clients unaffected since then. outage may be nil.
-func (o *observation) onset(outage *assess.Outage, failures ...assess.Failure) time.Time {
-	var last int64
-	if outage != nil {
-		last = outage.Since
+// clock converts a time of the wall clock, and returns 0 for the zero time.
+func (o *observation) clock(t time.Time) int64 {
+	if t.IsZero() {
+		return 0
 	}
-	for _, f := range failures {
-		last = max(last, f.Since)
-	}
-
-	if at := clockTime(last); last != 0 && at.Before(o.now) && (o.afterGap || o.isRecent(at)) {
-		return at
-	}
-	return o.now
+	return t.Add(-o.ahead).UnixNano()
 }
 
-// changeBefore returns a sentence about the revision that came just before the trouble of a target, or "".
-func (o *observation) changeBefore(began time.Time, target string, services []string) string {
+// servicesOf returns the names of a removal's services.
+func (o *observation) servicesOf(r *window.Removal) []string {
+	if o.names == nil {
+		o.names = map[*snapshot.ServiceRef][]string{}
+	}
+
+	key := &r.Services[0]
+	if o.names[key] == nil {
+		for _, svc := range r.Services {
+			o.names[key] = append(o.names[key], svc.ID)
+		}
+	}
+	return o.names[key]
+}
+
+// changeBefore returns the revision that came just before the trouble of a target. Its text is "" if there is none.
+func (o *observation) changeBefore(began int64, target string, services []string) (r revision) {
 	if o.suspects == nil {
 		o.suspects = assess.SuspectsIn(o.snap.State)
 	}
-	_, text := o.suspects.Before(began, target, services[:min(len(services), maxNamed)])
-	return text
+	r.Number, r.Text = o.suspects.Before(clockTime(began), target, services[:min(len(services), maxNamed)])
+	return r
 }
 
-// effectOf returns what an impact means for clients, without its services and times.
+// effectOf returns what an impact means for clients.
 func (o *observation) effectOf(x *assess.Impact) effect {
 	e := effect{State: x.State}
 	if out := x.Outage; out != nil {
@@ -70,24 +73,19 @@ func (o *observation) effectOf(x *assess.Impact) effect {
 		return e
 	}
 
+	var list []api.IncidentMove
 	for _, d := range x.Moves {
 		for i, to := range d.To {
 			m := api.IncidentMove{From: "pool " + d.From.Pool, To: "pool " + to.Pool, Countries: o.countriesOf(d.Clients(i))}
 			if d.From.Region != to.Region {
 				m.From, m.To = cmp.Or(d.From.Region, m.From), cmp.Or(to.Region, m.To)
 			}
-			e.Moves = append(e.Moves, m)
+			list = append(list, m)
 		}
 	}
 
-	slices.SortFunc(e.Moves, compareMoves)
-	e.Moves = slices.CompactFunc(e.Moves, func(a, b api.IncidentMove) bool { return compareMoves(a, b) == 0 })
-	e.Moves = e.Moves[:min(len(e.Moves), maxMoves)]
+	e.Moves = encodeMoves(list)
 	return e
-}
-
-func compareMoves(a, b api.IncidentMove) int {
-	return cmp.Or(strings.Compare(a.From, b.From), strings.Compare(a.To, b.To), slices.Compare(a.Countries, b.Countries))
 }
 
 // countriesOf is like Snapshot.Countries, but does the work once for all services.

@@ -1,14 +1,16 @@
-// Package incidents keeps a node's record of what real failures did to clients: the incidents, and each service's
-// availability. It only follows the findings of policy/assess over time. Every node records by itself, so recording needs
-// no leader and adds nothing to the Raft log. Start reading at recorder.go, then tracker.go.
+// Package incidents keeps the history of what real failures did to clients. Each node records periods (recorder.go,
+// tracker.go) and copies those of the others (peers.go), which needs no leader and adds nothing to the Raft log. The
+// periods are merged by time (merge.go) and grouped into incidents (grouping.go). Sentences, timelines, availability and
+// failover reports are all computed from the result. Start reading at period.go.
 package incidents
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"maps"
-	"path/filepath"
 	"slices"
+	"sort"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -16,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -24,11 +27,13 @@ import (
 const (
 	interval = time.Second
 	// maxStep is the longest time between two observations that still counts as observed.
-	maxStep = 30 * time.Second
+	maxStep = 30 * second
 
 	// After an observation the recorder rests for restFactor times as long, up to maxRest. That bounds its share of a core.
 	restFactor = 20
 	maxRest    = 10 * time.Second
+
+	maxRemovals = 200_000 // that wait for the next observation
 )
 
 // Deps holds the dependencies of a [Recorder].
@@ -43,34 +48,41 @@ type Deps struct {
 	Logs     func() assess.Logs        // may be nil
 	Yield    func(context.Context)     // waits until a failover has been published
 
-	ClockAhead func() time.Duration // returns how far the wall clock is ahead of the state's
+	// Onset returns the first failed probe before a verdict, or 0, and the probes' latest error.
+	Onset      func(ctx context.Context, endpoint string, decided int64) (first int64, why string)
+	Departures func(context.Context) policy.Departures // of all nodes, on the state's clock
+	ClockAhead func() time.Duration                    // returns how far the wall clock is ahead of the state's, or 0
 
 	Current func() bool // reports whether the node serves what the cluster has committed
 	CutOff  func() bool // reports whether it has not for more than a few seconds
 }
 
-// A Recorder records incidents and availability, and answers questions about them.
+// A Recorder records periods, and answers questions about them.
 type Recorder struct {
 	Deps
 	// Tracer can be shared with the API, so that each service is traced once.
 	Tracer assess.Tracer
 
-	states *history.StateLog
+	archive  *archive
+	states   *history.StateLog
+	ahead    atomic.Int64 // the last known result of ClockAhead
+	loggedAt atomic.Int64
+	reportAt atomic.Pointer[time.Time] // until when Reports rests
 
-	published  atomic.Pointer[snapshot.Snapshot]
-	beforeLift atomic.Pointer[snapshot.Snapshot] // the last one before a control ended
+	swapping   sync.Mutex // held only for moments, because the publisher takes it
+	published  *snapshot.Snapshot
+	beforeLift *snapshot.Snapshot // the last one before a control ended
+	removals   []window.Removal
 
-	// These belong to Run.
+	recording  sync.Mutex // guards the rest, and writes to states
+	tracker    tracker
 	assessed   *snapshot.Snapshot
 	overloaded []string
 	failing    []string // the endpoints that failed most of their requests
 	impacts    []*assess.Impact
-	observed   time.Time
-	current    bool
-	loggedAt   time.Time
-
-	mu      sync.Mutex // only Run changes the records, so it reads them without this
-	tracker tracker
+	watching   bool             // the last attempt to observe succeeded
+	behind     bool             // at the last observation
+	asked      map[string]int64 // by member, up to when its states have been copied
 }
 
 // New returns a recorder. It reads no files until it runs.
@@ -78,77 +90,147 @@ func New(deps Deps) *Recorder {
 	if deps.Logs == nil {
 		deps.Logs = func() assess.Logs { return assess.Logs{} }
 	}
-	return &Recorder{Deps: deps, states: history.OpenStateLog(deps.Dir), tracker: tracker{members: map[string]*member{}}}
+	return &Recorder{
+		Deps: deps, archive: newArchive(), states: history.OpenStateLog(deps.Dir),
+		tracker: tracker{interrupted: map[string]bool{}}, asked: map[string]int64{},
+	}
 }
 
 // Run records until ctx is done.
 func (r *Recorder) Run(ctx context.Context) error {
 	r.load()
-	defer r.states.Close()
-	defer r.save(0)
+	save := timing.Step{Interval: interval, Do: func(context.Context) { r.save() }}
+	timing.RunSteps(ctx, append(r.Steps(), save, timing.Step{Interval: copyInterval, Do: r.copyStates}))
 
-	return timing.Every(ctx, interval, func() {
+	if r.tracker.until != 0 {
+		r.store(true, 0)
+	}
+	r.save()
+	r.states.Close()
+	return nil
+}
+
+// Steps returns the periodic tasks of Run that need no disk.
+func (r *Recorder) Steps() []timing.Step {
+	observe := func(ctx context.Context) {
 		r.Yield(ctx)
-		began := time.Now()
-		r.observe(r.now())
-		timing.Sleep(ctx, min(restFactor*time.Since(began), maxRest))
-	})
+		timing.Sleep(ctx, min(restFactor*r.observe(ctx), maxRest))
+	}
+	copyPages := func(ctx context.Context) {
+		r.Yield(ctx)
+		r.copyPages(ctx, copyTimeout)
+	}
+	return []timing.Step{{Interval: interval, Do: observe}, {Interval: copyInterval, Do: copyPages}}
 }
 
-// now returns the time on the state's clock, by which verdicts and reports are dated. It ignores small differences from
-// the wall clock, which vary.
-func (r *Recorder) now() time.Time {
-	return time.Now().Add(-r.ClockAhead().Truncate(time.Second)).UTC()
+// now returns the time on the state's clock. A node that starts without a leader relies on the difference that it last knew.
+func (r *Recorder) now() int64 {
+	if ahead := r.ClockAhead(); ahead != 0 || r.Current() {
+		r.ahead.Store(int64(ahead.Round(time.Millisecond)))
+	}
+	return time.Now().UnixNano() - r.ahead.Load()
 }
 
-// NotePublished tells the recorder of each snapshot that is served. It never blocks.
-func (r *Recorder) NotePublished(snap *snapshot.Snapshot) {
-	if old := r.published.Swap(snap); old != nil && old.State.Controls.Len() > snap.State.Controls.Len() {
-		r.beforeLift.CompareAndSwap(nil, old)
+// NoteSwap tells the recorder of each snapshot that is served, and of what left the answers with it. It never blocks.
+func (r *Recorder) NoteSwap(snap *snapshot.Snapshot, removals []window.Removal) {
+	r.swapping.Lock()
+	defer r.swapping.Unlock()
+
+	if old := r.published; old != nil && r.beforeLift == nil && old.State.Controls.Len() > snap.State.Controls.Len() {
+		r.beforeLift = old
+	}
+	r.published = snap
+	if len(r.removals) < maxRemovals {
+		r.removals = append(r.removals, removals...)
 	}
 }
 
 // next returns the snapshot to observe. That is the served one, unless a verdict has been missed: when the place that has
 // a drill's clients fails, the drill ends at once, and the failure then looks like that of an unused spare.
-func (r *Recorder) next() *snapshot.Snapshot {
-	old, last := r.beforeLift.Swap(nil), r.assessed
+func (r *Recorder) next() (*snapshot.Snapshot, []window.Removal) {
+	r.swapping.Lock()
+	defer r.swapping.Unlock()
+
+	old, last, removals := r.beforeLift, r.assessed, r.removals
+	r.beforeLift, r.removals = nil, nil
 	if old != nil && last != nil && last.Position.Before(old.Position) && last.State.Verdicts.Sum() != old.State.Verdicts.Sum() {
-		return old
+		n := sort.Search(len(removals), func(i int) bool { return removals[i].Index > old.Position.Index })
+		r.removals = removals[n:]
+		return old, removals[:n]
 	}
-	return r.Snapshot()
+	return r.published, removals
 }
 
-// observe records what clients get now.
-func (r *Recorder) observe(now time.Time) {
+// observe records what clients get now. It returns how long the assessment took.
+func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
+	r.recording.Lock()
+	defer r.recording.Unlock()
 	defer func() {
 		if v := recover(); v != nil { // the publisher meets a fault in an evaluation too, and serves an older state
-			r.assessed, r.current = nil, false
+			r.assessed = nil
 			r.logFailure(v)
 		}
 	}()
 
-	snap, current := r.next(), r.Current()
-	if snap == nil || (!current && !r.CutOff()) { // it is starting, or an election is under way
-		r.current = false
+	watched, current := r.watching, r.Current()
+	r.watching = false
+	if !current && !r.CutOff() { // it is starting, or an election is under way
+		return 0
+	}
+
+	snap, removals := r.next()
+	if snap == nil {
+		return 0
+	}
+
+	// A node that has a leader again keeps its own verdicts for a moment.
+	o := &observation{snap: snap, previous: r.assessed, removals: removals, now: r.now(), behind: !current || len(snap.LocallyDown()) > 0}
+	o.ahead = time.Duration(r.ahead.Load())
+	held := watched && !r.tracker.isGap(o.now)
+
+	var states map[string]string
+	began := time.Now()
+	if r.tracker.advance(o) || len(removals) > 0 || r.outdatedBy(snap) {
+		states = r.assess(o)
+		took = time.Since(began)
+		r.tracker.updateFailures(o, func(endpoint string, decided int64) (int64, string) { return r.Onset(ctx, endpoint, decided) })
+		r.tracker.updateEffects(o)
+	}
+
+	r.tracker.finish(o)
+	r.store(states != nil, saveInterval)
+	r.logFailure(errors.Join(r.states.SetBehind(r.behind || o.behind), r.states.Record(clockTime(o.now), held, states)))
+
+	r.assessed, r.watching, r.behind = snap, true, o.behind
+	return took
+}
+
+// store puts the closed periods into the archive. It renews the node's head if the open ones have changed, or after
+// maxAge. It does so sooner after a change, because an outage may take the node with it.
+func (r *Recorder) store(assessed bool, maxAge int64) {
+	t, old := &r.tracker, r.archive.ownHead()
+	head := &page{
+		Name: old.Name, Node: r.Node, Version: max(old.Version+1, t.until), Periods: old.Periods,
+		Head: &head{Until: t.until, Changed: old.Head.Changed, Forgotten: r.archive.forgottenUpTo(), Ahead: r.ahead.Load()},
+	}
+	if assessed || len(t.closed) > 0 {
+		head.Periods = pack(t.open())
+	}
+
+	same := func(a, b *period) bool { return a == b || comparePeriods(a, b) == 0 }
+	switch {
+	case !slices.EqualFunc(head.Periods, old.Periods, same), t.watches[len(t.watches)-1].From >= old.Head.Until:
+		head.Head.Changed = head.Version
+	case len(t.closed) == 0 && len(t.booting) == len(old.Head.Booting) && t.until-old.Head.Until < min(maxAge, 3*(old.Version-old.Head.Changed)):
+		r.archive.observed(t.until)
 		return
 	}
 
-	o := &observation{snap: snap, now: now, cutOff: !current}
-	step := now.Sub(r.observed)
-	o.afterGap = step < 0 || step > maxStep
-
-	var states map[string]string
-	if o.afterGap || current != r.current || r.outdatedBy(snap) {
-		states = r.assess(o)
-	}
-
-	r.track(o, states != nil)
-	if current {
-		r.logFailure(r.states.Record(now, r.current && !o.afterGap, states))
-	}
-
-	r.assessed, r.observed, r.current = snap, now, current
-	r.save(saveInterval)
+	head.Head.Watches, head.Head.Asked = slices.Clone(t.watches), maps.Clone(r.asked)
+	head.Head.Booting = slices.Sorted(maps.Keys(t.booting))
+	r.archive.add(append(closedPages(head, pack(t.closed)), head.seal())...)
+	r.archive.observed(t.until)
+	t.closed = nil
 }
 
 // outdatedBy reports whether the assessment of snap may differ from the last one. Most snapshots differ only in their
@@ -173,13 +255,14 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 	return !slices.Equal(r.overloaded, assess.Of(snap, 0).OverloadedTargets())
 }
 
-// assess updates r.impacts, and returns the state of each service for its availability.
+// assess completes an observation, and returns the state of each service for its availability.
 func (r *Recorder) assess(o *observation) map[string]string {
 	logs := r.Logs()
-	a := assess.WithLogs(o.snap, o.now.UnixNano(), logs)
+	a := assess.WithLogs(o.snap, o.now, logs)
 	found, impacts := r.Tracer.Impacts(a)
 	r.impacts, r.overloaded = impacts, a.OverloadedTargets()
 	r.failing = logs.Failing
+	o.assessment, o.impacts = a, impacts
 
 	states := make(map[string]string, len(found))
 	for i, svc := range a.Services() {
@@ -204,27 +287,10 @@ func (r *Recorder) assess(o *observation) map[string]string {
 	return states
 }
 
-// fails reports whether clients get errors in a state.
-func fails(s assess.State) bool { return s == assess.StateDown || s == assess.StateDegraded }
-
-// track brings the incidents up to date.
-func (r *Recorder) track(o *observation, changed bool) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	r.tracker.advance(o)
-	if changed {
-		r.tracker.update(o, r.impacts)
-	}
-}
-
 // logFailure logs a failure, unless it is nil or another was logged in the last hour.
 func (r *Recorder) logFailure(failure any) {
-	if failure != nil && time.Since(r.loggedAt) > time.Hour {
-		r.loggedAt = time.Now()
-		r.Log.Error("cannot record incidents and availability; nothing else is affected", "dir", r.Dir, "error", failure)
+	if failure != nil && time.Since(clockTime(r.loggedAt.Load())) > time.Hour {
+		r.loggedAt.Store(time.Now().UnixNano())
+		r.Log.Error("cannot record incidents and availability; DNS is not affected", "dir", r.Dir, "error", failure)
 	}
 }
-
-// path returns the path of a file in the directory of the incidents.
-func (r *Recorder) path(name string) string { return filepath.Join(r.Dir, "incidents", name) }

@@ -1,15 +1,12 @@
 package incidents
 
 import (
-	"fmt"
 	"os"
 	"strings"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -18,75 +15,6 @@ var (
 	unfiltered api.ListIncidentsParams
 	servers    = []string{"a/x", "a/z", "b/x", "c/x"} // of www
 )
-
-func TestTotalOutageHasNoRecoveryTime(t *testing.T) {
-	simulate(t, stateOf(t, document), func(w *world) {
-		report := policy.EvacuationReport{Kind: "failover", Result: "recovered", Targets: []string{"endpoint/a/x"}, Reached: 6e9}
-		report.At.Decided = time.Now().UnixNano()
-		report.At.Closed = report.At.Decided + 6e9
-		w.set(policy.Down, "a/x", "a/z")
-		w.pass(20)
-		w.wantIncidents(unfiltered, 1, "Pool a went down; clients of www.example.com went to pool b", "connection refused", "had not ended")
-
-		w.set(policy.Down, "b/x", "c/x")
-		w.pass(30)
-		w.set(policy.Up, servers...)
-		report.At.Ended = time.Now().UnixNano()
-		if w.Explain(w.Context(), &report, report.At.Ended) {
-			w.Error("the report did not wait for the end of the incident")
-		}
-
-		w.pass(5)
-		w.wantSpent(www, spent{up: 15, fallback: 20, down: 30})
-		for _, level := range []int{feature.Incidents - 1, feature.Incidents} {
-			w.edit(func(s *policy.State) { s.Feature = level })
-			v := report
-			w.Explain(w.Context(), &v, time.Now().UnixNano())
-			w.wantText(drill.Markdown(&v), "# www.example.com was down: pools a, b and c went down")
-			if v.Reached != 0 || drill.OutageOf(&v).Total != nil {
-				w.Errorf("level %d: an outage has a recovery time: %+v", level, v)
-			}
-
-			if level == feature.Incidents {
-				w.wantText(drill.Markdown(&v), "was down for 30s: clients had nowhere to go", "lasted 50s")
-			} else if v.Summary != nil || v.Incidents != nil {
-				w.Errorf("the report has fields that older nodes would drop: %+v", v)
-			}
-		}
-	})
-}
-
-func TestOutageWithoutFailoverIsReportedOnce(t *testing.T) {
-	simulate(t, stateOf(t, document), func(w *world) {
-		w.set(policy.Down, "b/x", "c/x")
-		w.pass(100)
-		w.wantIncidents(unfiltered, 0)
-
-		w.set(policy.Down, "a/x", "a/z")
-		w.pass(7)
-		w.set(policy.Up, servers...)
-		w.pass(1)
-		v := w.Unreported(w.State())
-		if v == nil {
-			w.Fatal("the outage has no report")
-			return
-		}
-		w.wantText(drill.Markdown(v), "Pools b and c went down", "was down for 7s")
-
-		w.edit(func(s *policy.State) { s.Reports.Set(v.ID, *v) })
-		if again := w.Unreported(w.State()); again != nil {
-			w.Errorf("it is reported again: %+v", again)
-		}
-
-		w.set(policy.Down, servers...)
-		w.pass(100)
-		w.set(policy.Up, "b/x")
-		w.pass(20)
-		if w.Unreported(w.State()) == nil {
-			w.Error("a relapse that ends on a fallback has no report")
-		}
-	})
-}
 
 func TestOnlyRealFailuresCount(t *testing.T) {
 	state := stateOf(t, document)
@@ -152,6 +80,7 @@ func TestServiceSeesOnlyItsPartOfAnIncident(t *testing.T) {
 
 func TestDeadServerDoesNotGatherLaterIncidents(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
+		time.Sleep(time.Hour)
 		w.clockAhead = time.Hour // a wrong clock must not make the verdict look old
 		w.set(policy.Down, "a/x")
 		w.pass(100)
@@ -163,7 +92,7 @@ func TestDeadServerDoesNotGatherLaterIncidents(t *testing.T) {
 			w.set(policy.Up, "a/z")
 			w.pass(20)
 		}
-		w.wantIncidents(unfiltered, 2, "on a fallback for 40s", "lasted 1m0s")
+		w.wantIncidents(unfiltered, 2, "Pool a went down again", "on a fallback for 20s", "lasted 1m0s")
 	})
 }
 
@@ -204,9 +133,8 @@ func TestIncidentSurvivesCrash(t *testing.T) {
 			w.Fatal(err)
 		}
 
-		if v := w.start("ns1", w.Dir).Unreported(w.State()); v != nil {
-			w.Errorf("a restart reports the outage as over: %+v", v)
-		}
+		w.Recorder = w.start("ns1", w.Dir)
+		w.wantReports(0)
 
 		time.Sleep(day)
 		w.Recorder = w.start("ns1", w.Dir)
@@ -218,39 +146,24 @@ func TestIncidentSurvivesCrash(t *testing.T) {
 		w.set(policy.Up, servers...)
 		w.Recorder = w.start("ns1", w.Dir)
 		w.pass(1)
-		w.wantIncidents(unfiltered, 1, "lasted at least 24h1m10s")
+		w.wantIncidents(unfiltered, 1, "lasted at least 24h1m15s")
 
 		time.Sleep(91 * day)
 		w.pass(1)
-		if files, _ := os.ReadDir(w.path("")); len(files) > 0 {
+		if files, _ := os.ReadDir(w.path("")); len(files) > 1 {
 			w.Errorf("after 91 days, these files are left: %v", files)
 		}
 	})
 }
 
-func TestCompleteRecordOfAnotherNodeWins(t *testing.T) {
-	simulate(t, stateOf(t, document), func(w *world) {
-		w.set(policy.Down, servers...)
-		w.pass(100)
-		late := w.start("ns0", w.TempDir())
-		late.observe(time.Now().UTC())
-		late.tracker.records[0].ID = "i1"
-		w.set(policy.Up, servers...)
-		w.pass(1)
-
-		w.peer, w.Recorder = w.Recorder, late
-		w.wantIncidents(api.ListIncidentsParams{Service: www}, 1, "was down for 1m40s")
-	})
-}
-
 func TestUnwatchedTimeIsNotUp(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
-		w.cutOff = true
+		w.cutOff["ns1"] = true
 		w.set(policy.Down, "sa/x")
 		w.pass(20)
-		w.wantIncidents(unfiltered, 1, "while it was cut off")
+		w.wantIncidents(unfiltered, 1, "no node was up to date")
 
-		w.cutOff, w.frozen = false, map[string]bool{"endpoint/a/x": true, "endpoint/eu/x": true}
+		w.cutOff["ns1"], w.frozen = false, map[string]bool{"endpoint/a/x": true, "endpoint/eu/x": true}
 		w.edit(func(*policy.State) {})
 		w.pass(20)
 		w.wantIncidents(unfiltered, 1)
@@ -258,8 +171,8 @@ func TestUnwatchedTimeIsNotUp(t *testing.T) {
 		w.frozen = map[string]bool{"endpoint/c/x": true}
 		w.edit(func(s *policy.State) { s.Services.Delete(www) })
 		w.pass(20)
-		w.wantSpent(www, spent{up: 10})
-		w.wantSpent("geo.example.com", spent{up: 10, fallback: 20})
+		w.wantSpent(www, spent{up: 30})
+		w.wantSpent("geo.example.com", spent{up: 10, fallback: 40})
 		w.wantSpent("bare.example.com", spent{})
 	})
 }
@@ -279,17 +192,86 @@ func TestLoadsAreAssessedOnlyIfTheyOverload(t *testing.T) {
 	})
 }
 
+func TestRelapseJoinsItsIncidentAndTimeline(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(20)
+		w.set(policy.Up, servers...)
+		w.pass(20)
+		w.set(policy.Down, "a/x")
+		w.pass(2)
+		w.set(policy.Down, "a/z")
+		w.pass(3)
+		w.set(policy.Up, servers...)
+		w.pass(20)
+		w.wantIncidents(unfiltered, 1)
+
+		v, kinds := w.newest(), ""
+		for _, e := range v.Timeline {
+			kinds += e.Kind + " "
+		}
+		w.wantText(kinds, "probe verdict effect answers caches recovery probe relapse effect answers recovery end")
+		if s := v.Servers[0]; v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" || v.Headline != "Pool a went down" {
+			w.Errorf("%q has the servers %+v", v.Headline, v.Servers)
+		}
+	})
+}
+
+func TestServerFailsWhileOtherClientsAreOnAFallback(t *testing.T) {
+	simulate(t, stateOf(t, document+"  - {name: two.example.com, steer: {geo: [{match: {countries: [BR]}, pool: c}], default: {pool: a}}}"), func(w *world) {
+		w.edit(func(s *policy.State) { s.Services.Delete(www) })
+		w.set(policy.Down, "c/x")
+		w.pass(100)
+		w.set(policy.Down, "a/x")
+		w.pass(5)
+		w.wantIncidents(unfiltered, 1, "Endpoint a/x went down")
+	})
+}
+
+func TestServerThatHasYetToBootIsNoIncident(t *testing.T) {
+	grown := stateOf(t, document, strings.Replace(document, "192.0.2.12}", "192.0.2.12}, {name: new, address: 192.0.2.13}", 1))
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.edit(func(s *policy.State) {
+			s.Pools.Set("a", *grown.Pools.Ref("a"))
+			s.ConfigRevision++
+		})
+		w.pass(2)
+		w.set(policy.Down, "a/new")
+		w.pass(20)
+		w.wantIncidents(unfiltered, 0)
+
+		w.set(policy.Up, "a/new")
+		w.pass(2)
+		w.set(policy.Down, "a/new")
+		w.pass(2)
+		w.wantIncidents(unfiltered, 1)
+	})
+}
+
+func TestCostOfFailovers(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		fail := func(seconds int, endpoints ...string) {
+			w.set(policy.Down, endpoints...)
+			w.pass(seconds)
+			w.set(policy.Up, endpoints...)
+			w.pass(20)
+		}
+
+		fail(30, "c/x") // it is in no answer
+		w.wantCost(0, 0)
+		fail(3, "a/x")
+		w.wantCost(0, detection+3)
+		fail(30, "a/x", "a/z") // the window is a second longer than the TTL
+		w.wantCost(detection+11, detection+3)
+		fail(30, servers...)
+		w.wantCost(detection+11+detection+30, detection+3)
+	})
+}
+
 // BenchmarkObserve measures one observation of 10,000 services that each have a pool of their own.
 func BenchmarkObserve(b *testing.B) {
-	var pools, services strings.Builder
-	var endpoints []string
-	for i := range 10_000 {
-		fmt.Fprintf(&pools, "  - {name: p%d, region: sa, monitor: m, endpoints: [{name: x, address: 198.18.%d.%d}]}\n", i, i/256, i%256)
-		fmt.Fprintf(&services, "  - {name: s%d.example.com, steer: {failover: [{pool: p%[1]d}, {pool: eu}]}}\n", i)
-		endpoints = append(endpoints, fmt.Sprintf("p%d/x", i))
-	}
-
-	w := newWorld(b, stateOf(b, strings.Replace(document, "services:\n", pools.String()+"services:\n"+services.String(), 1)))
+	state, endpoints := largeState(b, 10_000)
+	w := newWorld(b, state)
 	measure := func(name string, before func()) {
 		b.Run(name, func(b *testing.B) {
 			w.pass(0)
@@ -307,4 +289,11 @@ func BenchmarkObserve(b *testing.B) {
 	measure("same answers", func() { w.edit(func(*policy.State) {}) })
 	measure("one failure", func() { w.set(policy.Down, endpoints[0]) })
 	measure("all fail", func() { w.set(policy.Down, endpoints...) })
+
+	b.Run("merge and list", func(b *testing.B) {
+		for b.Loop() {
+			w.archive.merged = nil
+			w.wantIncidents(unfiltered, 1)
+		}
+	})
 }

@@ -10,134 +10,144 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
-	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 const (
-	// endWait is how long after a failover its report waits for the incident to end.
-	endWait = 15 * time.Second
-	// reportWithin is how long after an outage a new leader still looks for its report.
-	reportWithin = 10 * time.Minute
+	// endWait is how long after a failover its report waits for the incident to end, and for nodes that may be restarting.
+	endWait = 15 * second
+	// reportWithin is for how long a leader looks for an incident's report, from its last verdict or recovery on.
+	reportWithin = 120 * minute
 )
 
-// Explain adds to the report of a failover what its incidents did to clients. It returns false if the report should wait.
-// now is on the state's clock.
-func (r *Recorder) Explain(ctx context.Context, v *policy.EvacuationReport, now int64) (ready bool) {
-	q := Query{Endpoints: v.Targets}
-	q.Since, q.Until, q.Limit = clockTime(v.At.Decided), clockTime(cmp.Or(v.At.Restored, v.At.Ended)), maxNamed
-
-	r.mu.Lock()
-	lags := r.tracker.until.Before(q.Until)
-	r.mu.Unlock()
-
-	list := r.search(ctx, q).Items
-	open := slices.ContainsFunc(list, func(one api.Incident) bool { return one.Ended.IsZero() })
-	if (open || lags) && v.Result == "recovered" && now-v.At.Ended < int64(endWait) {
-		return false
+// Reports returns the reports of incidents that are due, and reports whether others will be.
+func (r *Recorder) Reports(ctx context.Context) (due []policy.EvacuationReport, pending bool) {
+	if at := r.reportAt.Load(); at != nil && time.Now().Before(*at) {
+		return nil, true
 	}
 
-	if len(list) > 0 {
-		r.addIncidents(v, list, q.Since, q.Until)
-	} else if v.Result == "recovered" && r.State().Feature >= feature.Incidents {
-		unknown := drill.Account{Title: v.Title, Summary: []string{"No node recorded what this failure did to clients."}}
-		*v = unknown.AddTo(*v)
+	r.Yield(ctx)
+	began := time.Now()
+	due, pending = r.reports(&policy.Departures{})
+	r.reportAt.Store(new(time.Now().Add(min(restFactor*time.Since(began), maxRest))))
+	if pending || len(due) > 0 {
+		r.copyPages(ctx, time.Second)
 	}
-	return true
+	if len(due) == 0 {
+		return nil, pending
+	}
+	return r.reports(new(r.Departures(ctx)))
 }
 
-// addIncidents adds incidents to a report that covers the time between since and until.
-func (r *Recorder) addIncidents(v *policy.EvacuationReport, list []api.Incident, since, until time.Time) {
-	rank := func(one api.Incident) int { return slices.Index(severity, assess.State(one.State)) }
-	slices.SortStableFunc(list, func(a, b api.Incident) int { return cmp.Compare(rank(b), rank(a)) })
-
-	account := drill.Account{Title: list[0].Title}
-	for _, one := range list {
-		if r.State().Feature >= feature.Incidents {
-			account.Incidents = append(account.Incidents, one.Id)
-			account.Summary = append(account.Summary, one.Summary...)
-		}
-
-		for _, e := range one.Effects {
-			if e.State == string(assess.StateDown) && !e.Began.After(until) && !e.Until.Before(since) {
-				text := stateText(e.Services, assess.StateDown)
-				if e.ServiceCount > len(e.Services) {
-					text = fmt.Sprintf("%d services were down", e.ServiceCount)
-				}
-				account.Outages = append(account.Outages, policy.DrillNote{At: e.Began.UnixNano(), Phase: drill.CodeOutage, Text: text})
-			}
-		}
-	}
-	*v = account.AddTo(*v)
-}
-
-// outageEnd returns when a service was last down in the incident, or the zero time if none was, or one still is.
-func (r *record) outageEnd() (end time.Time) {
-	for i := range r.Effects {
-		switch e := &r.Effects[i]; {
-		case e.State != assess.StateDown:
-		case e.active:
-			return time.Time{}
-		case e.Until.After(end):
-			end = e.Until
-		}
-	}
-	return end
-}
-
-// Unreported returns the report of an outage that no failover's report covers, or nil. If nothing else works, a failed
-// endpoint stays in the answers, so there is no failover.
-func (r *Recorder) Unreported(s *policy.State) *policy.EvacuationReport {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-
-	if r.tracker.until.IsZero() { // an outage from before the restart may still last
-		return nil
+// reports is like Reports, given what the nodes have just said.
+func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport, pending bool) {
+	s, st, now := r.State(), r.archive.story(), r.now()
+	if !st.current.contains(now) { // this node has yet to look
+		return nil, true
 	}
 
-	oldest := r.now().Add(-reportWithin)
-	for _, one := range r.tracker.records {
-		end := one.outageEnd()
-		if end.Before(oldest) || one.Alone || one.reported.Equal(end) {
-			continue
-		}
-		if one.Open && one.Until.Sub(end) < endWait { // the other pools may be about to recover
+	nodes := []string{r.Node}
+	for _, m := range r.otherNodes() {
+		nodes = append(nodes, m.Node)
+	}
+
+	horizon, taken := reportHorizon(s), map[string]bool{}
+	for i, in := range st.incidents {
+		if st.reported[i].Load() {
 			continue
 		}
 
-		incident := one.render(r.Node)
-		v := &policy.EvacuationReport{Kind: "failover", Result: "recovered", Targets: incident.Targets}
-		if len(v.Targets) == 0 {
-			v.Targets = []string{"service/" + incident.Services[0]}
-		}
-		if isReported(s, end, v.Targets) {
-			one.reported = end
+		if change := in.lastChange(); change == 0 || now-max(change, st.electedAfter(change)) > reportWithin {
+			st.reported[i].Store(true)
 			continue
 		}
 
-		for index := s.Index; v.ID == "" || s.Reports.Has(v.ID); index++ {
+		a := &reporter{account: r.account(st, in), nodes: nodes}
+		v, index, awaited := a.report(s, d)
+		if v != nil && v.At.Ended <= horizon { // it may have been written and evicted
+			v, awaited = nil, false
+		}
+		if v == nil {
+			pending = pending || awaited
+			st.reported[i].Store(!awaited)
+			continue
+		}
+
+		for ; v.ID == "" || s.Reports.Has(v.ID) || taken[v.ID]; index++ {
 			v.ID = fmt.Sprint("f", index)
 		}
-		v.At.Restored, v.At.Ended = end.UnixNano(), end.UnixNano()
-		r.addIncidents(v, []api.Incident{incident}, one.Began, one.Until)
-		return v
+		taken[v.ID] = true
+		due = append(due, a.explain(s, *v))
 	}
-	return nil
+
+	return due, pending
 }
 
-// isReported reports whether the state has a report of an outage of the targets that reaches to its end. Another leader
-// may have known the incident by another ID.
-func isReported(s *policy.State, end time.Time, targets []string) bool {
-	failed := map[string]bool{}
-	for _, target := range targets {
-		failed[poolOf(target)] = true
+// reportHorizon returns the time before which reports may have been evicted, or 0.
+func reportHorizon(s *policy.State) int64 {
+	if s.Reports.Len() < policy.MaxReports {
+		return 0
+	}
+
+	var ends []int64
+	for _, v := range s.Reports.Refs {
+		ends = append(ends, v.At.Ended)
+	}
+	slices.Sort(ends)
+	return ends[len(ends)-drill.MinRoutineReports]
+}
+
+// lastChange returns when a period of the incident last began or ended. It leaves out those
+// from release 0.5.0, which has written their reports.
+func (in *incident) lastChange() (last int64) {
+	for _, p := range slices.Concat(in.failures, in.effects) {
+		switch {
+		case p.Incident != "":
+		case p.To == forever:
+			last = max(last, p.From)
+		default:
+			last = max(last, p.To)
+		}
+	}
+	return last
+}
+
+// reportsIn returns the incident's reports. They may name it by an ID that it had when fewer periods were known, and
+// below feature.Incidents they name only its targets.
+func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
+	ids, places, verdicts := map[string]bool{a.id: true}, map[string]bool{}, map[int64]bool{}
+	for _, p := range slices.Concat(a.failures, a.effects) {
+		ids[p.incidentID()], verdicts[p.Since], verdicts[p.From] = true, true, true
+	}
+	for _, f := range a.causes {
+		places[poolOf(f.target)] = true
+	}
+	for _, service := range a.services(assess.StateDown) {
+		places["service/"+service] = true
 	}
 
 	for _, v := range s.Reports.Refs {
-		covers := v.Kind == "failover" && (v.Code != "" || v.WithoutPrimary > 0) && v.At.Ended >= end.Add(-endWait).UnixNano()
-		if covers && slices.ContainsFunc(v.Targets, func(target string) bool { return failed[poolOf(target)] }) {
-			return true
+		named := slices.ContainsFunc(v.Incidents, func(id string) bool { return ids[id] }) || (v.At.Decided != 0 && verdicts[v.At.Decided])
+		if at := cmp.Or(v.At.Decided, v.At.Ended); len(v.Incidents) == 0 {
+			named = named || a.widened(skew).overlaps(span{at, at + 1})
+		}
+		if v.Kind == "failover" && named && slices.ContainsFunc(v.Targets, func(target string) bool { return places[poolOf(target)] }) {
+			list = append(list, v)
 		}
 	}
-	return false
+	return list
+}
+
+// Explain adds to the report of a promotion the incident in which the old primary failed, if there is one.
+func (r *Recorder) Explain(v policy.EvacuationReport) policy.EvacuationReport {
+	failed := func(p *period) bool {
+		return p.overlaps(span{v.At.Decided - skew, v.At.Ended}) && overlap(p.Targets, v.Targets)
+	}
+
+	st := r.archive.story()
+	for _, in := range st.incidents {
+		if slices.ContainsFunc(in.failures, failed) {
+			return (&reporter{account: r.account(st, in)}).explain(r.State(), v)
+		}
+	}
+	return v
 }

@@ -1,104 +1,94 @@
 package incidents
 
 import (
-	"cmp"
 	"context"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// Call is the call in which a node asks for another's incidents. Earlier releases do not know it.
-const Call = "incidents"
 
 // A Query selects incidents. Zero fields select all, except for Limit.
 type Query struct {
 	api.ListIncidentsParams
 	ID        string   `json:"id,omitempty"`
 	Endpoints []string `json:"endpoints,omitempty"` // one of them, or its pool, has failed
-	Brief     bool     `json:"brief,omitempty"`     // leave out the effects
+	Brief     bool     `json:"brief,omitempty"`     // leave out the details
 }
 
-// matches reports whether the query selects an incident.
-func (q *Query) matches(r *record) bool {
-	failed := func(c cause) bool {
-		return slices.ContainsFunc(q.Endpoints, func(id string) bool { return has(c.Targets, id) || has(c.Targets, poolOf(id)) })
+// matches reports whether the query selects an incident, whatever its ID.
+func (q *Query) matches(in *incident) bool {
+	failed := func(p *period) bool {
+		return slices.ContainsFunc(q.Endpoints, func(id string) bool { return has(p.Targets, id) || has(p.Targets, poolOf(id)) })
 	}
 
 	switch {
-	case q.ID != "" && q.ID != r.ID:
+	case clockTime(in.To).Before(q.Since), !q.Until.IsZero() && clockTime(in.From).After(q.Until):
 		return false
-	case !r.Open && r.Until.Before(q.Since), !q.Until.IsZero() && r.Began.After(q.Until):
-		return false
-	case len(q.Endpoints) > 0 && !slices.ContainsFunc(r.Causes, failed):
+	case len(q.Endpoints) > 0 && !slices.ContainsFunc(in.failures, failed):
 		return false
 	}
-	return slices.ContainsFunc(r.Effects, q.concerns)
+	return slices.ContainsFunc(in.effects, q.concerns) || slices.ContainsFunc(in.failures, q.concerns)
 }
 
-// concerns reports whether an effect may have reached the query's service and country.
-func (q *Query) concerns(e effect) bool {
-	if q.Service != "" && !has(e.Services, q.Service) {
+// concerns reports whether a period may have reached the query's service and country.
+func (q *Query) concerns(p *period) bool {
+	switch {
+	case len(p.Services) == 0, q.Service != "" && !has(p.Services, q.Service):
 		return false
-	}
-	if q.Country == "" || fails(e.State) {
-		return true
+	case q.Country == "", p.Kind != kindEffect:
+		return q.Country == ""
 	}
 
-	moved := func(m api.IncidentMove) bool { return len(m.Countries) == 0 || slices.Contains(m.Countries, q.Country) }
-	incomplete := len(e.Moves) == 0 || len(e.Moves) == maxMoves
-	return e.State == assess.StateFallback && (incomplete || slices.ContainsFunc(e.Moves, moved))
+	all := p.Moves.decode()
+	return fails(p.State) || len(all) == 0 || len(all) == maxMoves || len(movesOf(all, q.Country)) > 0
 }
 
-// narrow returns a copy of an incident that has only what concerns the query's service and country.
-func (q *Query) narrow(r *record, s *policy.State) *record {
-	part := &record{
-		ID: r.ID, Began: r.Began, Until: r.Until, Open: r.Open, Partial: r.Partial, Alone: r.Alone, Causes: r.Causes, Changes: r.Changes,
-	}
-	for _, e := range r.Effects {
-		if !q.concerns(e) {
-			continue
-		}
+// narrow reduces an account to what concerns the query's service and country.
+func (q *Query) narrow(a *account, s *policy.State) {
+	narrowed := func(periods []*period) (list []*period) {
+		for _, p := range periods {
+			part := *p
+			switch {
+			case !q.concerns(p):
+				part.Services = nil
+			case q.Service != "":
+				part.Services = []string{q.Service}
+			}
+			if q.Country != "" {
+				part.Moves = encodeMoves(movesOf(p.Moves.decode(), q.Country))
+			}
 
-		if q.Service != "" {
-			e.Services, e.narrowed = []string{q.Service}, len(e.Services) > 1
+			a.narrowed = a.narrowed || len(part.Services) < len(p.Services)
+			if p.Kind != kindEffect || len(part.Services) > 0 {
+				list = append(list, &part)
+			}
 		}
-		if q.Country != "" {
-			e.Moves = movesOf(e.Moves, q.Country)
-		}
-		part.Effects = append(part.Effects, e)
+		return list
 	}
+	a.effects, a.failures = narrowed(a.effects), narrowed(a.failures)
 
-	if own := causesOf(r.Causes, s, q.Service); len(own) > 0 {
-		part.Causes = own
+	if own := causesOf(a.causes, s, q.Service); len(own) > 0 {
+		a.causes = own
 	}
-	return part
 }
 
 // causesOf returns the causes without the pools that a service does not use now. It returns nil for an unknown service.
-func causesOf(all []cause, s *policy.State, service string) (list []cause) {
+func causesOf(all []*failure, s *policy.State, service string) []*failure {
 	o := s.Services.Ref(service)
 	if o == nil {
 		return nil
 	}
 
 	used := slices.Sorted(s.PoolsOf(&o.Spec))
-	for _, c := range all {
-		c.Targets = slices.DeleteFunc(slices.Clone(c.Targets), func(target string) bool {
-			pool, ok := strings.CutPrefix(poolOf(target), "pool/")
-			return ok && s.Pools.Has(pool) && !has(used, pool)
-		})
-		if len(c.Targets) > 0 {
-			list = append(list, c)
-		}
-	}
-	return list
+	return slices.DeleteFunc(slices.Clone(all), func(f *failure) bool {
+		pool, ok := strings.CutPrefix(poolOf(f.target), "pool/")
+		return ok && s.Pools.Has(pool) && !has(used, pool)
+	})
 }
 
 // movesOf returns the moves of the clients in one country.
@@ -113,24 +103,92 @@ func movesOf(all []api.IncidentMove, country string) (list []api.IncidentMove) {
 	return list
 }
 
-// Local serves Call. It returns this node's matching incidents, newest first.
-func (r *Recorder) Local(_ string, q Query) (list []api.Incident) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
+// withID returns a list with the incident that has an ID, or had it when other periods were known.
+func (st *story) withID(id string) []*incident {
+	if i := slices.IndexFunc(st.incidents, func(in *incident) bool { return in.id == id }); i >= 0 {
+		return st.incidents[i : i+1]
+	}
 
-	for _, one := range slices.Backward(r.tracker.records) {
-		if len(list) < q.Limit && q.matches(one) {
-			v := q.narrow(one, r.State()).render(r.Node)
-			if q.Brief {
-				v.Effects = nil
-			}
-			list = append(list, v)
+	at, _ := time.Parse(idLayout, id) // otherwise it is the zero time
+	began := span{nanos(at), nanos(at) + second}
+	for _, p := range slices.Concat(st.believed, st.recorded) {
+		// A node that is cut off dates its trouble from when it last heard of another that was up to date.
+		named := p.Incident == id || p.From/second == at.Unix() || (p.Behind && p.overlaps(began))
+		if !named || (p.Kind != kindEffect && p.Kind != kindFailure) {
+			continue
 		}
+		if found := withPeriod(st.incidents, p); found != nil {
+			return found
+		}
+
+		own := slices.DeleteFunc(slices.Clone(st.recorded), func(other *period) bool { return other.node != p.node })
+		if found := withPeriod(group(gravest(own)), p); found != nil {
+			found[0].id, found[0].overruled = id, true
+			return found
+		}
+	}
+	return nil
+}
+
+// withPeriod returns a list with the first incident that is about the same trouble as a period, or nil.
+func withPeriod(incidents []*incident, p *period) []*incident {
+	same := func(other *period) bool {
+		return p.overlaps(other.span) && (overlap(p.Targets, other.Targets) || (p.Kind == kindEffect && other.Kind == kindEffect && overlap(p.Services, other.Services)))
+	}
+
+	for i, in := range incidents {
+		if slices.ContainsFunc(in.failures, same) || slices.ContainsFunc(in.effects, same) {
+			return incidents[i : i+1]
+		}
+	}
+	return nil
+}
+
+// account returns the account of an incident as of now.
+func (r *Recorder) account(st *story, in *incident) *account {
+	a := st.account(in, r.now())
+	if snap := r.Snapshot(); snap != nil {
+		a.shares = sync.OnceValue(snap.CountryShares)
+	}
+	return a
+}
+
+// Local serves Call. It returns the matching incidents that this node knows, newest first.
+func (r *Recorder) Local(_ string, q Query) []api.Incident {
+	s, st := r.State(), r.archive.story()
+	candidates := st.incidents
+	if q.ID != "" {
+		candidates = st.withID(q.ID)
+	}
+
+	list := []api.Incident{}
+	for _, in := range slices.Backward(candidates) {
+		if len(list) >= q.Limit || !q.matches(in) {
+			continue
+		}
+
+		a := r.account(st, in)
+		q.narrow(a, s)
+		v := a.render()
+		if !q.Brief {
+			v.Effects = a.renderEffects()
+		}
+		if q.ID != "" {
+			a.addDetails(&v, s)
+		}
+		list = append(list, v)
 	}
 	return list
 }
 
-// List returns the matching incidents of all nodes, newest first, without their effects. It waits at most two seconds.
+// addDetails adds what only the page of an incident shows.
+func (a *account) addDetails(v *api.Incident, s *policy.State) {
+	servers := a.servers()
+	v.Servers, v.ServerCount = shorten(servers), len(servers)
+	v.Timeline, v.Moves = a.timeline(s), shorten(a.moved(a.effects...))
+}
+
+// List returns the matching incidents, newest first, without their details.
 func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api.IncidentList {
 	q := Query{ListIncidentsParams: params, Brief: true}
 	q.Limit++
@@ -142,83 +200,37 @@ func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api
 	return list
 }
 
-// Find returns a list with the incident that has an ID, if a node knows it. It waits at most two seconds.
+// Find returns a list with the incident that has an ID, if a node knows it. Of its reports, it has only the IDs.
 func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
-	return r.search(ctx, Query{ID: id, ListIncidentsParams: api.ListIncidentsParams{Limit: 1}})
+	list := r.search(ctx, Query{ID: id, ListIncidentsParams: api.ListIncidentsParams{Limit: 1}})
+
+	st := r.archive.story()
+	if found := st.withID(id); len(found) > 0 && len(list.Items) > 0 {
+		for _, v := range r.account(st, found[0]).reportsIn(r.State()) {
+			list.Items[0].Reports = append(list.Items[0].Reports, api.Report{Id: v.ID})
+		}
+	}
+	return list
 }
 
-// search asks every node, because a node that was lost with its region has missed the incident that matters most.
+// search answers a query with the latest periods of all nodes. It waits at most two seconds for them.
 func (r *Recorder) search(ctx context.Context, q Query) (list api.IncidentList) {
-	nodes := append(find.Nodes(r.State(), r.Peers.Self()), policy.Member{ID: r.Peers.Self(), Node: r.Node})
-	local := func(context.Context) ([]api.Incident, error) { return r.Local("", q), nil }
+	deadline := time.Now().Add(rpc.ConfirmTimeout)
+	failed := r.copyPages(ctx, rpc.ConfirmTimeout)
 
-	var all []api.Incident
-	for _, reply := range rpc.Broadcast(ctx, r.Peers, nodes, rpc.ConfirmTimeout, Call, q, local) {
-		all = append(all, reply.Value...)
+	var rendered []api.Incident
+	for _, reply := range rpc.Broadcast[[]api.Incident](ctx, r.Peers, failed, time.Until(deadline), Call, q, nil) {
+		rendered = append(rendered, reply.Value...)
 		if reply.Err != nil {
 			list.Missing = append(list.Missing, reply.Node)
 		}
 	}
-
 	slices.Sort(list.Missing)
-	list.Items = merge(all)
+
+	r.Yield(ctx)
+	list.Items = r.archive.story().addRendered(r.Local("", q), rendered)
+	if q.ID != "" && len(list.Items) == 0 {
+		list.Items = rendered
+	}
 	return list
-}
-
-// merge keeps one node's record of each incident, and sorts them newest first. It prefers complete records, and chooses
-// alike on every node.
-func merge(all []api.Incident) []api.Incident {
-	slices.SortStableFunc(all, func(a, b api.Incident) int {
-		switch {
-		case a.Partial && b.Partial:
-			return cmp.Or(endOf(b).Compare(endOf(a)), cmp.Compare(a.Node, b.Node))
-		case a.Partial:
-			return 1
-		case b.Partial:
-			return -1
-		}
-		return cmp.Compare(a.Node, b.Node)
-	})
-
-	kept := []api.Incident{}
-	for i := range all {
-		known := false
-		for j := 0; j < len(kept) && !known; j++ {
-			known = sameIncident(&all[i], &kept[j])
-		}
-		if !known {
-			kept = append(kept, all[i])
-		}
-	}
-
-	slices.SortStableFunc(kept, func(a, b api.Incident) int { return b.Began.Compare(a.Began) })
-	return kept
-}
-
-// sameIncident reports whether two nodes' records are of the same incident.
-func sameIncident(a, b *api.Incident) bool {
-	switch {
-	case a.Id == b.Id:
-		return true
-	case a.Node == b.Node, a.Began.After(endOf(*b)), b.Began.After(endOf(*a)):
-		return false
-	case a.State == string(assess.StateUp), b.State == string(assess.StateUp):
-		return overlap(a.Targets, b.Targets)
-	}
-	return overlap(a.Services, b.Services)
-}
-
-// overlap reports whether two lists have a name in common. b must be sorted.
-func overlap(a, b []string) bool {
-	return slices.ContainsFunc(a, func(name string) bool { return has(b, name) })
-}
-
-// never is the end of an incident that is open.
-var never = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
-
-func endOf(v api.Incident) time.Time {
-	if v.Ended.IsZero() {
-		return never
-	}
-	return v.Ended
 }

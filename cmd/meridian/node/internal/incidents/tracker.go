@@ -1,190 +1,213 @@
 package incidents
 
 import (
-	"fmt"
+	"cmp"
+	"maps"
 	"slices"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
 const (
-	// Failures are one incident if each follows the last within gatherGap, for up to gatherLimit.
-	gatherGap   = 10 * time.Second
-	gatherLimit = time.Minute
-	// relapseWindow is how soon after a recovery new trouble continues the same incident.
-	relapseWindow = time.Minute
+	// maxDetailed is how many kinds of move, and how many errors, one observation tells apart.
+	maxDetailed = 100
+	maxWatches  = 1000
+	// lateAfter is how soon after a decision a node that is up to date has usually published it.
+	lateAfter = 5 * second
 )
 
-// A tracker groups the impacts of successive assessments into incidents.
+// An entry is the period of one target, or of one service's effect.
+type entry struct {
+	facts
+	target     string
+	services   [][]string // shared with other entries
+	lastAnswer int64
+	change     revision
+}
+
+// A tracker turns successive observations into periods.
 type tracker struct {
-	until   time.Time // of the last observation; zero before the first of this run
-	records []*record // oldest first
-	open    []*record
-	// members holds what is part of an incident, or just was: services, and the endpoints that have failed without
-	// moving clients out of their pool. Such an endpoint can stay dead for weeks, and must not gather its services' later
-	// incidents.
-	members map[string]*member
+	watches []watch // oldest first
+	until   int64   // the last observation; 0 before the first of this run
+	before  int64   // the one before it, or the same after a gap
+	started int64   // the first since the last gap
+
+	effects  map[string]*entry // by service
+	failures map[string]*entry // by target
+	served   map[servedKey]*entry
+	cached   []*entry
+	closed   []*entry // not yet in a page
+
+	booting     map[string]bool // the endpoints that have never been up or in the answers
+	interrupted map[string]bool // the targets that had failed before a gap
 }
 
-// A member ties a service or endpoint to its incident.
-type member struct {
-	*record
-	seen time.Time // the last update that found it
-	left time.Time // zero while it is in trouble
+// open returns the entries that last.
+func (t *tracker) open() []*entry {
+	list := slices.AppendSeq(slices.Clone(t.cached), maps.Values(t.effects))
+	return slices.AppendSeq(slices.AppendSeq(list, maps.Values(t.failures)), maps.Values(t.served))
 }
 
-// advance extends the open incidents to the time of an observation, or interrupts them if there was a gap.
-func (t *tracker) advance(o *observation) {
-	t.until = o.now
-	for _, r := range t.open {
-		if o.afterGap {
-			t.interrupt(r)
-		} else {
-			r.extend(o.now)
-			r.Partial, r.Alone = r.Partial || o.cutOff, r.Alone && o.cutOff
-		}
-	}
-
-	if o.afterGap {
-		t.open = nil
-	}
+// end closes an entry.
+func (t *tracker) end(e *entry, at int64) {
+	e.To = max(at, e.From+1)
+	t.closed = append(t.closed, e)
 }
 
-// interrupt ends an incident where it was last seen. The next update continues it if its failures have lasted.
-func (t *tracker) interrupt(r *record) {
-	r.Open, r.Partial, r.changed = false, true, true
-	add := func(names []string) {
-		for _, name := range names {
-			t.members[name] = &member{record: r, left: r.Until}
-		}
+// isGap reports whether the node has not watched just before a time.
+func (t *tracker) isGap(now int64) bool { return now < t.until || now-t.until > maxStep }
+
+// advance extends the periods to the time of an observation. It cuts them, and reports that, after a gap and whenever
+// the node falls behind or catches up.
+func (t *tracker) advance(o *observation) (cut bool) {
+	gap, last := t.isGap(o.now), len(t.watches)-1
+	t.before, t.until = t.until, o.now
+	if !gap && t.watches[last].Behind == o.behind {
+		t.watches[last].To = o.now
+		return false
 	}
 
-	for i := range r.Effects {
-		e := &r.Effects[i]
-		e.active = false
-		if e.State != assess.StateUp && e.Until.Equal(r.Until) {
-			add(e.Services)
+	at := o.now // the time between the observations counts as behind
+	if gap || o.behind {
+		at = t.before
+	}
+	for _, e := range t.open() {
+		part := *e
+		part.Cut = true
+		t.end(&part, at)
+		e.From, e.Behind, e.Onset = at, o.behind, false
+	}
+
+	if gap {
+		for target := range t.failures {
+			t.interrupted[target] = true
 		}
+		t.effects, t.failures, t.served, t.cached = nil, map[string]*entry{}, nil, nil
+		at, t.before, t.started = o.now, o.now, o.now
+	} else {
+		t.watches[last].To = at
 	}
-	if r.state() == assess.StateUp {
-		add(r.targets())
+
+	t.watches = append(t.watches, watch{span{at, o.now}, o.behind})
+	if len(t.watches) > maxWatches {
+		t.watches = t.watches[1:]
 	}
+	return true
 }
 
-// update opens, extends and ends incidents so that they match the impacts.
-func (t *tracker) update(o *observation, impacts []*assess.Impact) {
-	before := t.open
-	t.open = nil
-	for _, r := range before {
-		r.Open = false
-		for i := range r.Effects {
-			r.Effects[i].active = false
+// finish closes the expired TTL windows, and drops the periods that ended in the observation that cut them.
+func (t *tracker) finish(o *observation) {
+	t.cached = slices.DeleteFunc(t.cached, func(e *entry) bool {
+		if e.Closes <= o.now {
+			t.end(e, e.Closes)
 		}
-	}
-
-	for _, x := range impacts {
-		if x.State == assess.StateUp {
-			t.addEndpoints(o, x)
-		} else {
-			t.addServices(o, x)
-		}
-	}
-
-	for _, r := range before {
-		r.changed = r.changed || !r.Open
-	}
-	for name, m := range t.members {
-		switch {
-		case m.seen.Equal(o.now):
-		case m.left.IsZero():
-			m.left = o.now
-		case o.now.Sub(m.left) > relapseWindow:
-			delete(t.members, name)
-		}
-	}
-}
-
-// addServices adds services whose clients have left their pool or get errors.
-func (t *tracker) addServices(o *observation, x *assess.Impact) {
-	// A dead spare matters only to clients that have run out of places.
-	failures := slices.DeleteFunc(slices.Clone(x.Failures), func(f assess.Failure) bool {
-		return f.Effect == assess.NoEffect && x.Outage == nil
+		return e.To != forever
 	})
 
-	began := o.onset(x.Outage, failures...)
-	byRecord := map[*record][]string{}
-	for _, service := range x.Services {
-		r := t.join(o, service, began)
-		t.keepOpen(o, r)
-		byRecord[r] = append(byRecord[r], service)
-	}
-
-	for r, services := range byRecord {
-		r.addEffect(o, o.effectOf(x), services)
-		for _, f := range failures {
-			r.addCause(o, f, services)
-		}
-	}
+	began := t.watches[len(t.watches)-1].From
+	t.closed = slices.DeleteFunc(t.closed, func(e *entry) bool { return e.From == began && e.length() == 1 && !e.Cut })
 }
 
-// addEndpoints adds the failed endpoints whose clients have stayed in their pool.
-func (t *tracker) addEndpoints(o *observation, x *assess.Impact) {
-	for _, f := range x.Failures {
-		// An endpoint that failed long ago has no clients to lose when its pool comes into use.
-		m := t.members[f.Target]
-		continues := m != nil && m.state() == assess.StateUp && (m.left.IsZero() || o.afterGap)
-		if !f.Absorbed || (!continues && !o.isRecent(clockTime(f.Since))) {
+// begin returns the facts of a period that has just been found. It begins at since, unless the node has seen otherwise
+// for longer than delay.
+func (t *tracker) begin(o *observation, k kind, since, delay int64) facts {
+	f := facts{Kind: k, span: span{o.now, forever}, Behind: o.behind}
+	if since >= max(t.before-delay, t.watches[len(t.watches)-1].From-skew) {
+		f.From = min(since, o.now)
+	}
+	return f
+}
+
+// updateEffects opens and closes periods so that they match the impacts.
+func (t *tracker) updateEffects(o *observation) {
+	next, detailed, searches := make(map[string]*entry, len(t.effects)), map[moves]bool{}, 0
+	for _, x := range o.impacts {
+		if x.State == assess.StateUp {
 			continue
 		}
 
-		r := t.join(o, f.Target, o.onset(nil, f))
-		if r.state() == assess.StateUp { // a graver incident ends when its clients are back
-			t.keepOpen(o, r)
+		f := t.begin(o, kindEffect, onsetOf(x), skew)
+		f.effect = o.effectOf(x)
+		if len(detailed) >= maxDetailed && !detailed[f.Moves] {
+			f.Moves = ""
 		}
-		r.addEffect(o, effect{State: assess.StateUp}, x.Services)
-		r.addCause(o, f, x.Services)
-	}
-}
+		detailed[f.Moves] = true
 
-// join returns the incident of a service or endpoint whose trouble began at the given time.
-func (t *tracker) join(o *observation, name string, began time.Time) *record {
-	m := t.members[name]
-	if m == nil || m.dropped || (!m.left.IsZero() && began.Sub(m.left) > relapseWindow) {
-		m = &member{record: t.gather(o, began)}
-		t.members[name] = m
-	}
-	m.seen, m.left = o.now, time.Time{}
-	return m.record
-}
-
-// keepOpen records that an incident goes on.
-func (t *tracker) keepOpen(o *observation, r *record) {
-	if !r.Open {
-		r.changed = r.changed || !r.Until.Equal(o.now)
-		r.Open, r.Until = true, o.now
-		t.open = append(t.open, r)
-	}
-}
-
-// gather returns the incident for new trouble: one that has just begun, or else a new one.
-func (t *tracker) gather(o *observation, began time.Time) *record {
-	if n := len(t.records); n > 0 {
-		r := t.records[n-1]
-		follows := began.Sub(r.joined).Abs() <= gatherGap && began.Sub(r.Began).Abs() <= gatherLimit
-		if follows || r.created.Equal(o.now) {
-			r.joined = began
-			return r
+		for i, service := range x.Services {
+			e := t.effects[service]
+			if e == nil || e.effect != f.effect {
+				e = &entry{facts: f, services: [][]string{x.Services[i : i+1]}}
+				if old := t.effects[service]; old != nil && old.From >= e.From { // the verdict explains the earlier effect
+					e.From = o.now
+				}
+				if searches++; searches <= maxNamed {
+					e.change = o.changeBefore(e.From, "", e.services[0])
+				}
+			}
+			next[service] = e
 		}
 	}
 
-	// The nodes date an incident by the same verdict, so they usually agree on its ID.
-	base := began.Format("i20060102-150405")
-	r := &record{ID: base, Began: began, Partial: o.cutOff || !o.isRecent(began), Alone: o.cutOff, created: o.now, joined: began}
-	for n := 2; slices.ContainsFunc(t.records, func(other *record) bool { return other.ID == r.ID }); n++ {
-		r.ID = fmt.Sprint(base, "-", n)
+	for service, e := range t.effects {
+		if successor := next[service]; successor == nil {
+			t.end(e, o.now)
+		} else if successor != e {
+			t.end(e, successor.From)
+		}
+	}
+	t.effects = next
+}
+
+// onsetOf returns when the last of an impact's causes began, or 0.
+func onsetOf(x *assess.Impact) (last int64) {
+	if x.Outage != nil {
+		last = x.Outage.Since
+	}
+	for _, f := range x.Failures {
+		if isCause(x, f) {
+			last = max(last, f.Since)
+		}
+	}
+	return last
+}
+
+// isCause reports whether a failure has a part in an impact. A dead spare matters only to clients that have run out of
+// places.
+func isCause(x *assess.Impact, f assess.Failure) bool {
+	return f.Effect != assess.NoEffect || x.Outage != nil
+}
+
+// pack returns one period for all the entries that have the same facts.
+func pack(entries []*entry) (list []*period) {
+	alike := map[facts][]*entry{}
+	for _, e := range entries {
+		alike[e.facts] = append(alike[e.facts], e)
 	}
 
-	t.records = append(t.records, r)
-	return r
+	for f, group := range alike {
+		p := &period{facts: f}
+		var services [][]string
+		for _, e := range group {
+			services = append(services, e.services...)
+			p.LastAnswer = max(p.LastAnswer, e.lastAnswer)
+			if e.target != "" {
+				p.Targets = append(p.Targets, e.target)
+			}
+			if e.change.Text != "" {
+				p.Changes = append(p.Changes, e.change)
+			}
+		}
+
+		p.Services, p.Targets, p.Changes = union(services), sortedSet(p.Targets), sortedChanges(p.Changes)
+		list = append(list, p)
+	}
+
+	slices.SortFunc(list, comparePeriods)
+	return list
+}
+
+// sortedChanges is like sortedSet for revisions.
+func sortedChanges(list []revision) []revision {
+	slices.SortFunc(list, func(a, b revision) int { return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Text, b.Text)) })
+	return slices.CompactFunc(list, func(a, b revision) bool { return a == b || (a.Number != 0 && a.Number == b.Number) })
 }

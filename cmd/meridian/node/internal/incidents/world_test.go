@@ -12,7 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -21,7 +23,10 @@ import (
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
-const www = "www.example.com"
+const (
+	www       = "www.example.com"
+	detection = 4 // seconds from a first failed probe to the verdict
+)
 
 const document = `
 regions: [{name: sa}, {name: eu}]
@@ -34,18 +39,19 @@ pools:
   - {name: eu, region: eu, monitor: m, endpoints: [{name: x, address: 192.0.2.51}]}
   - {name: bare, endpoints: [{name: x, address: 192.0.2.61}]}
 services:
-  - {name: www.example.com, steer: {failover: [{pool: a}, {pool: b}, {pool: c}]}}
+  - {name: www.example.com, ttl: 10, steer: {failover: [{pool: a}, {pool: b}, {pool: c}]}}
   - {name: geo.example.com, steer: {geo: [{match: {countries: [AR, BR]}, pool: sa}], default: {pool: eu}}}
   - {name: bare.example.com, steer: {pool: bare}}
 `
 
-// A world runs a node's recorder on a state that the test changes.
+// A world runs recorders on a state that the test changes, and asks the embedded one.
 type world struct {
 	testing.TB
 	*Recorder
-	peer       *Recorder // answers for the other nodes; may be nil
+	nodes      map[string]*Recorder // those that run
 	snap       *snapshot.Snapshot
-	cutOff     bool
+	cutOff     map[string]bool
+	island     map[string]bool // the checks that are down in island mode
 	frozen     map[string]bool
 	clockAhead time.Duration
 }
@@ -74,6 +80,10 @@ func stateOf(t testing.TB, documents ...string) *policy.State {
 	}
 
 	s := node.State().Clone()
+	for id := range node.State().Members.All {
+		s.Members.Delete(id)
+	}
+
 	for _, o := range s.Pools.Refs {
 		for i := 0; o.Spec.Monitor != "" && i < len(o.Spec.Endpoints); i++ {
 			check := policy.CheckID(&o.Spec, &o.Spec.Endpoints[i], "m")
@@ -84,7 +94,7 @@ func stateOf(t testing.TB, documents ...string) *policy.State {
 }
 
 func newWorld(t testing.TB, s *policy.State) *world {
-	w := &world{TB: t}
+	w := &world{TB: t, nodes: map[string]*Recorder{}, cutOff: map[string]bool{}}
 	w.publish(s)
 	w.Recorder = w.start("ns1", t.TempDir())
 	return w
@@ -100,39 +110,82 @@ func simulate(t *testing.T, s *policy.State, test func(*world)) {
 	})
 }
 
-// start returns a new recorder on a directory.
+// start runs a node on a directory, in place of any with its name.
 func (w *world) start(node, dir string) *Recorder {
+	call := func(ctx context.Context, addr, name string, in, out any) error {
+		if w.cutOff[node] || w.cutOff[addr] {
+			return errors.New("unreachable")
+		}
+		return w.call(ctx, addr, name, in, out)
+	}
+
 	r := New(Deps{
-		Node: node, Dir: dir, Log: slog.New(slog.DiscardHandler),
-		Peers:      &rpc.Client{Self: func() string { return "id-1" }, Silence: func(string) time.Duration { return 0 }, Call: w.call},
-		State:      func() *policy.State { return w.snap.State },
-		Snapshot:   func() *snapshot.Snapshot { return w.snap },
+		Node: node, Dir: dir, Log: slog.New(slog.NewTextHandler(errorLog{w}, &slog.HandlerOptions{Level: slog.LevelError})),
+		Peers:    &rpc.Client{Self: func() string { return node }, Silence: func(string) time.Duration { return 0 }, Call: call},
+		State:    func() *policy.State { return w.snap.State },
+		Snapshot: func() *snapshot.Snapshot { return w.snap },
+		Yield:    func(context.Context) {},
+		Onset: func(_ context.Context, _ string, decided int64) (int64, string) {
+			return decided - detection*second, "status 503"
+		},
+		Departures: func(context.Context) policy.Departures { return policy.Departures{} },
 		ClockAhead: func() time.Duration { return w.clockAhead },
-		Current:    func() bool { return !w.cutOff },
-		CutOff:     func() bool { return w.cutOff },
+		Current:    func() bool { return !w.cutOff[node] },
+		CutOff:     func() bool { return w.cutOff[node] },
 	})
 	r.load()
 	w.Cleanup(r.states.Close)
+
+	w.nodes[node] = r
+	w.edit(func(s *policy.State) { s.Members.Set(node, policy.Member{ID: node, Node: node, Cluster: node}) })
 	return r
 }
 
-func (w *world) call(ctx context.Context, _, _ string, in, out any) error {
-	if w.peer == nil {
+// errorLog fails the test if the recorder logs an error, as it does for a panic.
+type errorLog struct{ testing.TB }
+
+func (l errorLog) Write(line []byte) (int, error) {
+	l.Error(string(line))
+	return len(line), nil
+}
+
+func (w *world) call(ctx context.Context, addr, name string, in, out any) error {
+	peer := w.nodes[addr]
+	if peer == nil {
 		return errors.New("unreachable")
 	}
+
+	handle := rpc.JSONHandler(peer.Local)
+	switch name {
+	case CallPages:
+		handle = rpc.JSONHandler(peer.Pages)
+	case CallStates:
+		handle = rpc.JSONHandler(peer.States)
+	}
+
 	request, _ := json.Marshal(in)
-	reply, _ := rpc.JSONHandler(w.peer.Local)(ctx, "", request)
+	reply, _ := handle(ctx, "", request)
 	return json.Unmarshal(reply, out)
 }
 
+// publish serves a state on all running nodes.
 func (w *world) publish(s *policy.State) {
+	old := w.snap
 	table, err := geo.Embedded()
 	if err == nil {
-		w.snap, err = snapshot.Compile(w.snap, s, snapshot.Local{Geo: table, Frozen: w.frozen})
+		w.snap, err = snapshot.Compile(old, s, snapshot.Local{Geo: table, Frozen: w.frozen, Down: w.island})
 	}
 	if err != nil {
 		w.Fatal(err)
 	}
+
+	windows := window.NewTracker(time.Now)
+	windows.OnRemovals = func(snap *snapshot.Snapshot, removals []window.Removal) {
+		for _, r := range w.nodes {
+			r.NoteSwap(snap, removals)
+		}
+	}
+	windows.Record(publish.Swap{Old: old, Next: w.snap, LastAnswers: func(int32, func(string, time.Time)) {}})
 }
 
 func (w *world) edit(change func(*policy.State)) {
@@ -140,7 +193,6 @@ func (w *world) edit(change func(*policy.State)) {
 	s.Index, s.Clock = s.Index+1, time.Now().Add(-w.clockAhead).UnixNano()
 	change(s)
 	w.publish(s)
-	w.NotePublished(w.snap)
 }
 
 // set gives endpoints, such as "a/x", a verdict.
@@ -157,12 +209,19 @@ func (w *world) control(action policy.Action, target string) {
 	w.edit(func(s *policy.State) { s.Controls.Set("c1", policy.Control{ID: "c1", Target: target, Action: action}) })
 }
 
-// pass lets the recorder watch for some seconds.
+// pass lets the recorders watch for some seconds.
 func (w *world) pass(seconds int) {
-	w.observe(w.now())
-	for range seconds {
-		time.Sleep(time.Second)
-		w.observe(w.now())
+	for i := range seconds + 1 {
+		time.Sleep(time.Duration(min(i, 1)) * time.Second)
+		for _, r := range w.nodes {
+			r.observe(w.Context())
+		}
+	}
+
+	for _, r := range w.nodes {
+		r.copyPages(w.Context(), copyTimeout)
+		r.copyStates(w.Context())
+		r.save()
 	}
 }
 
@@ -205,4 +264,44 @@ func (w *world) wantSpent(service string, want spent) {
 	if rest := (2 * day).Seconds() - want.up - want.fallback - want.degraded - want.down; unknown != rest {
 		w.Errorf("the days of %s have %v unknown seconds, want %v", service, unknown, rest)
 	}
+}
+
+// wantCost fails the test unless clients of www were sent to failed pools and servers for so many seconds.
+func (w *world) wantCost(pools, servers float64) {
+	w.Helper()
+	v, err := w.Availability(www, day)
+	if got := v.Total.Failovers; err != nil || got == nil || *got != (api.FailoverCost{Pools: pools, Servers: servers}) {
+		w.Errorf("failovers cost %+v with error %v, want %v s for pools and %v s for servers", got, err, pools, servers)
+	}
+}
+
+// wantReports stores the reports that are due, and fails the test unless there are so many. It returns the last.
+func (w *world) wantReports(count int) (last *policy.EvacuationReport) {
+	w.Helper()
+	due, _ := w.Reports(w.Context())
+	if len(due) != count {
+		w.Fatalf("got %d reports, want %d: %+v", len(due), count, due)
+	}
+
+	for _, v := range due {
+		w.edit(func(s *policy.State) { s.Reports.Set(v.ID, v) })
+		last = &v
+	}
+	return last
+}
+
+// newest returns the newest incident with its details.
+func (w *world) newest() api.Incident {
+	return w.Find(w.Context(), w.List(w.Context(), api.ListIncidentsParams{Limit: 1}).Items[0].Id).Items[0]
+}
+
+// largeState returns a state with more services, and the endpoints of the pools that each has in one region.
+func largeState(t testing.TB, count int) (_ *policy.State, endpoints []string) {
+	var pools, services strings.Builder
+	for i := range count {
+		fmt.Fprintf(&pools, "  - {name: p%d, region: sa, monitor: m, endpoints: [{name: x, address: 198.18.%d.%d}]}\n", i, i/256, i%256)
+		fmt.Fprintf(&services, "  - {name: s%d.example.com, steer: {failover: [{pool: p%[1]d}, {pool: eu}]}}\n", i)
+		endpoints = append(endpoints, fmt.Sprintf("p%d/x", i))
+	}
+	return stateOf(t, strings.Replace(document, "services:\n", pools.String()+"services:\n"+services.String(), 1)), endpoints
 }

@@ -184,11 +184,11 @@ func (m *departureMerger) list() []policy.Departure {
 	return list
 }
 
-// LastFailover returns when an endpoint last left this node's answers because it was found down or another was
-// promoted, or the zero time. Drains count too, because the drain of a primary ends in a promotion.
-func (svc *Service) LastFailover() (newest time.Time) {
+// LastPromotion returns when an endpoint last left this node's answers because another was promoted, or the zero
+// time. Drains count too, because the drain of a primary ends in a promotion.
+func (svc *Service) LastPromotion() (newest time.Time) {
 	for e := range svc.Recorder.Tracker.newestFirst {
-		if e.cause == policy.DepartureVerdict || e.cause == policy.DepartureIsland || e.cause == policy.DeparturePromotion || e.cause == string(policy.Drain) {
+		if e.cause == policy.DeparturePromotion || e.cause == string(policy.Drain) {
 			newest = timing.Later(newest, e.leftAt)
 		}
 	}

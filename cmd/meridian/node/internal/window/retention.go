@@ -13,12 +13,13 @@ const (
 	pruneInterval  = time.Second // unless the list is full
 )
 
-// A category groups the causes of departures. Only failures and controls appear in reports.
+// A category groups the causes of departures. The reports of drills and promotions are made from theirs.
 type category int
 
 const (
 	routine category = iota
 	byFailure
+	byPromotion
 	byControl
 	categories
 )
@@ -28,8 +29,10 @@ func categoryOf(cause string) category {
 	switch cause {
 	case "", policy.DepartureSteering, policy.DepartureConfiguration, policy.DepartureRestart:
 		return routine
-	case policy.DepartureVerdict, policy.DepartureIsland, policy.DeparturePromotion:
+	case policy.DepartureVerdict, policy.DepartureIsland:
 		return byFailure
+	case policy.DeparturePromotion:
+		return byPromotion
 	}
 
 	return byControl
@@ -110,13 +113,13 @@ func (t *tracker) newestFirst(yield func(Departure) bool) {
 	}
 }
 
-// forgottenUpTo returns the log index up to which a node's reply may lack departures that appear in reports, or 0.
+// forgottenUpTo returns the log index up to which a node's reply may lack departures of controls or promotions, or 0.
 func forgottenUpTo(reply []departureReply) uint64 {
 	var counts [categories]int
 	for _, d := range slices.Backward(reply) {
 		c := categoryOf(d.Cause)
 		counts[c]++
-		if c != routine && counts[c] == keepDepartures {
+		if c != routine && c != byFailure && counts[c] == keepDepartures {
 			return d.Index
 		}
 	}

@@ -50,12 +50,15 @@ type tracker struct {
 	pruned   time.Time
 	onChange func()
 
+	// OnRemovals is called for each swap, with all that it removed. It must not block.
+	OnRemovals func(*snapshot.Snapshot, []Removal)
+
 	unconfirmed []Departure // old primaries whose successors are not yet committed
 }
 
 // NewTracker returns an empty tracker that reads the time from now.
 func NewTracker(now func() time.Time) *tracker {
-	return &tracker{now: now, onChange: func() {}, advanced: make(chan struct{})}
+	return &tracker{now: now, onChange: func() {}, OnRemovals: func(*snapshot.Snapshot, []Removal) {}, advanced: make(chan struct{})}
 }
 
 // NoteLeader records whether the node has a leader from now on.
@@ -77,6 +80,9 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	if left.IsZero() {
 		left = now
 	}
+
+	var removals []Removal
+	defer func() { t.OnRemovals(l.Next, removals) }()
 
 	t.recordReturns(l.Next, left)
 	if l.Old == nil {
@@ -108,6 +114,10 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 			gone = slices.Grow(gone, n+1)
 		}
 
+		total := Removal{
+			Endpoint: d.Endpoint, Services: d.Services, Cause: e.cause, Index: e.index, Decided: e.decided,
+			Applied: e.applied, Published: left, Expires: e.until, TTL: e.ttl,
+		}
 		for _, svc := range d.Services[:n] {
 			e.service = svc.ID
 			if !d.Stays {
@@ -115,6 +125,7 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 			}
 
 			t.add(e, before)
+			total.include(&t.list[len(t.list)-1])
 			if !d.Stays {
 				gone = append(gone, t.list[len(t.list)-1])
 			}
@@ -123,6 +134,9 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 			}
 		}
 
+		if !d.Stays {
+			removals = append(removals, total)
+		}
 		if n == len(d.Services) {
 			continue
 		}

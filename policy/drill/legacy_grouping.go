@@ -9,6 +9,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// This file groups departures for [Failovers], which the nodes no longer use.
+
 // incident is a group of departures that share one failover report.
 type incident struct {
 	departures []policy.Departure
@@ -180,16 +182,4 @@ func (i *incident) reported(s *policy.State) bool {
 		}
 	}
 	return predatesReports(s, i.decided)
-}
-
-// predatesReports reports whether a decision is so old that its report has made room for newer ones. The nodes may
-// remember its departures for longer.
-func predatesReports(s *policy.State, decided int64) bool {
-	for _, v := range s.Reports.Refs {
-		if v.At.Ended < decided {
-			return false
-		}
-	}
-
-	return s.Reports.Len() >= policy.MaxReports
 }

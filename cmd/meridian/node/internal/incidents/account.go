@@ -1,0 +1,307 @@
+package incidents
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// An account is an incident with what is needed to describe it.
+type account struct {
+	incident
+	story    *story
+	now      int64
+	shares   func() map[string]float64 // of countries
+	narrowed bool                      // a query has left out some of its services
+
+	causes []*failure // oldest first, with those of other incidents that had a part in its effects
+}
+
+// A failure is the time from one target's verdict to its recovery, as all nodes saw it.
+type failure struct {
+	cause
+	span
+	target    string
+	last      *period
+	relapse   bool
+	confirmed bool // by a node that was up to date
+	foreign   bool // it belongs to another incident
+}
+
+// account returns the account of an incident at a time.
+func (st *story) account(in *incident, now int64) *account {
+	a := &account{incident: *in, story: st, now: now, causes: failuresIn(in.failures)}
+
+	a.shares = func() map[string]float64 { return nil }
+
+	own := map[*period]bool{}
+	for _, p := range in.failures {
+		own[p] = true
+	}
+
+	var others []*period
+	for _, p := range st.believed {
+		if !p.Needed.overlaps(in.span) || own[p] {
+			continue
+		}
+
+		caused := func(e *period) bool {
+			return p.Needed.overlaps(e.span) && p.overlaps(e.span) && overlap(p.Services, e.Services)
+		}
+		if slices.ContainsFunc(in.effects, caused) {
+			others = append(others, p)
+		}
+	}
+
+	for _, f := range failuresIn(others) {
+		f.foreign = true
+		a.causes = append(a.causes, f)
+	}
+	slices.SortStableFunc(a.causes, func(f, g *failure) int { return cmp.Compare(f.Since, g.Since) })
+	return a
+}
+
+// failuresIn joins the sorted periods that are about the same failure of a target.
+func failuresIn(periods []*period) (list []*failure) {
+	latest := map[string]*failure{}
+	for _, p := range periods {
+		for _, target := range p.Targets {
+			f := latest[target]
+			if f == nil || !f.last.isContinuedBy(p) {
+				f = &failure{cause: p.cause, span: p.span, target: target, last: p, relapse: f != nil}
+				latest[target] = f
+				list = append(list, f)
+			}
+			f.include(p)
+		}
+	}
+	return list
+}
+
+// include adds another period of the failure.
+func (f *failure) include(p *period) {
+	if p.Code == assess.Unreliable && f.Code != p.Code {
+		f.Code, f.Why = p.Code, p.Why
+	}
+	if p.From-f.From <= gatherLimit {
+		f.Whole, f.Regional = f.Whole || p.Whole, f.Regional || p.Regional
+	}
+	if p.First <= f.Since {
+		f.First = earliest(f.First, p.First)
+	}
+	if p.To > f.To || (p.To == f.To && p.Recovered) {
+		f.To, f.Recovered, f.last = p.To, p.Recovered, p
+	}
+
+	f.Why, f.Rate = cmp.Or(f.Why, p.Why), max(f.Rate, p.Rate)
+	f.confirmed = f.confirmed || !p.Behind
+}
+
+// state returns the worst state of any service in the incident.
+func (in *incident) state() assess.State {
+	worst := 0
+	for _, p := range in.effects {
+		worst = max(worst, gravity(p.State))
+	}
+	return severity[worst]
+}
+
+// services returns the services that were in one of the states, sorted. StateUp selects all that the failures concerned.
+func (in *incident) services(states ...assess.State) []string {
+	var lists [][]string
+	for _, p := range slices.Concat(in.effects, in.failures) {
+		if (p.Kind == kindEffect && slices.Contains(states, p.State)) || (p.Kind == kindFailure && slices.Contains(states, assess.StateUp)) {
+			lists = append(lists, p.Services)
+		}
+	}
+	return union(lists)
+}
+
+// changes returns the first revisions that came just before the incident's trouble.
+func (in *incident) changes() (list []revision) {
+	for _, p := range slices.Concat(in.effects, in.failures) {
+		list = append(list, p.Changes...)
+	}
+
+	list = sortedChanges(list)
+	return list[:min(len(list), maxNamed)]
+}
+
+// placesOf returns what has failed, sorted, with whole pools in place of their endpoints.
+func placesOf(failures []*failure) (list []string) {
+	for _, f := range failures {
+		list = append(list, f.place(f.target))
+	}
+	return sortedSet(list)
+}
+
+// isOpen reports whether the incident still lasts.
+func (in *incident) isOpen() bool { return in.To == forever }
+
+// elapsed returns the part of a span that has passed.
+func (a *account) elapsed(s span) span { return span{s.From, max(s.From, min(s.To, a.now))} }
+
+// witnesses returns the nodes that recorded the incident, sorted.
+func (a *account) witnesses() (nodes []string) {
+	for _, p := range a.failures {
+		nodes = append(nodes, p.node)
+	}
+
+	if len(nodes) == 0 {
+		for _, p := range a.story.recorded {
+			if p.overlaps(a.span) && slices.ContainsFunc(a.effects, func(e *period) bool { return overlap(p.Services, e.Services) }) {
+				nodes = append(nodes, p.node)
+			}
+		}
+	}
+	return sortedSet(nodes)
+}
+
+// unconfirmed returns the parts of the incident in which no node was up to date.
+func (a *account) unconfirmed() spans {
+	known := a.story.current.within(a.span)
+	for _, p := range slices.Concat(a.failures, a.effects) {
+		if p.Incident != "" && !p.Partial {
+			known = append(known, p.span)
+		}
+	}
+	return unite(known).gapsIn(a.elapsed(a.span))
+}
+
+// isCut reports whether the incident may have begun before its record does, or lasted beyond it.
+func (a *account) isCut() bool {
+	watched := func(at int64) bool {
+		return slices.ContainsFunc(slices.Collect(maps.Values(a.story.running)), func(set spans) bool { return set.contains(at) })
+	}
+
+	return slices.ContainsFunc(slices.Concat(a.failures, a.effects), func(p *period) bool {
+		older := p.Incident == "" && p.Since != 0 && p.Since < a.From-skew && !watched(a.From-skew)
+		return older || (p.Cut && p.To == a.To && !watched(a.To))
+	})
+}
+
+// clusters groups the failures that are alike and whose times are within gatherGap. It leaves out those whose time is 0,
+// and tells errors and regions apart only in the first groups.
+func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failure) {
+	type key struct {
+		code        assess.Code
+		why, region string
+		relapse     bool
+	}
+
+	latest, places := map[key]int{}, map[string]int{}
+	for _, f := range slices.SortedStableFunc(slices.Values(failures), func(f, g *failure) int { return cmp.Compare(timeOf(f), timeOf(g)) }) {
+		if timeOf(f) == 0 {
+			continue
+		}
+
+		k := key{f.Code, f.Why, f.Region, f.relapse}
+		if _, ok := latest[k]; !ok && len(latest) >= maxSentences/2 {
+			k.why, k.region = "", ""
+		}
+
+		i, ok := latest[k]
+		if !ok || timeOf(f)-timeOf(list[i][0]) > gatherGap || places[f.target] == i+1 {
+			i = len(list)
+			list = append(list, nil)
+		}
+		list[i], latest[k], places[f.target] = append(list[i], f), i, i+1
+	}
+	return list
+}
+
+// A phase gathers like effects that began and ended at about the same times.
+type phase struct {
+	period
+	lastBegan int64
+	uneven    bool // it was shorter for some of the services
+}
+
+// phases returns up to limit phases of the incident in order, and how many milder or shorter ones it left out.
+func (a *account) phases(limit int) (list []*phase, omitted int) {
+	list = phasesOf(a.effects, second, true)
+	if len(list) > limit {
+		list = phasesOf(a.effects, gatherLimit, true)
+	}
+	if len(list) > limit {
+		list = phasesOf(a.effects, gatherLimit, false)
+	}
+	if len(list) <= limit {
+		return list, 0
+	}
+
+	slices.SortStableFunc(list[1:], func(p, q *phase) int {
+		return cmp.Or(cmp.Compare(gravity(q.State), gravity(p.State)), cmp.Compare(q.length(), p.length()))
+	})
+	slices.SortStableFunc(list[:limit], func(p, q *phase) int { return cmp.Compare(p.From, q.From) })
+	return list[:limit], len(list) - limit
+}
+
+// phasesOf gathers the effects that overlap, and whose times differ by no more than tolerance.
+func phasesOf(effects []*period, tolerance int64, detailed bool) (list []*phase) {
+	recent := map[effect][]*phase{}
+	for _, p := range effects {
+		e := p.effect
+		if !detailed {
+			e.Moves, e.Held = "", ""
+		}
+
+		recent[e] = slices.DeleteFunc(recent[e], func(ph *phase) bool { return p.From-ph.From > tolerance || p.From >= ph.To })
+		i := slices.IndexFunc(recent[e], func(ph *phase) bool { return max(p.To-ph.To, ph.To-p.To) <= tolerance })
+		if i < 0 {
+			i = len(recent[e])
+			recent[e] = append(recent[e], &phase{period: period{facts: p.facts}})
+			list = append(list, recent[e][i])
+		}
+
+		ph := recent[e][i]
+		ph.uneven = ph.uneven || p.From-ph.From > second || max(p.To-ph.To, ph.To-p.To) > second
+		ph.effect, ph.To, ph.lastBegan = e, max(ph.To, p.To), p.From
+		ph.Services = append(ph.Services, p.Services...)
+	}
+
+	for _, ph := range list {
+		ph.Services = sortedSet(ph.Services)
+	}
+	return list
+}
+
+// moved returns one move for each pair of places in the effects, with the largest group first.
+func (a *account) moved(effects ...*period) (list []api.IncidentMove) {
+	read, countries, everybody := map[moves]bool{}, map[[2]string][][]string{}, map[[2]string]bool{}
+	for _, p := range effects {
+		if read[p.Moves] {
+			continue
+		}
+
+		read[p.Moves] = true
+		for _, m := range p.Moves.decode() {
+			pair := [2]string{m.From, m.To}
+			countries[pair] = append(countries[pair], m.Countries)
+			everybody[pair] = everybody[pair] || len(m.Countries) == 0
+		}
+	}
+
+	for pair, lists := range countries {
+		m := api.IncidentMove{From: pair[0], To: pair[1], Countries: union(lists)}
+		slices.SortStableFunc(m.Countries, func(x, y string) int { return cmp.Compare(a.shares()[y], a.shares()[x]) })
+		for _, country := range m.Countries {
+			m.Share = min(1, m.Share+a.shares()[country])
+		}
+		list = append(list, m)
+	}
+
+	size := func(m api.IncidentMove) float64 {
+		if everybody[[2]string{m.From, m.To}] {
+			return 1
+		}
+		return m.Share
+	}
+	slices.SortFunc(list, func(m, n api.IncidentMove) int {
+		return cmp.Or(cmp.Compare(size(n), size(m)), cmp.Compare(m.From, n.From), cmp.Compare(m.To, n.To))
+	})
+	return list
+}

@@ -1,0 +1,231 @@
+package incidents
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+)
+
+const (
+	maxPages = 10_000
+	maxBytes = 16 << 20
+	// youth is for how long a page neither counts against the limits nor is evicted, so that its report can be written.
+	youth = 5 * minute
+)
+
+// An archive holds the pages of all nodes. It is safe for concurrent use.
+type archive struct {
+	run uint64 // tells this process's numbers from those of earlier ones
+
+	merging sync.Mutex // admits one merge at a time
+
+	mu        sync.Mutex
+	own       string // the name of this node's head
+	pages     map[string]*page
+	numbers   map[string]int // in order of arrival
+	latest    int
+	unsaved   map[string]bool
+	forgotten int64
+	until     map[string]int64     // by head, the latest observation that is known to have changed nothing
+	peers     map[string]peerState // by member
+	changes   int                  // counts what affects the story
+	merged    *story
+}
+
+// A peerState says how far a peer's pages have been copied.
+type peerState struct {
+	Run    uint64 `json:"run,omitempty"`
+	Number int    `json:"number,omitempty"`
+	Head   string `json:"head,omitempty"` // its name, while the peer answers and records
+}
+
+func newArchive() *archive {
+	run := rand.Uint64()
+	return &archive{
+		run: run, own: fmt.Sprintf("%x", run), pages: map[string]*page{}, numbers: map[string]int{}, unsaved: map[string]bool{},
+		until: map[string]int64{}, peers: map[string]peerState{},
+	}
+}
+
+// ownHead returns this node's head, which is empty at first.
+func (a *archive) ownHead() *page {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return cmp.Or(a.pages[a.own], &page{Name: a.own, Head: &head{}})
+}
+
+func (a *archive) forgottenUpTo() int64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.forgotten
+}
+
+// observed records that this node's head still held at a time.
+func (a *archive) observed(at int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if a.until[a.own] == 0 {
+		a.changes++
+	}
+	a.until[a.own] = at
+}
+
+// isLive reports whether the open periods of a head still last. The caller must hold a.mu.
+func (a *archive) isLive(name string) bool {
+	for _, peer := range a.peers {
+		if peer.Head == name {
+			return true
+		}
+	}
+	return name == a.own && a.until[name] != 0
+}
+
+// add adds the pages that are new, or newer.
+func (a *archive) add(pages ...*page) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	for _, p := range pages {
+		old := a.pages[p.Name]
+		if old != nil && old.Version >= p.Version {
+			continue
+		}
+		if old == nil || p.Head == nil || p.Head.Changed > old.Version || !a.isLive(p.Name) {
+			a.changes++
+		}
+		if p.Head != nil {
+			a.forgotten = max(a.forgotten, p.Head.Forgotten)
+		}
+
+		a.latest++
+		a.pages[p.Name], a.numbers[p.Name], a.unsaved[p.Name] = p, a.latest, true
+	}
+}
+
+// evict drops the pages that are too old. If the rest exceed the limits, it drops the mildest, oldest first.
+func (a *archive) evict(now int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if len(a.unsaved) == 0 {
+		return
+	}
+
+	count, size := 0, 0
+	byWorth := func(p, q *page) int { return cmp.Or(cmp.Compare(q.gravity, p.gravity), cmp.Compare(q.end, p.end)) }
+	for _, p := range slices.SortedFunc(maps.Values(a.pages), byWorth) {
+		if p.Name == a.own || max(now-p.end, p.end-now) < youth {
+			continue
+		}
+
+		if now-p.end <= int64(history.Retention) {
+			count, size = count+1, size+p.size
+			if count <= maxPages && size <= maxBytes {
+				continue
+			}
+			a.forgotten = max(a.forgotten, min(now, p.end))
+		}
+
+		delete(a.pages, p.Name)
+		delete(a.numbers, p.Name)
+		a.unsaved[p.Name] = true
+		a.changes++
+	}
+}
+
+// takeUnsaved returns the pages that have changed since the last call, by name. Evicted ones are nil.
+func (a *archive) takeUnsaved() map[string]*page {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	changed := map[string]*page{}
+	for name := range a.unsaved {
+		changed[name] = a.pages[name]
+	}
+	clear(a.unsaved)
+	return changed
+}
+
+// story returns the merged history. The caller must not modify it.
+func (a *archive) story() *story {
+	a.merging.Lock()
+	defer a.merging.Unlock()
+
+	a.mu.Lock()
+	if a.merged != nil && a.changes == 0 {
+		a.mu.Unlock()
+		return a.merged
+	}
+
+	pages, until := slices.Collect(maps.Values(a.pages)), maps.Clone(a.until)
+	for name := range until {
+		if a.isLive(name) {
+			until[name] = forever
+		}
+	}
+	a.changes = 0
+	a.mu.Unlock()
+
+	a.merged = merge(pages, until)
+	return a.merged
+}
+
+// lacks returns the names of the pages that the archive does not have in the given versions.
+func (a *archive) lacks(versions map[string]int64) (names []string) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	for name, version := range versions {
+		if p := a.pages[name]; p == nil || p.Version < version {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+func (a *archive) peer(id string) peerState {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.peers[id]
+}
+
+// observedBy returns the last observation of a peer that answers and records, or 0.
+func (a *archive) observedBy(id string) int64 {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.until[a.peers[id].Head]
+}
+
+// setPeer records that the archive has all of a peer's pages, up to its observation at until.
+func (a *archive) setPeer(id string, state peerState, until int64) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	if a.peers[id].Head != state.Head {
+		a.changes++
+	}
+	if state.Head != "" {
+		a.until[state.Head] = until
+	}
+	a.peers[id] = state
+}
+
+// keepLive ends the open periods of the peers that were not reached, until they answer again.
+func (a *archive) keepLive(reached map[string]bool) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	for id, state := range a.peers {
+		if !reached[id] && state.Head != "" {
+			state.Head = ""
+			a.peers[id] = state
+			a.changes++
+		}
+	}
+}

@@ -1,0 +1,136 @@
+package incidents
+
+import (
+	"cmp"
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// Call is the call in which release 0.5.0 asks for a node's incidents, and answers with its own.
+const Call = "incidents"
+
+// A record is an incident as release 0.5.0 stored it.
+type record struct {
+	ID                   string
+	Began, Until         time.Time
+	Open, Partial, Alone bool
+	Changes              []string
+
+	Causes []struct {
+		cause
+		Targets []string
+		Began   time.Time
+	}
+	Effects []struct {
+		effect
+		Moves        []api.IncidentMove `json:"moves"`
+		Services     []string
+		Began, Until time.Time
+		Lasted       int64
+	}
+}
+
+// loadRecords adds the incidents that release 0.5.0 stored. Their files stay until they expire, for a downgrade.
+func (r *Recorder) loadRecords() {
+	dir := filepath.Join(r.Dir, "incidents")
+	files, _ := os.ReadDir(dir) // most nodes have none
+	for _, file := range files {
+		path := filepath.Join(dir, file.Name())
+		data, err := os.ReadFile(path)
+		r.logFailure(err)
+
+		var old record
+		switch {
+		case json.Unmarshal(data, &old) != nil, old.ID == "":
+		case r.archive.ownHead().Head.Until-nanos(old.Until) > int64(history.Retention):
+			r.logFailure(os.Remove(path))
+		default:
+			r.archive.add(old.page(r.Node))
+		}
+	}
+}
+
+// page converts a record to periods.
+func (old *record) page(node string) *page {
+	all := &page{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}
+	add := func(k kind, from, to int64) *period {
+		p := &period{facts: facts{Kind: k, span: span{from, max(to, from+1)}, Behind: old.Alone, Incident: old.ID, Partial: old.Partial || old.Open}}
+		for _, text := range old.Changes {
+			p.Changes = append(p.Changes, revision{Text: text})
+		}
+		all.Periods = append(all.Periods, p)
+		return p
+	}
+
+	var services [][]string
+	for _, e := range old.Effects {
+		services = append(services, e.Services)
+		if e.State != assess.StateUp {
+			p := add(kindEffect, nanos(e.Began), nanos(e.Until))
+			p.effect, p.Services, p.Lasted = e.effect, e.Services, e.Lasted
+			p.Moves = encodeMoves(e.Moves)
+		}
+	}
+
+	concerned := union(services)
+	for _, c := range old.Causes {
+		p := add(kindFailure, max(nanos(c.Began), nanos(old.Began)), nanos(old.Until))
+		p.cause, p.Targets, p.Services = c.cause, c.Targets, concerned
+		p.Since = nanos(c.Began)
+	}
+
+	all.Periods = slices.DeleteFunc(all.Periods, isMalformed)
+	return all.seal()
+}
+
+// withoutRepeats drops the effects from release 0.5.0 that are part of another node's. They may be sums of several
+// periods, and so cannot be merged moment by moment.
+func withoutRepeats(effects []*period) (kept []*period) {
+	slices.SortStableFunc(effects, func(a, b *period) int { return cmp.Compare(b.Lasted, a.Lasted) })
+	for _, p := range effects {
+		covers := func(other *period) bool {
+			s := other.widened(skew)
+			return s.From <= p.From && p.To <= s.To && other.node != p.node && other.effect == p.effect && slices.Equal(other.Services, p.Services)
+		}
+		if !slices.ContainsFunc(kept, covers) {
+			kept = append(kept, p)
+		}
+	}
+	return kept
+}
+
+// addRendered adds to list the incidents of peers that run release 0.5.0, where they tell more than the periods. Such
+// peers send only sentences, so their history is merged by time once they are upgraded.
+func (st *story) addRendered(list, others []api.Incident) []api.Incident {
+	spanOf := func(v api.Incident) span { return span{nanos(v.Began), cmp.Or(nanos(v.Ended), forever)} }
+	slices.SortStableFunc(others, func(a, b api.Incident) int {
+		return cmp.Or(cmp.Compare(spanOf(b).length(), spanOf(a).length()), cmp.Compare(a.Node, b.Node))
+	})
+
+	for _, v := range others {
+		i := slices.IndexFunc(list, func(known api.Incident) bool {
+			related := overlap(v.Targets, known.Targets) || (gravity(assess.State(v.State)) > 0 && overlap(v.Services, known.Services))
+			return v.Id == known.Id || (spanOf(v).overlaps(spanOf(known)) && related)
+		})
+
+		switch {
+		case len(st.current.gapsIn(spanOf(v))) == 0:
+		case i < 0:
+			list = append(list, v)
+		case gravity(assess.State(v.State)) > gravity(assess.State(list[i].State)):
+			list[i] = v
+		case v.State == list[i].State && !v.Partial && spanOf(v).length() > spanOf(list[i]).length()+skew:
+			list[i] = v
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b api.Incident) int { return b.Began.Compare(a.Began) })
+	return list
+}

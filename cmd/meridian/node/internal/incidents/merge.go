@@ -1,0 +1,173 @@
+package incidents
+
+import (
+	"maps"
+	"slices"
+	"sync/atomic"
+	"time"
+)
+
+// A story is the history that the periods of all nodes add up to. Its lists are sorted by time.
+type story struct {
+	running  map[string]spans // by node
+	current  spans            // when some node was up to date
+	measured spans            // when some node was recording periods
+
+	recorded  []*period // all, as their nodes saw them
+	believed  []*period
+	incidents []*incident
+
+	reported []atomic.Bool // for each incident, whether it is known to need no further report
+}
+
+// merge merges pages by time. For each moment it believes the nodes that were up to date, or if none was, those that were
+// running. until says, by head, how long its open periods are known to have lasted.
+func merge(pages []*page, until map[string]int64) *story {
+	st := &story{running: map[string]spans{}}
+	var complete []span // the incidents that release 0.5.0 saw while it was up to date
+	for _, pg := range pages {
+		end := forever
+		if pg.Head != nil {
+			end = max(pg.Head.Until, until[pg.Name])
+			st.addWatches(pg, end)
+		}
+
+		for _, stored := range pg.Periods {
+			p := *stored
+			p.node = pg.Node
+			if p.To > end {
+				p.To, p.Cut = max(end, p.From+1), true
+			}
+			if p.Incident != "" && !p.Partial {
+				complete = append(complete, p.span)
+			}
+			st.recorded = append(st.recorded, &p)
+		}
+	}
+
+	st.current, st.measured = unite(st.current), unite(st.measured)
+	slices.SortFunc(st.recorded, comparePeriods)
+
+	confirmed := unite(append(complete, st.current...))
+	for _, p := range st.recorded {
+		switch {
+		case p.Behind:
+			st.believed = append(st.believed, p.outside(confirmed)...)
+		case p.Incident != "" && p.Lasted == 0:
+			st.believed = append(st.believed, p.outside(st.current)...)
+		case p.Incident == "", len(st.current.gapsIn(p.span)) > 0:
+			st.believed = append(st.believed, p)
+		}
+	}
+
+	st.believed = gravest(st.believed)
+	st.incidents = group(st.believed)
+	st.reported = make([]atomic.Bool, len(st.incidents))
+	return st
+}
+
+// addWatches adds the watches in a head, the last of which lasted until end.
+func (st *story) addWatches(pg *page, end int64) {
+	for i, w := range pg.Head.Watches {
+		if i == len(pg.Head.Watches)-1 {
+			w.To = end
+		}
+		if !w.Behind {
+			st.current = append(st.current, w.span)
+		}
+
+		st.running[pg.Node] = append(st.running[pg.Node], w.span)
+		st.measured = append(st.measured, span{w.From - int64(time.Millisecond), w.To + saveInterval}) // states are saved at other times
+	}
+	st.running[pg.Node] = unite(st.running[pg.Node])
+}
+
+// outside returns the parts of a period that are not in a set.
+func (p *period) outside(set spans) (parts []*period) {
+	for _, s := range set.gapsIn(p.span) {
+		part := *p
+		part.span, part.Lasted = s, min(p.Lasted, s.length())
+		part.Onset = p.Onset && s.From == p.From
+		part.Recovered = p.Recovered && s.To == p.To
+		parts = append(parts, &part)
+	}
+	return parts
+}
+
+// gravest returns the periods in order, with only the gravest effect on each service at each moment.
+func gravest(periods []*period) (list []*period) {
+	slices.SortFunc(periods, comparePeriods)
+
+	var summed []*period
+	byService := map[string][]*period{}
+	for _, p := range periods {
+		switch {
+		case p.Kind != kindEffect:
+			list = append(list, p)
+		case p.Incident != "":
+			summed = append(summed, p)
+		default:
+			for _, service := range p.Services {
+				byService[service] = append(byService[service], p)
+			}
+		}
+	}
+
+	alike := map[stretch]*period{}
+	for _, service := range slices.Sorted(maps.Keys(byService)) {
+		for _, s := range stretchesOf(byService[service]) {
+			if alike[s] == nil {
+				alike[s] = &period{facts: facts{Kind: kindEffect, span: s.span, Cut: s.cut, effect: s.first.effect}, Changes: s.first.Changes}
+				list = append(list, alike[s])
+			}
+			alike[s].Services = append(alike[s].Services, service)
+		}
+	}
+
+	list = append(list, withoutRepeats(summed)...)
+	slices.SortFunc(list, comparePeriods)
+	return list
+}
+
+// A stretch is an unbroken time in which a service had one effect.
+type stretch struct {
+	span
+	first *period
+	cut   bool
+}
+
+// stretchesOf returns the gravest of one service's sorted effects at each moment. Among equals, the newest wins.
+func stretchesOf(effects []*period) (list []stretch) {
+	var active []*period
+	for at := int64(0); len(effects)+len(active) > 0; {
+		if len(active) == 0 {
+			at = effects[0].From
+		}
+		for ; len(effects) > 0 && effects[0].From <= at; effects = effects[1:] {
+			active = append(active, effects[0])
+		}
+
+		winner := active[0]
+		for _, p := range active {
+			if gravity(p.State) >= gravity(winner.State) {
+				winner = p
+			}
+		}
+
+		end := winner.To
+		if len(effects) > 0 {
+			end = min(end, effects[0].From)
+		}
+
+		cut := winner.Cut && end == winner.To
+		if last := len(list) - 1; last >= 0 && list[last].To == at && list[last].first.effect == winner.effect {
+			list[last].To, list[last].cut = end, cut
+		} else {
+			list = append(list, stretch{span{at, end}, winner, cut})
+		}
+
+		at = end
+		active = slices.DeleteFunc(active, func(p *period) bool { return p.To <= at })
+	}
+	return list
+}

@@ -1,0 +1,166 @@
+package incidents
+
+import (
+	"cmp"
+	"fmt"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// A made-up timeline has slots of ten seconds, in each of which every service has one state.
+const (
+	slots      = 40
+	slotLength = 10 * second
+)
+
+type slotStates [3][slots]assess.State
+
+func slotTime(slot int) int64 { return webtest.Start.UnixNano() + int64(slot)*slotLength }
+
+// drawRuns returns random values, most of which repeat the one before.
+func drawRuns[T any](r *rand.Rand, values ...T) (list [slots]T) {
+	for i := range list {
+		list[i] = values[r.IntN(len(values))]
+		if i > 0 && r.IntN(4) > 0 {
+			list[i] = list[i-1]
+		}
+	}
+	return list
+}
+
+func drawStates(r *rand.Rand) (all slotStates) {
+	for service := range all {
+		all[service] = drawRuns(r, append([]assess.State{assess.StateUp, assess.StateUp}, severity...)...)
+	}
+	return all
+}
+
+// What a node does in a slot, by rising credibility.
+const (
+	stopped = iota
+	behind
+	upToDate
+)
+
+// A view is what one node made of a timeline.
+type view struct {
+	modes  [slots]int
+	states slotStates
+	offset int64 // of its clock
+}
+
+// drawView returns a view that has the truth while the node is up to date, and for half of the nodes also while it is not.
+func drawView(r *rand.Rand, truth *slotStates) view {
+	v := view{modes: drawRuns(r, stopped, behind, upToDate), states: drawStates(r), offset: r.Int64N(3) * second}
+	right := r.IntN(2) == 0
+	for service := range truth {
+		for slot, mode := range v.modes {
+			if right || mode == upToDate {
+				v.states[service][slot] = truth[service][slot]
+			}
+		}
+	}
+	return v
+}
+
+func (v *view) pages(node string) []*page {
+	h := &head{}
+	list := []*page{{Name: node, Node: node, Head: h}}
+	for slot, mode := range v.modes {
+		if mode == stopped {
+			continue
+		}
+
+		w := watch{span{slotTime(slot) + v.offset, slotTime(slot+1) + v.offset}, mode == behind}
+		h.Watches, h.Until = append(h.Watches, w), w.To
+		for service := range v.states {
+			e := period{facts: facts{Kind: kindEffect, span: w.span, Behind: w.Behind}, Services: []string{fmt.Sprint(service)}}
+			e.State = v.states[service][slot]
+
+			f := e
+			f.Kind, f.Targets, f.cause = kindFailure, []string{fmt.Sprint("endpoint/p/", service)}, cause{Code: assess.Down, Since: w.From, Why: string(e.State)}
+			if e.State != assess.StateUp {
+				list = append(list, &page{Node: node, Periods: []*period{&e, &f}})
+			}
+		}
+	}
+	return list
+}
+
+// told returns the incidents of a story, without the names of nodes.
+func told(st *story) (list []api.Incident) {
+	for _, in := range st.incidents {
+		a := st.account(in, slotTime(slots+1))
+		v := a.render()
+		v.Effects, v.Servers, v.Summary = a.renderEffects(), a.servers(), v.Summary[:len(v.Summary)-len(v.Notes)]
+		v.Node, v.Nodes, v.Notes = "", nil, nil
+		list = append(list, v)
+	}
+	return list
+}
+
+func TestMergeOfRandomParts(t *testing.T) {
+	for seed := range uint64(200) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		truth := drawStates(r)
+		views := []view{drawView(r, &truth), drawView(r, &truth), drawView(r, &truth)}
+		shuffled := func() *story {
+			var pages []*page
+			for i, name := range r.Perm(len(views)) {
+				pages = append(pages, views[i].pages(fmt.Sprint("ns", name))...)
+			}
+			r.Shuffle(len(pages), reflect.Swapper(pages))
+			return merge(pages, nil)
+		}
+
+		st := shuffled()
+		incidents := told(st)
+		if other := told(shuffled()); !reflect.DeepEqual(incidents, other) {
+			t.Fatalf("seed %d: the story depends on the nodes' names or order:\n%+v\n%+v", seed, incidents, other)
+		}
+
+		for service := range truth {
+			for slot := range slots {
+				if got, want := toldStates(incidents, service, slot), believedStates(views, service, slot); !slices.Equal(got, want) {
+					t.Fatalf("seed %d: in slot %d, service %d was %v, want %v", seed, slot, service, got, want)
+				}
+			}
+		}
+
+		for _, in := range merge(views[0].pages("ns0"), nil).incidents {
+			if st.withID(in.id) == nil {
+				t.Fatalf("seed %d: %s, which one node listed by itself, is not found", seed, in.id)
+			}
+		}
+	}
+}
+
+// toldStates returns the states other than up that the incidents give a service in the middle of a slot.
+func toldStates(incidents []api.Incident, service, slot int) (list []string) {
+	at := clockTime(slotTime(slot) + slotLength/2)
+	for _, v := range incidents {
+		for _, e := range v.Effects {
+			if e.State != string(assess.StateUp) && e.Began.Before(at) && at.Before(e.Until) && has(e.Services, fmt.Sprint(service)) {
+				list = append(list, e.State)
+			}
+		}
+	}
+	return list
+}
+
+// believedStates returns what toldStates should: the gravest state among the most credible nodes.
+func believedStates(views []view, service, slot int) []string {
+	best := slices.MaxFunc(views, func(a, b view) int {
+		return cmp.Or(cmp.Compare(a.modes[slot], b.modes[slot]), cmp.Compare(gravity(a.states[service][slot]), gravity(b.states[service][slot])))
+	})
+	if state := best.states[service][slot]; best.modes[slot] != stopped && state != assess.StateUp {
+		return []string{string(state)}
+	}
+	return nil
+}

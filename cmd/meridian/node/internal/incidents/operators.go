@@ -1,0 +1,154 @@
+package incidents
+
+import (
+	"cmp"
+	"encoding/json"
+	"slices"
+	"sort"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	// changeWindow is how long before an incident the audit log is searched for the revisions that it names.
+	changeWindow = 11 * minute
+	maxAuditRead = 16 << 20 // bytes, for one timeline
+)
+
+// operatorEvents returns the changes before the incident, and what operators did to its services while it lasted.
+func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
+	entries := auditEntries(s, a.From-changeWindow)
+	changes := a.changes()
+	for _, c := range changes {
+		e := event(a.From, "change", c.Text)
+		if i := slices.IndexFunc(entries, func(e auditlog.Entry) bool { return e.Revision == c.Number }); i >= 0 && c.Number != 0 {
+			e = event(entries[i].Clock, "change", strings.TrimPrefix(c.Text, "It began soon after "))
+		}
+		e.Revision = int64(c.Number)
+		list = append(list, e)
+	}
+
+	from := a.From
+	for _, p := range a.failures {
+		if p.Since >= a.From {
+			from = earliest(from, p.First)
+		}
+	}
+
+	concerns, controls := a.scope(s), controlsIn(s, entries)
+	for _, entry := range entries {
+		named := slices.ContainsFunc(changes, func(c revision) bool { return c.Number != 0 && c.Number == entry.Revision })
+		if named || entry.Clock < from || entry.Clock > a.To || entry.Refused != "" || strings.HasPrefix(entry.Actor, "node/") {
+			continue
+		}
+
+		verb, objects := actionOf(&entry, controls)
+		if objects = slices.DeleteFunc(objects, func(id string) bool { return !concerns(id) }); len(objects) > 0 {
+			text := wording.Actor(s, entry.Actor) + " " + verb + " " + join(objects)
+			e := event(entry.Clock, "operator", strings.TrimSuffix(text+": "+entry.Reason, ": "), objects...)
+			e.Revision = int64(entry.Revision)
+			list = append(list, e)
+		}
+	}
+	return list
+}
+
+// auditEntries returns the entries of the audit log from a time on, up to maxAuditRead.
+func auditEntries(s *policy.State, from int64) (list []auditlog.Entry) {
+	read := func(i int) (auditlog.Entry, int) {
+		stored, _ := s.Audit.Get(auditlog.Key(s.AuditHead.First + uint64(i)))
+		e, _ := stored.Decode() // an unreadable entry concerns nothing
+		return e, len(stored.Entry)
+	}
+
+	i := sort.Search(s.Audit.Len(), func(i int) bool {
+		e, _ := read(i)
+		return e.Clock >= from
+	})
+	for total := 0; i < s.Audit.Len() && total < maxAuditRead; i++ {
+		e, size := read(i)
+		list, total = append(list, e), total+size
+	}
+	return list
+}
+
+// controlsIn returns the controls in a state, and those that the entries have ended, by object.
+func controlsIn(s *policy.State, entries []auditlog.Entry) map[string]policy.Control {
+	controls := map[string]policy.Control{}
+	for id, c := range s.Controls.All {
+		controls["control/"+id] = c
+	}
+
+	for _, e := range entries {
+		for _, edit := range e.Edits {
+			var c policy.Control
+			if strings.HasPrefix(edit.Object, "control/") && json.Unmarshal(edit.Before, &c) == nil {
+				controls[edit.Object] = c
+			}
+		}
+	}
+	return controls
+}
+
+// actionOf returns what an entry did, and to which objects.
+func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb string, objects []string) {
+	var control policy.Control
+	for _, edit := range e.Edits {
+		if c, ok := controls[edit.Object]; ok {
+			control, edit.Object = c, c.Target
+		}
+		objects = append(objects, edit.Object)
+	}
+
+	action := cmp.Or(string(control.Action), "control")
+	switch e.Kind {
+	case "control.put":
+		return "put a " + action + " on", []string{e.Object}
+	case "control.delete", "drill.abort":
+		return "lifted the " + action + " on", sortedSet(objects)
+	case "verdict.resume":
+		return "resumed", []string{e.Object}
+	case "revision.rollback":
+		return "rolled back", sortedSet(objects)
+	}
+	return "changed", sortedSet(objects)
+}
+
+// scope returns a function that reports whether an object or target has to do with the incident's services.
+func (a *account) scope(s *policy.State) func(id string) bool {
+	known := map[string]bool{}
+	for _, f := range a.causes {
+		known[poolOf(f.target)] = true
+	}
+	for _, service := range a.services(severity...) {
+		known["service/"+service] = true
+		if o := s.Services.Ref(service); o != nil {
+			known["template/"+o.Spec.Steer.Template] = true
+			for pool := range s.PoolsOf(&o.Spec) {
+				known["pool/"+pool] = true
+			}
+		}
+	}
+
+	for name, o := range s.Pools.Refs {
+		for i := 0; known["pool/"+name] && i < len(o.Spec.Endpoints); i++ {
+			monitors, _ := o.Spec.MonitorsOf(&o.Spec.Endpoints[i]).Names()
+			for _, m := range monitors {
+				known["monitor/"+m] = true
+			}
+		}
+	}
+
+	return func(id string) bool {
+		id = poolOf(id)
+		if _, ok := known[id]; !ok && !strings.HasPrefix(id, "pool/") && !strings.HasPrefix(id, "service/") {
+			t, err := policy.ParseTarget(id)
+			known[id] = err == nil && slices.ContainsFunc(s.EndpointsOf(t), func(e string) bool { return known[poolOf(e)] })
+		}
+		return known[id] || strings.HasPrefix(id, "switch/")
+	}
+}

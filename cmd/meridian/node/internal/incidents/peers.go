@@ -1,0 +1,219 @@
+package incidents
+
+import (
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// The calls in which nodes copy each other's history. Release 0.5.0 knows neither.
+const (
+	CallPages  = "history-pages"
+	CallStates = "history-states"
+)
+
+const (
+	copyInterval = 5 * time.Second
+	copyTimeout  = 30 * time.Second
+	maxReply     = 1 << 20 // bytes of pages, after which a reply gets no more
+	maxExport    = 8 << 20 // bytes of states in a reply
+)
+
+// A PagesRequest asks which pages have changed since an earlier reply, and for the data of some.
+type PagesRequest struct {
+	After peerState `json:"after"`
+	Want  []string  `json:"want,omitempty"`
+}
+
+type pagesReply struct {
+	State    peerState        `json:"state"`
+	Until    int64            `json:"until"` // the node's last observation
+	Versions map[string]int64 `json:"versions,omitempty"`
+	Pages    [][]byte         `json:"pages,omitempty"`
+}
+
+// Pages serves CallPages.
+func (r *Recorder) Pages(_ string, req PagesRequest) pagesReply {
+	a, now := r.archive, r.now()
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	reply := pagesReply{State: peerState{Run: a.run, Number: a.latest}, Until: a.until[a.own], Versions: map[string]int64{}}
+	if now-reply.Until <= maxStep {
+		reply.State.Head = a.own
+	}
+
+	for name, number := range a.numbers {
+		if req.After.Run != a.run || number > req.After.Number {
+			reply.Versions[name] = a.pages[name].Version
+		}
+	}
+
+	size := 0
+	for _, name := range req.Want {
+		if p := a.pages[name]; p != nil && size < maxReply {
+			reply.Pages = append(reply.Pages, p.data)
+			size += len(p.data)
+		}
+	}
+	return reply
+}
+
+// copyPages copies the pages that this node lacks, and returns the nodes from which it could not.
+func (r *Recorder) copyPages(ctx context.Context, timeout time.Duration) (missing []policy.Member) {
+	limited, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+
+	nodes := r.otherNodes()
+	copied := make([]bool, len(nodes))
+	var all sync.WaitGroup
+	for i, m := range nodes {
+		all.Go(func() { copied[i] = r.Peers.Silence(m.ID) == 0 && r.copyPagesOf(limited, m) == nil })
+	}
+	all.Wait()
+
+	reached := map[string]bool{}
+	for i, m := range nodes {
+		reached[m.ID] = copied[i]
+		if !copied[i] {
+			missing = append(missing, m)
+		}
+	}
+
+	if ctx.Err() == nil {
+		r.archive.keepLive(reached)
+	}
+	return missing
+}
+
+// otherNodes returns the other nodes of the cluster.
+func (r *Recorder) otherNodes() []policy.Member {
+	if s := r.State(); s != nil {
+		return find.Nodes(s, r.Peers.Self())
+	}
+	return nil
+}
+
+// copyPagesOf copies the pages of one peer. Heads are added last, because they lack the periods that have been closed.
+func (r *Recorder) copyPagesOf(ctx context.Context, m policy.Member) error {
+	req := PagesRequest{After: r.archive.peer(m.ID)}
+	own, received := r.archive.ownHead().Name, map[string]int64{}
+	var heads []*page
+
+	for {
+		var reply pagesReply
+		if err := r.Peers.Call(ctx, m.Cluster, CallPages, req, &reply); err != nil {
+			return err
+		}
+
+		for _, data := range reply.Pages {
+			p, err := decodePage(data)
+			switch {
+			case err != nil:
+				return err
+			case p.Name == own:
+			case p.Head != nil:
+				heads = append(heads, p)
+			default:
+				r.archive.add(p)
+			}
+			received[p.Name] = p.Version
+		}
+
+		maps.DeleteFunc(reply.Versions, func(name string, version int64) bool { return name == own || received[name] >= version })
+		req.Want = r.archive.lacks(reply.Versions)
+		if len(req.Want) == 0 {
+			r.archive.add(heads...)
+			r.archive.setPeer(m.ID, reply.State, reply.Until)
+			return nil
+		}
+	}
+}
+
+// A StatesRequest asks for the states of one service in the first span, or without a service, for an export.
+type StatesRequest struct {
+	Service string `json:"service,omitempty"`
+	Spans   []span `json:"spans"`
+}
+
+type statesReply struct {
+	Current  stateSpans `json:"current,omitempty"`
+	Behind   stateSpans `json:"behind,omitempty"`
+	Export   []byte     `json:"export,omitempty"`
+	TooLarge bool       `json:"tooLarge,omitempty"`
+	Problem  string     `json:"problem,omitempty"`
+}
+
+// States serves CallStates.
+func (r *Recorder) States(_ string, req StatesRequest) (reply statesReply) {
+	var err error
+	if req.Service != "" && len(req.Spans) > 0 {
+		reply.Current, reply.Behind, err = r.statesOf(req.Service, req.Spans[0])
+	} else {
+		var wanted []policy.Period
+		for _, s := range unite(req.Spans) {
+			wanted = append(wanted, policy.Period{From: clockTime(s.From), To: clockTime(s.To)})
+		}
+		reply.Export, err = r.states.Export(wanted, maxExport)
+	}
+
+	switch {
+	case err != nil:
+		return statesReply{Problem: err.Error()}
+	case len(reply.Export) > maxExport:
+		return statesReply{TooLarge: true}
+	}
+	return reply
+}
+
+// copyStates asks each peer once for the states of the time in which this node was away or behind.
+func (r *Recorder) copyStates(ctx context.Context) {
+	h := r.archive.ownHead().Head
+	if len(h.Watches) == 0 {
+		return
+	}
+
+	back := h.Watches[len(h.Watches)-1]
+	for _, m := range r.otherNodes() {
+		from := max(r.asked[m.ID], back.From-int64(history.Retention)) // only this task changes r.asked
+		if back.Behind || from >= back.From || r.archive.observedBy(m.ID) <= back.From {
+			continue
+		}
+
+		r.Yield(ctx)
+		var known []span
+		err := r.states.Known(func(p policy.Period) { known = append(known, span{nanos(p.From), nanos(p.To)}) })
+		if err == nil && r.copyStatesOf(ctx, m, spans{{from, back.From}}.without(unite(known))) {
+			r.recording.Lock()
+			r.asked[m.ID] = back.From
+			r.recording.Unlock()
+		}
+	}
+}
+
+// copyStatesOf copies a peer's states in some gaps, and reports whether that is done.
+func (r *Recorder) copyStatesOf(ctx context.Context, m policy.Member, gaps spans) bool {
+	if gaps.length() < second {
+		return true
+	}
+
+	reply := rpc.Broadcast[statesReply](ctx, r.Peers, []policy.Member{m}, copyTimeout, CallStates, StatesRequest{Spans: gaps}, nil)[0]
+	if reply.Err != nil || reply.Value.Problem != "" {
+		return false
+	}
+	if from, to := gaps[0].From, gaps[len(gaps)-1].To; reply.Value.TooLarge {
+		middle := from + (to-from)/2
+		return to-from < minute || (r.copyStatesOf(ctx, m, gaps.within(span{from, middle})) && r.copyStatesOf(ctx, m, gaps.within(span{middle, to})))
+	}
+
+	r.recording.Lock()
+	defer r.recording.Unlock()
+	r.logFailure(r.states.Import(reply.Value.Export))
+	return true
+}

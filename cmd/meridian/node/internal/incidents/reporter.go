@@ -1,0 +1,189 @@
+package incidents
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+// A reporter makes the report of an incident.
+type reporter struct {
+	*account
+	nodes      []string  // of the cluster
+	unreported []*period // the outages that no report has
+}
+
+// report returns the report of the part of the incident that has none, and the index for its ID. If that is nil,
+// awaited reports whether there is such a part.
+func (a *reporter) report(s *policy.State, d *policy.Departures) (v *policy.EvacuationReport, index uint64, awaited bool) {
+	var failovers, outages int64 // up to when they have been reported
+	for _, old := range a.reportsIn(s) {
+		if old.Result != "promoted" {
+			failovers = max(failovers, old.At.Ended)
+		}
+		if old.Result != "promoted" || old.WithoutPrimary > 0 {
+			outages = max(outages, old.At.Ended)
+		}
+	}
+
+	var outageEnd int64
+	for _, p := range a.effects {
+		if p.State == assess.StateDown && p.Incident == "" && (p.From > outages || p.To > outages+endWait) {
+			outageEnd = max(outageEnd, p.To)
+			a.unreported = append(a.unreported, p)
+		}
+	}
+
+	waves := a.waves(slices.DeleteFunc(slices.Clone(a.causes), func(f *failure) bool { return f.Since <= failovers }))
+	switch {
+	case len(waves) > 0:
+		v, index = a.failoverReport(s, waves, d)
+	case outageEnd == 0:
+		return nil, 0, false
+	case outageEnd != forever && !a.awaitsPromotion(outageEnd):
+		v, index = a.outageReport(outageEnd), s.Index
+	}
+
+	if v == nil || (v.Result == "recovered" && (a.isOpen() || len(d.Missing) > 0) && a.now-v.At.Ended < endWait) {
+		return nil, 0, true
+	}
+	return v, index, true
+}
+
+// awaitsPromotion reports whether the report of a promotion may yet cover an outage that ended at a time.
+func (a *reporter) awaitsPromotion(end int64) bool {
+	return a.now-end < 2*minute && slices.ContainsFunc(a.unreported, func(p *period) bool { return p.Outage == assess.NoPrimary })
+}
+
+// outageReport returns the report of an outage without a failover: if nothing else works, failed endpoints stay in the
+// answers.
+func (a *reporter) outageReport(end int64) *policy.EvacuationReport {
+	v := &policy.EvacuationReport{Kind: "failover", Result: "recovered", Targets: shorten(placesOf(a.causes))}
+	if len(v.Targets) == 0 {
+		v.Targets = []string{"service/" + a.unreported[0].Services[0]}
+	}
+	v.At.Restored, v.At.Ended = end, end
+
+	began := a.unreported[0].From
+	for _, f := range a.causes {
+		if f.Since <= began && began-f.Since <= gatherGap {
+			v.At.First, v.At.Decided = earliest(v.At.First, f.First), earliest(v.At.Decided, f.Since)
+		}
+	}
+
+	if w := a.witnesses(); !a.story.current.contains(began) && !slices.ContainsFunc(a.causes, isConfirmed) && a.isMinority(w, began) {
+		v.Code, v.Title = drill.CodeOneView, "Seen only by "+join(w)+": "+a.title()
+		v.Problem = "most nodes did not see this failure, so the cause was probably the network of " + join(w)
+	}
+	return v
+}
+
+func isConfirmed(f *failure) bool { return f.confirmed }
+
+// isMinority reports whether most of the nodes were running at a time, and are not among the sorted witnesses.
+func (a *reporter) isMinority(witnesses []string, at int64) bool {
+	dissent := 0
+	for _, node := range a.nodes {
+		if !has(witnesses, node) && a.story.running[node].contains(at) {
+			dissent++
+		}
+	}
+	return 2*dissent > len(a.nodes)
+}
+
+// failoverReport returns the report of some waves, with the timings of the first, or nil if it is not due.
+func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Departures) (_ *policy.EvacuationReport, index uint64) {
+	first := waves[0]
+	first.addDepartures(a.story, d)
+
+	f := drill.Failover{Endpoints: map[string]bool{}, Absorbed: len(a.effects) == 0, Decided: first.From, Witnesses: first.seenBy}
+	for _, w := range waves {
+		if slices.ContainsFunc(w.failures, func(one *failure) bool { return f.Endpoints[one.target] }) {
+			f.Relapses = append(f.Relapses, w.From)
+		}
+		for _, one := range w.failures {
+			f.Endpoints[one.target] = true
+		}
+	}
+
+	confirmed := false
+	for _, one := range a.causes {
+		if f.Endpoints[one.target] && !one.foreign && one.Since >= first.From {
+			f.Recovered, f.Rate, confirmed = max(f.Recovered, one.To), max(f.Rate, one.Rate), confirmed || one.confirmed
+		}
+	}
+	if f.Recovered == forever {
+		f.Recovered = 0
+	}
+
+	for _, one := range first.failures {
+		if one.First <= f.Decided {
+			f.First = earliest(f.First, one.First)
+		}
+	}
+
+	index = s.Index
+	for _, p := range first.removals {
+		if !a.story.isPrompt(p) {
+			continue
+		}
+
+		index = min(index, p.Index)
+		if p.Reason == policy.DepartureIsland {
+			f.Elected = a.story.electedAfter(first.From)
+		} else {
+			f.Committed = earliest(f.Committed, cmp.Or(p.Committed, p.Decided))
+		}
+	}
+
+	f.Undecided = f.Elected != 0 && !confirmed && f.Committed == 0
+	f.Minority = f.Undecided && a.isMinority(slices.Sorted(maps.Keys(first.seenBy)), first.From)
+	a.addNodes(&f, first, d)
+	if v, due := f.Report(s, a.now); due {
+		return &v, index
+	}
+	return nil, 0
+}
+
+// addNodes adds each node's part in a wave to a failover, with what the test queries of the others saw of it.
+func (a *reporter) addNodes(f *drill.Failover, w *wave, d *policy.Departures) {
+	decided := map[int64]bool{}
+	for _, p := range w.removals {
+		decided[p.Decided] = true
+	}
+
+	for _, node := range sortedSet(slices.AppendSeq(slices.Clone(a.nodes), maps.Keys(w.seenBy))) {
+		part, complete := w.partOf(a.story, node)
+		part.Reachable = complete || !slices.Contains(d.Missing, node)
+		for _, o := range d.Outside {
+			if o.Node == node && o.Cause == policy.DepartureVerdict && decided[o.Decided] {
+				part.Asked, part.Answered = part.Asked+o.Asked, part.Answered+o.Answered
+				part.LastSeen = max(part.LastSeen, nanos(o.Named))
+			}
+		}
+
+		f.Nodes = append(f.Nodes, part)
+		if !complete {
+			f.Unconfirmed = append(f.Unconfirmed, node)
+		}
+	}
+}
+
+// explain returns a report with the incident's title, sentences and outages.
+func (a *reporter) explain(s *policy.State, v policy.EvacuationReport) policy.EvacuationReport {
+	told := a.render()
+	add := drill.Account{Title: told.Title}
+	if s.Feature >= feature.Incidents {
+		add.Incidents, add.Summary = []string{a.id}, told.Summary
+	}
+
+	for _, p := range shorten(phasesOf(a.unreported, gatherGap, false)) {
+		add.Outages = append(add.Outages, policy.DrillNote{At: p.From, Phase: drill.CodeOutage, Text: stateText(p.Services, p.State)})
+	}
+	return add.AddTo(v)
+}

@@ -1,0 +1,159 @@
+package incidents
+
+import (
+	"maps"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+func TestFailoverThatBecomesAnOutageKeepsItsTimings(t *testing.T) {
+	for _, level := range []int{feature.Incidents - 1, feature.Incidents} {
+		simulate(t, stateOf(t, document), func(w *world) {
+			w.edit(func(s *policy.State) { s.Feature = level })
+			w.set(policy.Down, "a/x", "a/z")
+			w.pass(20)
+			w.wantIncidents(unfiltered, 1, "Pool a went down; clients of www.example.com went to pool b", "connection refused", "had not ended")
+
+			w.set(policy.Down, "b/x", "c/x")
+			w.pass(30)
+			w.wantReports(0)
+			w.set(policy.Up, servers...)
+			w.pass(5)
+			w.wantSpent(www, spent{up: 15, fallback: 20, down: 30})
+
+			v := w.wantReports(1)
+			w.wantReports(0)
+			w.wantText(drill.Markdown(v), "# www.example.com was down: pools a, b and c went down")
+			if total := drill.OutageOf(v).Total; v.Reached != 0 || total == nil || *total != (detection+11)*time.Second {
+				w.Errorf("level %d: want the timings of the failover, but no recovery time: %+v", level, v)
+			}
+
+			if level == feature.Incidents {
+				w.wantText(drill.Markdown(v), "was down for 30s: clients had nowhere to go", "lasted 50s")
+			} else if v.Summary != nil || v.Incidents != nil {
+				w.Errorf("the report has fields that older nodes would drop: %+v", v)
+			}
+		})
+	}
+}
+
+func TestOutageWithoutFailoverIsReportedOnce(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "b/x", "c/x")
+		w.pass(100)
+		w.wantIncidents(unfiltered, 0)
+
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(7)
+		w.set(policy.Up, servers...)
+		w.pass(1)
+		w.wantText(drill.Markdown(w.wantReports(1)), "Pools b and c went down", "was down for 7s")
+		w.wantReports(0)
+
+		w.set(policy.Down, servers...)
+		w.pass(100)
+		w.set(policy.Up, "b/x")
+		w.pass(20)
+		w.wantReports(1)
+	})
+}
+
+func TestLargeFailoverHasOneReportWithTimings(t *testing.T) {
+	state, endpoints := largeState(t, 1200)
+	simulate(t, state, func(w *world) {
+		for some := range slices.Chunk(endpoints, 400) {
+			w.set(policy.Down, some...)
+			w.pass(8)
+		}
+		w.pass(60)
+		w.set(policy.Up, endpoints...)
+		w.pass(1)
+
+		w.wantIncidents(unfiltered, 1)
+		if o := drill.OutageOf(w.wantReports(1)); o.AtLeast || o.Caches == nil || *o.Publication != 16*time.Second {
+			w.Errorf("the report has the timings %+v", o)
+		}
+	})
+}
+
+func TestNodeThatDiesAfterAFailoverHasNotMissedIt(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.start("ns2", w.TempDir())
+		w.start("ns3", w.TempDir())
+		w.pass(5)
+		delete(w.nodes, "ns3")
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(88)
+		delete(w.nodes, "ns2")
+		w.set(policy.Up, servers...)
+		w.pass(20)
+
+		if v := w.wantReports(1); !slices.Equal(v.Missing, []string{"ns3"}) {
+			w.Errorf("%v missed the decision, want only ns3", v.Missing)
+		}
+	})
+}
+
+func TestFailureWithoutALeader(t *testing.T) {
+	for code, blind := range map[string][]string{drill.CodeNoLeader: nil, drill.CodeOneView: {"ns2", "ns3"}} {
+		simulate(t, stateOf(t, document), func(w *world) {
+			w.start("ns2", w.TempDir())
+			w.start("ns3", w.TempDir())
+			w.cutOff = map[string]bool{"ns1": true, "ns2": true, "ns3": true}
+			w.pass(10)
+
+			all := maps.Clone(w.nodes)
+			maps.DeleteFunc(w.nodes, func(name string, _ *Recorder) bool { return slices.Contains(blind, name) })
+			w.island = map[string]bool{"a/x@m": true, "a/z@m": true}
+			w.edit(func(*policy.State) {})
+			w.nodes = all
+			w.pass(20)
+
+			w.island = nil
+			w.edit(func(*policy.State) {})
+			w.pass(5)
+			clear(w.cutOff)
+			w.pass(25)
+
+			w.wantIncidents(unfiltered, 1, "status 503", "no node was up to date")
+			if v := w.wantReports(1); v.Code != code {
+				w.Errorf("got the code %q, want %q", v.Code, code)
+			}
+			w.wantReports(0)
+		})
+	}
+}
+
+func TestReturningNodeDoesNotDateTheFailover(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		lost := w.start("ns2", w.TempDir())
+		w.cutOff["ns2"] = true
+		w.pass(5)
+
+		delete(w.nodes, "ns2")
+		w.set(policy.Down, "a/x")
+		w.nodes["ns2"] = lost
+		w.pass(40)
+
+		clear(w.cutOff)
+		lost.NoteSwap(w.snap, []window.Removal{{
+			Endpoint: "endpoint/a/x", Services: []snapshot.ServiceRef{{ID: www}}, Cause: policy.DepartureIsland,
+			Index: w.snap.State.Index + 1, Published: time.Now(), Expires: time.Now().Add(10 * time.Second),
+		}})
+		w.pass(20)
+		w.set(policy.Up, "a/x")
+		w.pass(1)
+
+		w.wantCost(0, detection+11)
+		if split := drill.SplitOf(w.wantReports(1)); split == nil || !slices.Equal(split.Lost, []string{"ns2"}) {
+			w.Errorf("want only ns2 to have missed the decision: %+v", split)
+		}
+	})
+}

@@ -1,0 +1,151 @@
+package incidents
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	maxEvents = 200
+	maxLinked = 10 // targets of an event
+)
+
+func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
+	return api.IncidentEvent{At: clockTime(at), Kind: kind, Text: sentence(text), Targets: targets[:min(len(targets), maxLinked)]}
+}
+
+// timeline returns the events of the incident in order. The state supplies what operators did.
+func (a *account) timeline(s *policy.State) []api.IncidentEvent {
+	list := slices.Concat(a.operatorEvents(s), a.failureEvents(), a.effectEvents(), a.answerEvents())
+	if !a.isOpen() && !a.isCut() {
+		list = append(list, event(a.To, "end", "The incident ended after "+seconds(a.length())))
+	}
+
+	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
+	if len(list) > maxEvents {
+		from, to := maxEvents/2, len(list)-maxEvents/2+1
+		list = slices.Replace(list, from, to, event(nanos(list[from].At), "omitted", fmt.Sprintf("%d events are left out", to-from)))
+	}
+	return list
+}
+
+// failureEvents returns the first failed probes, the verdicts and the recoveries.
+func (a *account) failureEvents() (list []api.IncidentEvent) {
+	for _, c := range clusters(a.causes, func(f *failure) int64 { return f.Since }) {
+		var first int64
+		for _, f := range c {
+			first = earliest(first, f.First)
+		}
+		if first != 0 {
+			list = append(list, event(first, "probe", "The first probe of "+subject(c)+" failed", placesOf(c)...))
+		}
+
+		e := event(c[0].Since, "verdict", causeText(c, ""), placesOf(c)...)
+		if c[0].relapse {
+			e.Kind = "relapse"
+		}
+		list = append(list, e)
+	}
+
+	var recovered []*failure
+	for _, f := range a.causes {
+		if f.Recovered {
+			recovered = append(recovered, &failure{target: f.target, span: f.span})
+		}
+	}
+	for _, c := range clusters(recovered, func(f *failure) int64 { return f.To }) {
+		list = append(list, event(c[len(c)-1].To, "recovery", capitalize(subject(c))+" recovered", placesOf(c)...))
+	}
+	return list
+}
+
+// effectEvents returns what became of the clients.
+func (a *account) effectEvents() (list []api.IncidentEvent) {
+	add := func(at int64, state assess.State, text string, services []string) {
+		e := event(at, "effect", text)
+		e.State = string(state)
+		for _, service := range services[:min(len(services), maxLinked)] {
+			e.Targets = append(e.Targets, "service/"+service)
+		}
+		list = append(list, e)
+	}
+
+	phases, _ := a.phases(maxEvents / 4)
+	for _, p := range phases {
+		add(p.From, p.State, a.effectText(p), p.Services)
+	}
+	if stayed := a.stayedUp(); len(stayed) > 0 {
+		add(a.From, assess.StateUp, stayedText(stayed), stayed)
+	}
+	return list
+}
+
+// answerEvents returns when the failed endpoints left the answers and the caches.
+func (a *account) answerEvents() (list []api.IncidentEvent) {
+	for _, w := range a.waves(a.causes) {
+		var published, closes, recovered int64
+		var nodes []string
+		var services [][]string
+		for _, p := range w.removals {
+			if a.story.isPrompt(p) {
+				published, closes = max(published, p.Published), max(closes, p.Closes)
+				nodes, services = append(nodes, p.node), append(services, p.Services)
+			}
+		}
+		for _, f := range w.failures {
+			recovered = max(recovered, f.To)
+		}
+
+		if a.wereDown(union(services), span{published, published + second}) { // the endpoints were back at once
+			continue
+		}
+
+		what, targets := subject(w.failures), placesOf(w.failures)
+		list = append(list, event(published, "answers", fmt.Sprintf("%s left the answers of %s", capitalize(what), join(sortedSet(nodes))), targets...))
+		if closes <= min(a.now, recovered) {
+			list = append(list, event(closes, "caches", "The earlier answers with "+what+" expired from caches", targets...))
+		}
+	}
+	return list
+}
+
+// wereDown reports whether all the services were down at some time in a span.
+func (a *account) wereDown(services []string, s span) bool {
+	var lists [][]string
+	for _, p := range a.effects {
+		if p.Outage == assess.NothingWorks && p.overlaps(s) {
+			lists = append(lists, p.Services)
+		}
+	}
+
+	down := union(lists)
+	return !slices.ContainsFunc(services, func(service string) bool { return !has(down, service) })
+}
+
+// servers returns the endpoints that failed, in order of time.
+func (a *account) servers() (list []api.IncidentServer) {
+	position := map[string]int{}
+	for _, f := range a.causes {
+		if !isEndpoint(f.target) {
+			continue
+		}
+		if _, ok := position[f.target]; !ok {
+			position[f.target] = len(list)
+			list = append(list, api.IncidentServer{Endpoint: f.target, Region: f.Region, Condition: string(f.Code), Began: clockTime(f.Since)})
+		}
+
+		s := &list[position[f.target]]
+		s.Failures++
+		s.Error, s.Recovered = cmp.Or(s.Error, f.Why), time.Time{}
+		if f.Recovered {
+			s.Recovered = clockTime(f.To)
+		}
+	}
+	return list
+}

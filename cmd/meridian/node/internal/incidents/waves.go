@@ -1,0 +1,180 @@
+package incidents
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"sort"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+)
+
+// confirmationWait is how long a new leader has to confirm the removals that nodes made without one.
+const confirmationWait = 20 * second
+
+// A wave is the failures of an incident whose endpoints left the answers together, with each node's removals.
+type wave struct {
+	span     // of their verdicts
+	failures []*failure
+	removals []*period
+	seenBy   map[string]bool
+}
+
+// isPrompt reports whether a removal is that of a node that is believed, and was not catching up.
+func (st *story) isPrompt(p *period) bool {
+	alone := p.Behind || p.Reason == policy.DepartureIsland
+	return !p.Late && (!alone || !st.current.contains(p.Published))
+}
+
+// electedAfter returns when a node was next up to date, or forever. It returns 0 if one was at that time.
+func (st *story) electedAfter(at int64) int64 {
+	switch later := st.current.within(span{at, forever}); {
+	case len(later) == 0:
+		return forever
+	case later[0].From > at:
+		return later[0].From
+	}
+	return 0
+}
+
+// waves returns the waves of some of the incident's failures, oldest first. A relapse or an outage begins a new one.
+func (a *account) waves(failures []*failure) (list []*wave) {
+	var outages []int64
+	for _, p := range a.effects {
+		if p.State == assess.StateDown {
+			outages = append(outages, p.From)
+		}
+	}
+
+	views := a.story.viewsOf(failures)
+	ofTarget, ofPeriod := map[string]*wave{}, map[*period]*wave{}
+	w := &wave{}
+	for _, f := range failures {
+		if f.foreign || !slices.ContainsFunc(views[f], func(p *period) bool { return p.Kind == kindCached && a.story.isPrompt(p) }) {
+			continue
+		}
+
+		next, _ := slices.BinarySearch(outages, w.To+skew)
+		if !admits(w.span, f.Since) || ofTarget[f.target] == w || (next < len(outages) && outages[next] <= f.Since+skew) {
+			w = &wave{span: span{From: f.Since}, seenBy: map[string]bool{}}
+			list = append(list, w)
+		}
+		w.To, w.failures, ofTarget[f.target] = f.Since, append(w.failures, f), w
+
+		for _, p := range views[f] {
+			w.seenBy[p.node] = true
+			if p.Kind == kindCached && ofPeriod[p] != w {
+				w.removals, ofPeriod[p] = append(w.removals, p), w
+			}
+		}
+	}
+	return list
+}
+
+// viewsOf returns each node's periods of some failures, and the removals that followed from those. It includes nodes
+// that are not believed, because their answers are facts.
+func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
+	all, byTarget := span{From: forever}, map[string][]*failure{}
+	for _, f := range failures {
+		all = span{min(all.From, f.From), max(all.To, f.To)}
+		byTarget[f.target] = append(byTarget[f.target], f)
+	}
+
+	type view struct {
+		node, target string
+		since        int64
+	}
+	views, about, first := map[*failure][]*period{}, map[view]*failure{}, all.From
+	for _, p := range st.recorded {
+		if p.Kind != kindFailure || !p.overlaps(all) {
+			continue
+		}
+
+		for _, target := range p.Targets {
+			list := byTarget[target]
+			if i := sort.Search(len(list), func(i int) bool { return list[i].To > p.From }); i < len(list) && list[i].overlaps(p.span) {
+				views[list[i]] = append(views[list[i]], p)
+				about[view{p.node, target, p.Since}], first = list[i], min(first, p.Since)
+			}
+		}
+	}
+
+	followed := map[view]bool{} // after which the endpoint can only have returned as a last resort
+	for _, p := range st.recorded {
+		if !isFailover(p.Reason) || p.Since < first || p.Since > all.To {
+			continue
+		}
+
+		for _, target := range p.Targets {
+			key := view{p.node, target, p.Since}
+			f := about[key]
+			if f == nil || p.Decided > st.decidedBy(f) || (followed[key] && p.Published > st.decidedBy(f)) {
+				continue
+			}
+
+			views[f] = append(views[f], p)
+			followed[key] = followed[key] || (p.Reason == policy.DepartureVerdict && !p.Late)
+		}
+	}
+	return views
+}
+
+// decidedBy returns the latest time of a verdict that only confirms a failure.
+func (st *story) decidedBy(f *failure) int64 {
+	return max(f.Since+gatherGap, st.electedAfter(f.Since)+confirmationWait)
+}
+
+// addDepartures adds the removals of the nodes that have no periods of the wave, as release 0.5.0 does not.
+func (w *wave) addDepartures(st *story, d *policy.Departures) {
+	recorded, byTarget := maps.Clone(w.seenBy), map[string]*failure{}
+	for _, f := range w.failures {
+		byTarget[f.target] = f
+	}
+
+	for _, dep := range d.Items {
+		f, at := byTarget[dep.Endpoint], cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt))
+		if f == nil || !isFailover(dep.Cause) || at < earliest(f.First, f.Since) || at > min(f.To, st.decidedBy(f)) {
+			continue
+		}
+
+		for _, n := range dep.Nodes {
+			if !recorded[n.Node] {
+				p := &period{Services: []string{dep.Service}, Targets: []string{dep.Endpoint}, LastAnswer: nanos(n.LastAnswer), node: n.Node}
+				p.removal = removal{
+					Reason: dep.Cause, Index: n.Index, Decided: nanos(dep.DecidedAt), Published: nanos(n.PublishedAt), Closes: nanos(n.ClosesAt),
+					TTL: n.MaxTTL, Late: true, // it sets the others no task
+				}
+				w.removals, w.seenBy[n.Node] = append(w.removals, p), true
+			}
+		}
+	}
+}
+
+// partOf returns a node's part in the wave, and reports whether it made all the removals. A node that published a verdict
+// has also followed all earlier ones.
+func (w *wave) partOf(st *story, node string) (part policy.EvacuationNode, complete bool) {
+	var reached removal
+	var alone [][]string // the services and targets of its removals in island mode
+	part.Node = node
+	for _, p := range w.removals {
+		if p.node != node {
+			continue
+		}
+
+		part.Published, part.Closes = max(part.Published, p.Published), max(part.Closes, p.Closes)
+		part.MaxTTL, part.LastNamed = max(part.MaxTTL, p.TTL), max(part.LastNamed, p.LastAnswer)
+		if p.Reason == policy.DepartureIsland {
+			alone = append(alone, p.Services, p.Targets)
+		} else {
+			reached.Index, reached.Decided = max(reached.Index, p.Index), max(reached.Decided, p.Decided)
+		}
+	}
+
+	removed := union(alone)
+	kept := func(name string) bool { return !has(removed, name) }
+	return part, !slices.ContainsFunc(w.removals, func(p *period) bool {
+		followed := p.Index <= reached.Index || (p.Decided != 0 && p.Decided <= reached.Decided)
+		return !followed && st.isPrompt(p) && (slices.ContainsFunc(p.Targets, kept) || slices.ContainsFunc(p.Services, kept))
+	})
+}

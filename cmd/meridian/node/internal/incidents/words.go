@@ -1,0 +1,153 @@
+package incidents
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/text/language"
+	"golang.org/x/text/language/display"
+
+	"github.com/meridian-gtm/meridian/policy/assess"
+)
+
+// causeVerbs says what happened to a target.
+var causeVerbs = map[assess.Code]string{
+	assess.Down: "went down", assess.Unreliable: "became unreliable", assess.Overloaded: "became overloaded",
+	assess.FailingRequests: "began to fail most requests",
+}
+
+// outageTexts says what became of the clients in an outage.
+var outageTexts = map[assess.Code]string{
+	assess.ZoneExpired:  "got SERVFAIL, because the secondary zone had expired",
+	assess.NameHidden:   "did not reach the service, because a delegation or DNAME hid its name",
+	assess.NoPrimary:    "had nowhere to write, because the database had no primary",
+	assess.NoAnswer:     "had nowhere to go, and got no address",
+	assess.NothingWorks: "had nowhere to go, and got the addresses of endpoints that were down",
+	assess.OnLastResort: "got the last resort",
+	assess.OnDrained:    "got drained endpoints, because there were no others",
+	assess.GaveWay:      "got drained endpoints, because the drain gave way",
+}
+
+// stateText says that services were in a state.
+func stateText(services []string, state assess.State) string {
+	was := " was "
+	if len(services) > 1 {
+		was = " were "
+	}
+
+	switch state {
+	case assess.StateDown:
+		return join(services) + was + "down"
+	case assess.StateDegraded:
+		return join(services) + " had errors"
+	case assess.StateFallback:
+		return join(services) + was + "on a fallback"
+	}
+	return join(services) + " stayed up"
+}
+
+// subject names the targets of causes, such as "region us-east" or "pools a and b".
+func subject(causes []*failure) string {
+	lost := map[string]bool{}
+	for _, c := range causes {
+		lost[c.Region] = lost[c.Region] || c.Regional
+	}
+
+	var targets []string
+	for _, c := range causes {
+		if lost[c.Region] {
+			targets = append(targets, "region/"+c.Region)
+		} else {
+			targets = append(targets, c.place(c.target))
+		}
+	}
+	targets = sortedSet(targets)
+
+	byKind := map[string][]string{}
+	for _, target := range targets {
+		if kind, name, _ := strings.Cut(target, "/"); kind != "endpoint" || !has(targets, poolOf(target)) {
+			byKind[kind] = append(byKind[kind], name)
+		}
+	}
+
+	var parts []string
+	for _, kind := range []string{"region", "pool", "endpoint"} {
+		if names := byKind[kind]; len(names) == 1 {
+			parts = append(parts, kind+" "+names[0])
+		} else if len(names) > 1 {
+			parts = append(parts, kind+"s "+join(names))
+		}
+	}
+	return join(parts)
+}
+
+// poolOf returns the pool of an endpoint as a target. It returns other targets unchanged.
+func poolOf(target string) string {
+	path, ok := strings.CutPrefix(target, "endpoint/")
+	if !ok {
+		return target
+	}
+	pool, _, _ := strings.Cut(path, "/")
+	return "pool/" + pool
+}
+
+// timeText formats a time, with its date if the incident began on another day.
+func (in *incident) timeText(clock int64) string {
+	at := clockTime(clock)
+	if at.Truncate(day).Equal(clockTime(in.From).Truncate(day)) {
+		return at.Format(time.TimeOnly + " UTC")
+	}
+	return at.Format(time.DateTime + " UTC")
+}
+
+// join formats names as "a", "a and b" or "a, b, c and 4 more".
+func join(names []string) string {
+	last := len(names) - 1
+	if last < 1 {
+		return strings.Join(names, "")
+	}
+	if last > maxNamed {
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
+	}
+	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// joinCountries is like join, but replaces the codes of countries with their names.
+func joinCountries(codes []string) string {
+	names := slices.Clone(codes)
+	for i, code := range codes[:min(len(codes), maxNamed+1)] {
+		if region, err := language.ParseRegion(code); err == nil {
+			names[i] = cmp.Or(display.English.Regions().Name(region), code)
+		}
+	}
+	return join(names)
+}
+
+func capitalize(text string) string {
+	n := min(len(text), 1)
+	return strings.ToUpper(text[:n]) + text[n:]
+}
+
+func seconds(d int64) string { return time.Duration(d).Round(time.Second).String() }
+
+// sentence ends a text with a full stop.
+func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
+
+// verbOf says what happened to the targets of failures.
+func verbOf(causes []*failure) string {
+	if slices.ContainsFunc(causes, func(f *failure) bool { return f.Code != causes[0].Code }) {
+		return "failed"
+	}
+	return cmp.Or(causeVerbs[causes[0].Code], "failed")
+}
+
+// whenText says when something happened that took from first to last.
+func (in *incident) whenText(first, last int64) string {
+	if last-first >= second {
+		return "between " + in.timeText(first) + " and " + in.timeText(last)
+	}
+	return "at " + in.timeText(first)
+}
