@@ -757,3 +757,24 @@ func TestPreflightRefusalIsOneLine(t *testing.T) {
 		}
 	}
 }
+
+func TestRoutineReportsEvictNoOthers(t *testing.T) {
+	for level, kept := range map[int]bool{feature.Timeline - 1: false, feature.Timeline: true} {
+		tx := &txn{State: policy.NewState()}
+		tx.Feature = level
+		tx.Reports.Set("d1", policy.EvacuationReport{ID: "d1", Kind: "drill"})
+		for i := range policy.MaxReports + 1 {
+			v := policy.EvacuationReport{ID: fmt.Sprint("f", i), Kind: "failover", Targets: []string{"endpoint/web/a"}}
+			v.At.Ended = int64(i)
+			if i == 0 {
+				v.Code = drill.CodeOutage
+			}
+			tx.Reports.Set(v.ID, v)
+		}
+
+		tx.evictReports()
+		if all := tx.Reports; all.Len() != policy.MaxReports || all.Has("d1") != kept || all.Has("f0") != kept {
+			t.Errorf("level %d keeps %d reports, the drill's: %v, the outage's: %v", level, all.Len(), all.Has("d1"), all.Has("f0"))
+		}
+	}
+}

@@ -2,10 +2,12 @@ package bench
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -13,6 +15,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // TestBenchEverything times what operators do and suffer in an installation with every feature switched on.
@@ -154,6 +157,9 @@ func (m *meter) measureFailovers() {
 	m.backends.fail("")
 	m.awaitAnswers([]int{loner}, home)
 
+	m.awaitReport(time.Time{}) // so that the region's loss is an incident of its own
+
+	lost := time.Now()
 	m.measure("region lost", timed(func() {
 		m.backends.fail(regionPrefix(home))
 		m.awaitAnswers(m.sample(), away)
@@ -171,6 +177,49 @@ func (m *meter) measureFailovers() {
 		m.awaitAnswers(m.sample()[:1], home)
 	}))
 	m.awaitAllUp()
+	m.checkHistory(lost)
+}
+
+// awaitReport waits until the newest incident since a time has ended and has a report. It returns that incident, and
+// all that began since then.
+func (m *meter) awaitReport(since time.Time) (newest api.Incident, all []api.Incident) {
+	if os.Getenv("MERIDIAN_BENCH_BINARY") != "" { // an earlier release may keep no history
+		return newest, nil
+	}
+
+	awaitSlowly(m.T, 10*time.Minute, "the incident has a report", func() error {
+		var list api.IncidentList
+		m.Must(m.send(http.MethodGet, "/incidents", nil, &list))
+		all = slices.DeleteFunc(list.Items, func(v api.Incident) bool { return v.Began.Before(since) })
+		if len(all) == 0 {
+			return errors.New("there is no incident")
+		}
+
+		m.Must(m.send(http.MethodGet, "/incidents/"+all[0].Id, nil, &newest))
+		if newest.Ended.IsZero() || len(newest.Reports) == 0 {
+			return fmt.Errorf("it says %q", newest.Summary)
+		}
+		return nil
+	})
+	return newest, all
+}
+
+// checkHistory checks that the loss of a region at a time has one incident, and one report with all its timings.
+func (m *meter) checkHistory(lost time.Time) {
+	v, all := m.awaitReport(lost)
+	if all == nil {
+		return
+	}
+	if len(all) != 1 || len(v.Reports) != 1 || v.ServiceCount < m.services/2 {
+		m.T.Errorf("the lost region has %d incidents, and the last has %d reports: %+v", len(all), len(v.Reports), all)
+	}
+
+	o := v.Reports[0].Outage
+	m.T.Logf("%s; %d servers; %+v", v.Title, v.ServerCount, *o)
+	if o.AtLeast || slices.Contains([]string{o.Detection, o.Publication, o.Caches, o.Total}, "") {
+		m.T.Errorf("the report lacks timings: %q", v.Summary)
+	}
+	m.measure("incident", timed(func() { m.Must(m.get("/incidents/" + v.Id)) }))
 }
 
 // measureDrain measures the time until a drain shows in the answers. Its response comes later, with a forecast.
