@@ -1575,7 +1575,7 @@ paths:
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
         '200':
-          description: The last 500 reports, newest first, without steps, checks or timelines.
+          description: The stored reports, newest first, without steps, checks or timelines.
           headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/json: {schema: {$ref: '#/components/schemas/ReportList'}}}
         default: {$ref: '#/components/responses/Refused'}
