@@ -18,3 +18,8 @@ test('only the regions that took part and have a place are drawn', () => {
   expect(map.arcs.map((a) => a.id)).toEqual(['sa>eu'])
   expect(map.markers.map((m) => `${m.id} ${m.state}`)).toEqual(['sa down', 'eu up', 'us unknown'])
 })
+
+test('a destination that failed too is not drawn as up', () => {
+  const { markers } = drawMoves(moves, [{ region: 'eu', condition: 'down' }], points, (place) => place)
+  expect(markers.find((m) => m.id === 'eu')?.state).toBe('down')
+})

@@ -7,10 +7,10 @@ type Point = Pick<Schemas['RegionPoint'], 'region' | 'lat' | 'lon'>
 
 const mostArcs = 12 // more would hide the countries
 
-/** Returns the state of a region that clients left. Older records do not say how its servers failed. */
-function stateLeft(region: string, servers: readonly Server[]): State {
+/** Returns the worst state of a region's servers. Clients may have left one whose servers the record does not name. */
+function worstState(region: string, left: boolean, servers: readonly Server[]): State {
   const failed = servers.filter((s) => s.region === region)
-  if (failed.length === 0) return 'unknown'
+  if (failed.length === 0) return left ? 'unknown' : 'up'
   return failed.some((s) => s.condition === 'down') ? 'down' : 'degraded'
 }
 
@@ -24,7 +24,10 @@ export function drawMoves(
   const shades = new Map<string, Shade>()
   for (const { from, to, countries = [] } of moves) {
     for (const country of countries) {
-      if (!shades.has(country)) shades.set(country, { fill: color(to), title: `from ${from} to ${to}` })
+      const title = `from ${from} to ${to}`
+      const first = shades.get(country)
+      if (first) first.title += `\n${title}`
+      else shades.set(country, { fill: color(to), title })
     }
   }
 
@@ -38,7 +41,7 @@ export function drawMoves(
       lon,
       label: region,
       title: `${region}\n${left.has(region) ? 'Clients left it' : 'Clients went to it'}`,
-      state: left.has(region) ? stateLeft(region, servers) : 'up',
+      state: worstState(region, left.has(region), servers),
       color: reached.has(region) ? color(region) : undefined,
     }))
 
