@@ -25,9 +25,14 @@ export function Timeline({ events }: { events: readonly Event[] }) {
   const [zone] = useZone()
   const [open, setOpen] = useState(false)
   const hidden = open || events.length <= 3 * edge ? 0 : events.length - 2 * edge
+
+  const linked = new Set<string>() // an object is linked only where it first appears
   const lines = events.toSpliced(edge, hidden).map((event) => {
     const [day, clock] = fullTime(new Date(event.at), zone).split(' ')
-    return { event, day, clock }
+    const targets = event.targets?.filter((id) => !linked.has(id))
+    for (const id of targets ?? []) linked.add(id)
+
+    return { event: { ...event, targets }, day, clock }
   })
 
   return (
