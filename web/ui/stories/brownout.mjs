@@ -26,13 +26,33 @@ export default {
     await s.step("the service's bar leads to its incidents, which say where a country's clients went", async () => {
       await s.go(page, '/services/www.example.com', 'www.example.com')
       await s.sees(page.getByRole('img', { name: /^The last 90 days: .*on a fallback/ }))
+      await s.sees(page.getByRole('link', { name: 'web-ap-southeast/a' })) // the endpoints push the panel down
+      await s.sees(page.locator('dt:text-is("Clients sent to a failed pool") + dd b', { hasText: /^[1-9]/ }))
+      await s.sees(page.locator('dt:text-is("Clients sent to single failed servers") + dd b', { hasText: /^0 s$/ }))
       await s.look(page, 'availability')
+      await s.choose(page, s.field(page, 'Period of availability'), /\d{4}$/)
+      await s.sees(page.getByRole('img', { name: /^\w+ \d{4}: up/ }))
+      await s.choose(page, s.field(page, 'Period of availability'), 'The last 90 days')
       await page.getByRole('link', { name: 'Its incidents' }).click()
       await page.getByLabel('Clients’ country').fill('SG')
       await page.getByRole('button', { name: 'Filter', exact: true }).click()
       await page.getByRole('table', { name: 'Incidents' }).getByRole('link').first().click()
-      await s.sees(page.getByText(/Singapore/).first())
+      await s.sees(page.getByRole('heading', { level: 1, name: /^Region ap-southeast went down$/ }))
+      await s.sees(page.locator('[data-country=AU][data-shaded]'))
       await s.look(page, 'incident')
+      const moved = page.getByRole('list', { name: 'Who moved' })
+      await moved
+        .getByRole('button', { name: /more countries$/ })
+        .first()
+        .click()
+      await s.sees(moved.getByText(/Singapore/))
+    })
+    await s.step('the incident has its events in order, and links the server with its error', async () => {
+      const timeline = page.getByRole('list', { name: 'Timeline' })
+      await s.sees(timeline.locator('[data-kind=probe] ~ [data-kind=verdict] ~ [data-kind=recovery]'))
+      const server = page.getByRole('table', { name: 'Failed servers' }).getByRole('row', { name: /refused/ })
+      await server.getByRole('link').click()
+      await s.sees(page.getByRole('heading', { level: 1, name: 'web-ap-southeast/a' }))
     })
     await s.step('the overview, Health and the endpoint call a half-broken region unreliable', async () => {
       // The demo's monitor would also mark it down at random, and the history shows failed probes only while it is up.
