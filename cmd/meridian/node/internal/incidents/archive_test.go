@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -60,6 +61,9 @@ func TestRecordsOfRelease050Open(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
 		for _, node := range []string{"ns2", "ns3"} {
 			dir, text := filepath.Join(w.TempDir(), "incidents"), fmt.Appendf(nil, stored, time.Now().Add(-day).Format(time.DateOnly))
+			if node == "ns3" { // it saw only the end of the outage
+				text = []byte(strings.NewReplacer("03:00:10", "03:00:30", ":31000", ":11000").Replace(string(text)))
+			}
 			if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "i1.json"), text, 0o600)); err != nil {
 				w.Fatal(err)
 			}
