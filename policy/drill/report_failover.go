@@ -58,6 +58,7 @@ type Failover struct {
 	First, Decided, Committed int64
 	Relapses                  []int64
 	Recovered                 int64 // when the last failure ended; 0 while one lasts
+	Removed                   bool  // some ended only because their endpoints were deleted
 
 	Nodes       []policy.EvacuationNode
 	Unconfirmed []string // the nodes that may have gone on returning the endpoints
@@ -87,6 +88,10 @@ func (f Failover) Report(s *policy.State, now int64) (v policy.EvacuationReport,
 		v.Problem = "some endpoints were still down 30 minutes after the TTL window closed"
 	default:
 		return v, false
+	}
+
+	if f.Removed {
+		v.At.Restored = 0
 	}
 
 	relapsed := len(f.Relapses) > 0 && f.Relapses[0] < v.At.Closed

@@ -166,7 +166,7 @@ func (l *StateLog) Close() {
 }
 
 // Periods calls visit, in order, for the periods between from and to in which a service's state is known. They never
-// overlap, even if the clock was set back.
+// overlap, even if the clock was set back, so it leaves out imported time that precedes recorded time.
 func (l *StateLog) Periods(service string, from, to time.Time, visit func(state string, from, to time.Time)) error {
 	return l.All(service, func(state string, behind bool, p policy.Period) {
 		begin, end := max(p.From.UnixMilli(), from.UnixMilli()), min(p.To.UnixMilli(), to.UnixMilli())

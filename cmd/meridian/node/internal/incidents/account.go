@@ -269,6 +269,16 @@ func phasesOf(effects []*period, tolerance int64, detailed bool) (list []*phase)
 	return list
 }
 
+// mainMoves returns the moves of the incident. Unless there are no others, it leaves out those of the moments in which
+// places fail or recover one after another.
+func (a *account) mainMoves() []api.IncidentMove {
+	lasting := slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool { return p.length() <= skew })
+	if list := a.moved(lasting...); len(list) > 0 {
+		return shorten(list)
+	}
+	return shorten(a.moved(a.effects...))
+}
+
 // moved returns one move for each pair of places in the effects, with the largest group first.
 func (a *account) moved(effects ...*period) (list []api.IncidentMove) {
 	read, countries, everybody := map[moves]bool{}, map[[2]string][][]string{}, map[[2]string]bool{}

@@ -152,6 +152,16 @@ func (a *archive) takeUnsaved() map[string]*page {
 	return changed
 }
 
+// markUnsaved gives back pages from takeUnsaved that could not be written.
+func (a *archive) markUnsaved(pages map[string]*page) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	for name := range pages {
+		a.unsaved[name] = true
+	}
+}
+
 // story returns the merged history. The caller must not modify it.
 func (a *archive) story() *story {
 	a.merging.Lock()

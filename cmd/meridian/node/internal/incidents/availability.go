@@ -42,7 +42,7 @@ type tally struct {
 	unconfirmed spans
 
 	pools, servers spans // when clients were sent to failed ones
-	undated        spans // the parts of those that began earlier than is known
+	undated        spans // the moments before or after which those went on for an unknown time
 	unmeasured     spans
 }
 
@@ -86,7 +86,7 @@ func (st *story) tallyStates(service string, records []statesReply) *tally {
 // addCost adds the times in which some clients of a service were sent to failed servers. Periods before forgotten may
 // have been evicted.
 func (t *tally) addCost(st *story, service string, forgotten int64) {
-	var dated []span
+	var dated, cuts []span
 	for _, p := range st.believed {
 		if (p.Kind != kindServed && p.Kind != kindCached) || p.Late || !has(p.Services, service) {
 			continue
@@ -102,6 +102,9 @@ func (t *tally) addCost(st *story, service string, forgotten int64) {
 			t.undated = append(t.undated, span{s.From, s.From + 1})
 		}
 
+		if p.Cut && s.To == p.To && !st.current.contains(p.To) {
+			cuts = append(cuts, span{s.To, s.To + 1})
+		}
 		if p.Whole {
 			t.pools = append(t.pools, s)
 		} else {
@@ -111,7 +114,7 @@ func (t *tally) addCost(st *story, service string, forgotten int64) {
 
 	t.pools = unite(t.pools)
 	t.servers = unite(t.servers).without(t.pools)
-	t.undated = unite(t.undated).without(unite(dated))
+	t.undated = unite(slices.Concat(unite(t.undated).without(unite(dated)), unite(cuts).without(t.pools).without(t.servers)))
 	t.unmeasured = t.known.without(st.measured.within(span{forgotten, forever}))
 }
 

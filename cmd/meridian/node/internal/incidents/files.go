@@ -52,6 +52,8 @@ func (r *Recorder) load() {
 	r.archive.takeUnsaved()
 	if own != nil {
 		r.resume(own)
+	} else {
+		r.loadEarlier()
 	}
 	r.loadRecords()
 }
@@ -65,6 +67,7 @@ func (r *Recorder) resume(old *page) {
 	}
 	maps.Copy(r.asked, old.Head.Asked)
 	r.ahead.Store(old.Head.Ahead)
+	r.earlier = old.Head.Earlier
 
 	for _, p := range old.Periods {
 		p.To, p.Cut = max(old.Head.Until, p.From+1), true
@@ -88,19 +91,28 @@ func (r *Recorder) save() {
 		r.archive.evict(r.now())
 	}
 
-	write := func(file string, p *page) {
-		r.logFailure(atomicfile.WriteBytes(r.path(file), atomicfile.Options{Durable: file == headFile}, p.data))
+	write := func(file string, p *page) error {
+		return atomicfile.WriteBytes(r.path(file), atomicfile.Options{Durable: p.Node == r.Node}, p.data)
 	}
 
+	var err error
 	changed := r.archive.takeUnsaved()
 	for name, p := range changed {
 		if p == nil {
 			r.logFailure(os.RemoveAll(r.path(fileName(name))))
-		} else if name != own.Name {
-			write(fileName(name), p)
+		} else if name != own.Name && err == nil {
+			err = write(fileName(name), p)
+		}
+		if p == nil || (name != own.Name && err == nil) {
+			delete(changed, name)
 		}
 	}
-	if p := changed[own.Name]; p != nil { // last, because it lacks the periods that the others have closed
-		write(headFile, p)
+	if p := changed[own.Name]; p != nil && err == nil { // last, because it lacks the periods that the others have closed
+		err = write(headFile, p)
+	}
+
+	if err != nil {
+		r.logFailure(err)
+		r.archive.markUnsaved(changed)
 	}
 }

@@ -57,6 +57,16 @@ func (r *Recorder) loadRecords() {
 	}
 }
 
+// maxEarlier limits head.Earlier, which matters only for the time in which the cluster had nodes of both releases.
+const maxEarlier = 20
+
+// loadEarlier finds out when the node was up to date under release 0.5.0, which recorded states only then.
+func (r *Recorder) loadEarlier() {
+	known, err := r.knownStates()
+	r.logFailure(err)
+	r.earlier = known[max(0, len(known)-maxEarlier):]
+}
+
 // page converts a record to periods.
 func (old *record) page(node string) *page {
 	all := &page{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}

@@ -25,11 +25,13 @@ type story struct {
 func merge(pages []*page, until map[string]int64) *story {
 	st := &story{running: map[string]spans{}}
 	var complete []span // the incidents that release 0.5.0 saw while it was up to date
+	var earlier []span  // when it was up to date
 	for _, pg := range pages {
 		end := forever
 		if pg.Head != nil {
 			end = max(pg.Head.Until, until[pg.Name])
 			st.addWatches(pg, end)
+			earlier = append(earlier, pg.Head.Earlier...)
 		}
 
 		for _, stored := range pg.Periods {
@@ -49,8 +51,11 @@ func merge(pages []*page, until map[string]int64) *story {
 	slices.SortFunc(st.recorded, comparePeriods)
 
 	confirmed := unite(append(complete, st.current...))
+	watched := unite(append(earlier, confirmed...))
 	for _, p := range st.recorded {
 		switch {
+		case p.Behind && p.Incident == "":
+			st.believed = append(st.believed, p.outside(watched)...)
 		case p.Behind:
 			st.believed = append(st.believed, p.outside(confirmed)...)
 		case p.Incident != "" && p.Lasted == 0:

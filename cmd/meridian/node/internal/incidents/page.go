@@ -38,6 +38,7 @@ type head struct {
 	Until     int64   `json:"until"`               // the last observation
 	Changed   int64   `json:"changed"`             // the last version that did more than extend the periods
 	Forgotten int64   `json:"forgotten,omitempty"` // up to when the node has evicted periods
+	Earlier   spans   `json:"earlier,omitempty"`   // the last times in which it was up to date under release 0.5.0
 
 	Ahead   int64            `json:"ahead,omitempty"`
 	Booting []string         `json:"booting,omitempty"`
@@ -46,12 +47,16 @@ type head struct {
 
 // closedPages returns pages for the periods that a head no longer has. Routine gets its own, so that it is evicted alone.
 func closedPages(h *page, periods []*period) (list []*page) {
-	routine := map[bool][]*period{}
+	groups := map[string][]*period{}
 	for _, p := range periods {
-		routine[gravity(p.State) == 0] = append(routine[gravity(p.State) == 0], p)
+		key := "routine"
+		if gravity(p.State) > 0 {
+			key = "grave"
+		}
+		groups[key] = append(groups[key], p)
 	}
 
-	for key, group := range routine {
+	for key, group := range groups {
 		one := &page{Name: fmt.Sprint(h.Name, "-", h.Version, "-", key), Node: h.Node, Version: 1, Periods: group}
 		list = append(list, one.seal())
 	}

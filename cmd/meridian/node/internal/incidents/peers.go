@@ -2,6 +2,7 @@ package incidents
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"sync"
 	"time"
@@ -112,23 +113,25 @@ func (r *Recorder) copyPagesOf(ctx context.Context, m policy.Member) error {
 			return err
 		}
 
+		stuck := len(req.Want) > 0 // the pages that are left cannot be had
 		for _, data := range reply.Pages {
 			p, err := decodePage(data)
 			switch {
 			case err != nil:
-				return err
+				r.logFailure(fmt.Errorf("reading a page from %s: %w", m.Node, err))
+				continue
 			case p.Name == own:
 			case p.Head != nil:
 				heads = append(heads, p)
 			default:
 				r.archive.add(p)
 			}
-			received[p.Name] = p.Version
+			received[p.Name], stuck = p.Version, false
 		}
 
 		maps.DeleteFunc(reply.Versions, func(name string, version int64) bool { return name == own || received[name] >= version })
 		req.Want = r.archive.lacks(reply.Versions)
-		if len(req.Want) == 0 {
+		if len(req.Want) == 0 || stuck {
 			r.archive.add(heads...)
 			r.archive.setPeer(m.ID, reply.State, reply.Until)
 			return nil
@@ -174,6 +177,8 @@ func (r *Recorder) States(_ string, req StatesRequest) (reply statesReply) {
 
 // copyStates asks each peer once for the states of the time in which this node was away or behind.
 func (r *Recorder) copyStates(ctx context.Context) {
+	defer r.survive()
+
 	h := r.archive.ownHead().Head
 	if len(h.Watches) == 0 {
 		return
@@ -187,14 +192,24 @@ func (r *Recorder) copyStates(ctx context.Context) {
 		}
 
 		r.Yield(ctx)
-		var known []span
-		err := r.states.Known(func(p policy.Period) { known = append(known, span{nanos(p.From), nanos(p.To)}) })
-		if err == nil && r.copyStatesOf(ctx, m, spans{{from, back.From}}.without(unite(known))) {
+		known, err := r.knownStates()
+
+		// Each copy stores the names of all services twice, which is too much for an election or another leaderless view.
+		st := r.archive.story()
+		known = unite(append(known, st.running[r.Node].without(st.current)...))
+		if err == nil && r.copyStatesOf(ctx, m, known.gapsIn(span{from, back.From})) {
 			r.recording.Lock()
 			r.asked[m.ID] = back.From
 			r.recording.Unlock()
 		}
 	}
+}
+
+// knownStates returns the times for which this node has the states from a node that was up to date.
+func (r *Recorder) knownStates() (spans, error) {
+	var known []span
+	err := r.states.Known(func(p policy.Period) { known = append(known, span{nanos(p.From), nanos(p.To)}) })
+	return unite(known), err
 }
 
 // copyStatesOf copies a peer's states in some gaps, and reports whether that is done.

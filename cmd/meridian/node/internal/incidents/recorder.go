@@ -82,6 +82,7 @@ type Recorder struct {
 	impacts    []*assess.Impact
 	watching   bool             // the last attempt to observe succeeded
 	behind     bool             // at the last observation
+	earlier    spans            // see head.Earlier
 	asked      map[string]int64 // by member, up to when its states have been copied
 }
 
@@ -227,6 +228,7 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 	}
 
 	head.Head.Watches, head.Head.Asked = slices.Clone(t.watches), maps.Clone(r.asked)
+	head.Head.Earlier = r.earlier
 	head.Head.Booting = slices.Sorted(maps.Keys(t.booting))
 	r.archive.add(append(closedPages(head, pack(t.closed)), head.seal())...)
 	r.archive.observed(t.until)
@@ -286,6 +288,9 @@ func (r *Recorder) assess(o *observation) map[string]string {
 	}
 	return states
 }
+
+// survive logs a panic, so that no content of a page stops a node. It must be deferred.
+func (r *Recorder) survive() { r.logFailure(recover()) }
 
 // logFailure logs a failure, unless it is nil or another was logged in the last hour.
 func (r *Recorder) logFailure(failure any) {

@@ -115,6 +115,8 @@ func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Depa
 	for _, one := range a.causes {
 		if f.Endpoints[one.target] && !one.foreign && one.Since >= first.From {
 			f.Recovered, f.Rate, confirmed = max(f.Recovered, one.To), max(f.Rate, one.Rate), confirmed || one.confirmed
+			f.Absorbed = f.Absorbed && !one.Whole
+			f.Removed = f.Removed || (!one.Recovered && one.To != forever && !one.last.Cut)
 		}
 	}
 	if f.Recovered == forever {

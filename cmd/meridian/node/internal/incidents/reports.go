@@ -21,6 +21,8 @@ const (
 
 // Reports returns the reports of incidents that are due, and reports whether others will be.
 func (r *Recorder) Reports(ctx context.Context) (due []policy.EvacuationReport, pending bool) {
+	defer r.survive()
+
 	if at := r.reportAt.Load(); at != nil && time.Now().Before(*at) {
 		return nil, true
 	}
@@ -63,7 +65,7 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 
 		a := &reporter{account: r.account(st, in), nodes: nodes}
 		v, index, awaited := a.report(s, d)
-		if v != nil && v.At.Ended <= horizon { // it may have been written and evicted
+		if v != nil && firstDue(v) <= horizon { // it may have been written and evicted
 			v, awaited = nil, false
 		}
 		if v == nil {
@@ -80,6 +82,14 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 	}
 
 	return due, pending
+}
+
+// firstDue returns about when a report could first be written. That of a failure that lasts ends whenever it is written.
+func firstDue(v *policy.EvacuationReport) int64 {
+	if v.Result == "ended" {
+		return min(v.At.Ended, max(v.At.Closed, v.At.Published)+reportWithin)
+	}
+	return v.At.Ended
 }
 
 // reportHorizon returns the time before which reports may have been evicted, or 0.
@@ -112,7 +122,7 @@ func (in *incident) lastChange() (last int64) {
 }
 
 // reportsIn returns the incident's reports. They may name it by an ID that it had when fewer periods were known, and
-// below feature.Incidents they name only its targets.
+// below feature.Incidents they name no incident, so only their times and targets identify them.
 func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
 	ids, places, verdicts := map[string]bool{a.id: true}, map[string]bool{}, map[int64]bool{}
 	for _, p := range slices.Concat(a.failures, a.effects) {
@@ -138,7 +148,10 @@ func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
 }
 
 // Explain adds to the report of a promotion the incident in which the old primary failed, if there is one.
-func (r *Recorder) Explain(v policy.EvacuationReport) policy.EvacuationReport {
+func (r *Recorder) Explain(v policy.EvacuationReport) (explained policy.EvacuationReport) {
+	explained = v
+	defer r.survive()
+
 	failed := func(p *period) bool {
 		return p.overlaps(span{v.At.Decided - skew, v.At.Ended}) && overlap(p.Targets, v.Targets)
 	}
@@ -149,5 +162,5 @@ func (r *Recorder) Explain(v policy.EvacuationReport) policy.EvacuationReport {
 			return (&reporter{account: r.account(st, in)}).explain(r.State(), v)
 		}
 	}
-	return v
+	return explained
 }

@@ -185,7 +185,7 @@ func (r *Recorder) Local(_ string, q Query) []api.Incident {
 func (a *account) addDetails(v *api.Incident, s *policy.State) {
 	servers := a.servers()
 	v.Servers, v.ServerCount = shorten(servers), len(servers)
-	v.Timeline, v.Moves = a.timeline(s), shorten(a.moved(a.effects...))
+	v.Timeline, v.Moves = a.timeline(s), a.mainMoves()
 }
 
 // List returns the matching incidents, newest first, without their details.

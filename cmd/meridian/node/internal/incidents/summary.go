@@ -63,6 +63,12 @@ func (a *account) stayedUp() []string {
 		}
 	}
 
+	for _, p := range a.failures {
+		if p.Whole { // even if that was over between two observations
+			lists = append(lists, p.Services)
+		}
+	}
+
 	moved := union(append(lists, a.services(severity[1:]...)))
 	return slices.DeleteFunc(a.services(assess.StateUp), func(service string) bool { return has(moved, service) })
 }
@@ -99,7 +105,7 @@ func (a *account) title() string {
 	services := a.services(state)
 
 	var destinations []string
-	for _, m := range shorten(a.moved(a.effects...)) {
+	for _, m := range a.mainMoves() {
 		if !slices.Contains(destinations, m.To) {
 			destinations = append(destinations, m.To)
 		}

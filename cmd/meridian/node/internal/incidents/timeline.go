@@ -107,7 +107,8 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 		}
 
 		what, targets := subject(w.failures), placesOf(w.failures)
-		list = append(list, event(published, "answers", fmt.Sprintf("%s left the answers of %s", capitalize(what), join(sortedSet(nodes))), targets...))
+		text := fmt.Sprintf("%s left the answers (nodes: %s)", capitalize(what), join(sortedSet(nodes)))
+		list = append(list, event(published, "answers", text, targets...))
 		if closes <= min(a.now, recovered) {
 			list = append(list, event(closes, "caches", "The earlier answers with "+what+" expired from caches", targets...))
 		}

@@ -75,7 +75,8 @@ func (t *tracker) advance(o *observation) (cut bool) {
 		part := *e
 		part.Cut = true
 		t.end(&part, at)
-		e.From, e.Behind, e.Onset = at, o.behind, false
+		e.Onset = e.Onset && part.length() <= skew // merge may drop so short a part
+		e.From, e.Behind = at, o.behind
 	}
 
 	if gap {

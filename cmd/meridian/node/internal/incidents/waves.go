@@ -56,7 +56,7 @@ func (a *account) waves(failures []*failure) (list []*wave) {
 		}
 
 		next, _ := slices.BinarySearch(outages, w.To+skew)
-		if !admits(w.span, f.Since) || ofTarget[f.target] == w || (next < len(outages) && outages[next] <= f.Since+skew) {
+		if len(list) == 0 || !admits(w.span, f.Since) || ofTarget[f.target] == w || (next < len(outages) && outages[next] <= f.Since+skew) {
 			w = &wave{span: span{From: f.Since}, seenBy: map[string]bool{}}
 			list = append(list, w)
 		}
@@ -143,7 +143,7 @@ func (w *wave) addDepartures(st *story, d *policy.Departures) {
 				p := &period{Services: []string{dep.Service}, Targets: []string{dep.Endpoint}, LastAnswer: nanos(n.LastAnswer), node: n.Node}
 				p.removal = removal{
 					Reason: dep.Cause, Index: n.Index, Decided: nanos(dep.DecidedAt), Published: nanos(n.PublishedAt), Closes: nanos(n.ClosesAt),
-					TTL: n.MaxTTL, Late: true, // it sets the others no task
+					TTL: n.MaxTTL, Late: true, // so that no other node is expected to have made it
 				}
 				w.removals, w.seenBy[n.Node] = append(w.removals, p), true
 			}

@@ -1,0 +1,132 @@
+package incidents
+
+import (
+	"errors"
+	"log/slog"
+	"os"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
+)
+
+func TestUpgradedPeerOverrulesACutOffNode(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		dir := w.TempDir()
+		old := history.OpenStateLog(dir) // of a node that runs 0.5.0, and is up to date
+		began := old.Record(time.Now(), false, map[string]string{www: "up"})
+
+		w.cutOff["ns1"] = true
+		w.set(policy.Down, servers...)
+		w.pass(20)
+		w.set(policy.Up, servers...)
+		w.pass(1)
+		clear(w.cutOff)
+
+		if err := errors.Join(began, old.Record(time.Now(), true, nil)); err != nil {
+			w.Fatal(err)
+		}
+		old.Close()
+
+		w.start("ns2", dir)
+		w.pass(4)
+		w.wantIncidents(unfiltered, 0)
+		w.wantSpent(www, spent{up: 35})
+	})
+}
+
+func TestPoolThatFailsUnobservedKeptNoClients(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/x", "a/z")
+		time.Sleep(4 * time.Second)
+		w.set(policy.Up, servers...)
+		w.pass(20)
+
+		if text := drill.Markdown(w.wantReports(1)); strings.Contains(text, "of the same pool") {
+			w.Error(text)
+		}
+	})
+}
+
+func TestDeletedServerHasNotRecovered(t *testing.T) {
+	shrunk := stateOf(t, document, strings.Replace(document, ", {name: z, address: 192.0.2.12}", "", 1))
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/z")
+		w.pass(3)
+		w.edit(func(s *policy.State) {
+			s.Pools.Set("a", *shrunk.Pools.Ref("a"))
+			s.ConfigRevision++
+		})
+		w.pass(20)
+
+		if v := w.wantReports(1); v.At.Restored != 0 || v.At.Closed == 0 {
+			w.Errorf("want a whole TTL window and no recovery, got %+v", v.At)
+		}
+	})
+}
+
+func TestCostIsALowerBoundIfTheRecordBreaksOff(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/z")
+		w.pass(3)
+		time.Sleep(time.Minute)
+		w.pass(3)
+
+		if v, _ := w.Availability(www, day); !v.Total.Failovers.AtLeast {
+			w.Errorf("the cost is given as exact: %+v", v.Total.Failovers)
+		}
+	})
+}
+
+func TestUnreadablePageHidesNoOther(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.archive.add(&page{Name: "damaged", Version: 1, data: []byte("?"), end: w.now()})
+		w.set(policy.Down, "a/z")
+		w.pass(3)
+
+		next := w.start("ns2", w.TempDir())
+		next.Log = slog.New(slog.DiscardHandler)
+		next.copyPages(w.Context(), copyTimeout)
+		if got := len(next.archive.story().incidents); got != 1 {
+			w.Errorf("the new node has %d incidents, want 1", got)
+		}
+	})
+}
+
+func TestFailedWriteIsRepeated(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		move := func(from, to string) {
+			if err := os.Rename(from, to); err != nil {
+				w.Fatal(err)
+			}
+		}
+
+		w.Recorder.Log = slog.New(slog.DiscardHandler)
+		move(w.path(""), w.path("")+"-away")
+		w.set(policy.Down, servers...)
+		w.pass(20)
+		w.set(policy.Up, servers...)
+		w.pass(20)
+
+		move(w.path("")+"-away", w.path(""))
+		w.pass(1)
+		w.Recorder = w.start(w.Node, w.Dir)
+		w.wantIncidents(unfiltered, 1, "was down for 20s")
+	})
+}
+
+func TestMomentaryMoveIsNotOnTheMap(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(1)
+		w.set(policy.Down, "b/x")
+		w.pass(20)
+
+		if moves := w.newest().Moves; len(moves) != 1 || moves[0].To != "pool c" {
+			w.Errorf("want only the move to pool c, got %+v", moves)
+		}
+	})
+}
