@@ -68,7 +68,7 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 			ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 			defer stop()
 
-			log, err := newLogger(cmd.ErrOrStderr(), level)
+			log, err := newLogger(demoLog{cmd.ErrOrStderr(), ctx.Done()}, level)
 			if err != nil {
 				return err
 			}
@@ -100,6 +100,21 @@ Ctrl-C stops it and deletes its data, unless you pass --data-dir.`,
 	c.Flags().StringVar(&dir, "data-dir", "", "keep the data here instead of in a temporary directory")
 	c.Flags().StringVar(&level, "log-level", "error", "debug, info, warn or error")
 	return c
+}
+
+// demoLog writes the nodes' log until the demo is interrupted. They all stop at once, and would report each other's loss.
+type demoLog struct {
+	out         io.Writer
+	interrupted <-chan struct{}
+}
+
+func (l demoLog) Write(line []byte) (int, error) {
+	select {
+	case <-l.interrupted:
+		return len(line), nil
+	default:
+		return l.out.Write(line)
+	}
 }
 
 // demo is one run of `meridian demo`: three nodes and their backends in this process.
