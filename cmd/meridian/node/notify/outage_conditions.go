@@ -153,7 +153,7 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 		if wholeRegion && len(regions) > 0 {
 			n.Event = "region"
 			n.Severity = notification.Critical
-			subject = fmt.Sprintf("region %s (%s)", strings.Join(n.Regions, ", "), subject)
+			subject = fmt.Sprintf("%s in region %s", subject, strings.Join(n.Regions, ", "))
 		}
 
 		for service, o := range next.Services.Refs {
@@ -164,6 +164,9 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 
 		n.Text = fmt.Sprintf("%s was found down at %s, while the cluster had no leader, and is up now; see meridian drill report %s",
 			subject, time.Unix(0, v.At.Decided).UTC().Format(time.RFC3339), id)
+		if i := slices.IndexFunc(v.Timeline, func(note policy.DrillNote) bool { return note.Phase == drill.CodeOutage }); i >= 0 {
+			n.Text = v.Timeline[i].Text + ": " + n.Text
+		}
 		list = append(list, stampNotice(next, n, v.At.Decided))
 	}
 

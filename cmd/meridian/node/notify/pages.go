@@ -30,8 +30,13 @@ type pageSender struct {
 }
 
 func (n *Notifier) newPageSender(r *notification.Receiver) *pageSender {
+	timing := pageTiming
+	if r.PagerDuty != nil {
+		timing.Update = 0 // an update there disturbs nobody
+	}
+
 	records, _ := n.cfg.State().Incidents.Get(r.Name)
-	ps := &pageSender{n: n, receiver: r, services: map[string]bool{}, pager: paging.New(pageTiming, records), recorded: records}
+	ps := &pageSender{n: n, receiver: r, services: map[string]bool{}, pager: paging.New(timing, records), recorded: records}
 	if r.Route != nil {
 		for _, name := range r.Route.Services {
 			ps.services[name.String()] = true

@@ -251,6 +251,7 @@ func TestStandbyPagesAfterAMinute(t *testing.T) {
 	s.set(policy.Down, "eu", 0, 1)
 	s.wait(60)
 	s.wait(1, "+pool/eu0")
+	s.says("pool/eu0", "It is a standby")
 
 	s.change(drainUS) // which gives the other standby clients
 	s.set(policy.Down, "eu", 1, 2)
@@ -289,6 +290,25 @@ func TestOutagePageNamesTheDrainToLift(t *testing.T) {
 	s.set(policy.Down, "eu ap", 0, 1)
 	s.wait(100, "+service/app0.example.com")
 	s.says("service/app0.example.com", "Also, region/us has healthy endpoints", "meridian undrain region/us")
+}
+
+func TestSharedOutagePageFollowsItsServices(t *testing.T) {
+	const key = "service/app0.example.com"
+	s := newShift(t, 3, onlyCritical)
+	s.set(policy.Down, "us eu ap", 0, 1)
+	s.wait(1, "+"+key)
+	s.set(policy.Down, "us eu ap", 1, 2)
+	s.wait(3)
+	s.set(policy.Up, "us eu ap", 0, 2)
+	s.wait(10, "~"+key)
+	s.says(key, "app1.example.com")
+
+	s.set(policy.Down, "us eu ap", 1, 2)
+	s.wait(100, "~"+key)
+	s.set(policy.Down, "us eu ap", 0, 1)
+	s.wait(1, "+"+key+"#2")
+	s.set(policy.Up, "us eu ap", 1, 2)
+	s.wait(61, "-"+key)
 }
 
 func TestRefusedPageIsSentAgainByTheNextWorker(t *testing.T) {

@@ -21,6 +21,7 @@ type page struct {
 	key, severity string
 	problems      map[string]*tracked // by key
 	subject       *tracked            // the problem that its last notice was about; nil before the first
+	services      []string            // that this notice named
 	unsent        bool                // that notice may not have arrived
 	recovery      string              // the text with which that problem ended
 }
@@ -97,8 +98,8 @@ func (pg *page) releaseRemains() {
 func (p *Pager) hasNews(pg *page, now time.Time) bool {
 	stale := pg.subject == nil || p.problems[pg.subject.Key] == nil
 	for _, t := range pg.problems {
-		due := !t.news.IsZero() && now.Sub(t.news) >= p.timing.Gather
-		if t.isActive() && (stale || due) {
+		due := !t.news.IsZero() && now.Sub(t.news) >= p.timing.Update
+		if (t.isActive() && (stale || due)) || (due && t.width == service && !t.Quiet) { // an outage is news even if it is over
 			return true
 		}
 	}
@@ -107,7 +108,10 @@ func (p *Pager) hasNews(pg *page, now time.Time) bool {
 
 // isEscalating reports whether a page is empty only because its own problem has become graver. That problem then waits to
 // be sent again, or is on a wider page.
-func (p *Pager) isEscalating(pg *page) bool { return p.problems[pg.key] != nil }
+func (p *Pager) isEscalating(pg *page) bool {
+	t := p.problems[pg.key]
+	return t != nil && gravity(t.Severity) > gravity(pg.severity)
+}
 
 // Sent records that the receiver has accepted the notices of a step.
 func (p *Pager) Sent(list []notification.Notice) {

@@ -16,6 +16,7 @@ import (
 // Timing holds the delays of a Pager.
 type Timing struct {
 	Gather   time.Duration // how long a failure waits for others with the same cause
+	Update   time.Duration // how long news about an open page waits for more
 	Standby  time.Duration // how long a place without clients must be in trouble
 	Together time.Duration // problems that begin at most this far apart fail together
 	Spread   time.Duration // for how long after its latest problem a page takes further places with the same cause
@@ -23,7 +24,10 @@ type Timing struct {
 }
 
 // DefaultTiming holds the delays that the manual states.
-var DefaultTiming = Timing{Gather: 8 * time.Second, Standby: time.Minute, Together: 10 * time.Second, Spread: time.Minute, Linger: time.Minute}
+var DefaultTiming = Timing{
+	Gather: 8 * time.Second, Update: 8 * time.Second, Standby: time.Minute,
+	Together: 10 * time.Second, Spread: time.Minute, Linger: time.Minute,
+}
 
 // A Problem is a firing notice, with what it takes to group it.
 type Problem struct {

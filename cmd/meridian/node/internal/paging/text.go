@@ -31,16 +31,19 @@ func (pg *page) header() *notification.Notice {
 	return &notification.Notice{Key: pg.key, Severity: pg.severity}
 }
 
-// announce returns the notice that opens or updates a page. One of its problems must be active.
+// announce returns the notice that opens or updates a page. It must have a problem.
 func (pg *page) announce(facts Facts, now time.Time) notification.Notice {
 	all := pg.sorted()
 	all.markTold()
 
 	active := all.filter((*tracked).isActive)
-	pg.subject, pg.recovery, pg.unsent = active[0], "", true
+	if len(active) == 0 {
+		active = all
+	}
+	pg.subject, pg.services, pg.recovery, pg.unsent = active[0], all.services(), "", true
 
 	v := pg.subject.Notice
-	v.Key, v.Severity, v.Services = pg.key, pg.severity, all.services()
+	v.Key, v.Severity, v.Services = pg.key, pg.severity, pg.services
 	v.Text = active.describe(v.Services, facts)
 	return withID(v, now)
 }
@@ -54,6 +57,9 @@ func (pg *page) resolve(now time.Time) notification.Notice {
 
 	if pg.key == overflowKey {
 		v.Text = "the problems that shared one page are over"
+	}
+	if len(pg.services) > 1 {
+		v.Text += ". This ends the page for " + describeServices(pg.services)
 	}
 	return withID(v, now)
 }
@@ -93,6 +99,8 @@ func (b batch) describe(services []string, facts Facts) string {
 	if first.width.isPlace() {
 		if to := facts.Destinations(alike); to != "" {
 			sentences = append(sentences, "Clients went to "+to)
+		} else if len(alike) == 1 && first.Severity == notification.Critical && !facts.HasClients(first.Notice) {
+			sentences = append(sentences, "It is a standby, so no clients moved")
 		}
 	}
 	if len(services) > 1 || (len(services) == 1 && first.width != service) {
