@@ -32,10 +32,14 @@ func (s *server) ListReports(c *gin.Context) {
 		practice := isPractice(state, &all[i])
 		all[i].Checks = nil
 		all[i].Steps = nil
-		all[i].Timeline = nil
 		all[i].Tail = nil
 		all[i].Summary = nil
-		list.Items = append(list.Items, s.renderReport(&all[i], practice))
+
+		// The timings depend on when an outage began.
+		all[i].Timeline = slices.DeleteFunc(slices.Clone(all[i].Timeline), func(n policy.DrillNote) bool { return n.Phase != drill.CodeOutage })
+		item := s.renderReport(&all[i], practice)
+		item.Timeline = s.renderNotes(nil)
+		list.Items = append(list.Items, item)
 	}
 
 	setVersionHeaders(c, state, state.Revision)
