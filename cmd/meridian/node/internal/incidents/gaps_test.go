@@ -2,8 +2,10 @@ package incidents
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestUpgradedPeerOverrulesACutOffNode(t *testing.T) {
@@ -128,5 +131,36 @@ func TestMomentaryMoveIsNotOnTheMap(t *testing.T) {
 		if moves := w.newest().Moves; len(moves) != 1 || moves[0].To != "pool c" {
 			w.Errorf("want only the move to pool c, got %+v", moves)
 		}
+	})
+}
+
+func TestDeadStandbyIsNotAServicesOwnIncident(t *testing.T) {
+	simulate(t, stateOf(t, document+"  - {name: two.example.com, steer: {failover: [{pool: eu}, {pool: a}]}}"), func(w *world) {
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(100)
+		w.set(policy.Down, "eu/x")
+		w.pass(20)
+		w.wantIncidents(api.ListIncidentsParams{Service: "two.example.com"}, 1, "two.example.com was down")
+	})
+}
+
+func TestOutageDuringAnUpgradeIsToldOnce(t *testing.T) {
+	const stored = `{"id":"i1","began":%[1]q,"until":%[2]q,"open":true,"causes":[{"code":"down","targets":["pool/a"],"began":%[1]q}],
+"effects":[{"state":"down","services":["www.example.com"],"began":%[1]q,"until":%[2]q,"lasted":50000000000}]}`
+
+	simulate(t, stateOf(t, document), func(w *world) {
+		time.Sleep(time.Minute) // ns1 is away
+		began := time.Now()
+		w.set(policy.Down, servers...)
+		time.Sleep(20 * time.Second)
+		w.pass(30)
+
+		dir, text := filepath.Join(w.TempDir(), "incidents"), fmt.Appendf(nil, stored, began.Format(time.RFC3339), time.Now().Format(time.RFC3339))
+		if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "i1.json"), text, 0o600)); err != nil {
+			w.Fatal(err)
+		}
+		w.start("ns2", filepath.Dir(dir))
+		w.pass(10)
+		w.wantIncidents(unfiltered, 1, "was down for at least 20s", "was down for 40s so far")
 	})
 }

@@ -125,10 +125,13 @@ func (st *story) addRendered(list, others []api.Incident) []api.Incident {
 	})
 
 	for _, v := range others {
-		i := slices.IndexFunc(list, func(known api.Incident) bool {
-			related := overlap(v.Targets, known.Targets) || (gravity(assess.State(v.State)) > 0 && overlap(v.Services, known.Services))
-			return v.Id == known.Id || (spanOf(v).overlaps(spanOf(known)) && related)
-		})
+		i := slices.IndexFunc(list, func(known api.Incident) bool { return v.Id == known.Id })
+		if i < 0 {
+			i = slices.IndexFunc(list, func(known api.Incident) bool {
+				related := overlap(v.Targets, known.Targets) || (gravity(assess.State(v.State)) > 0 && overlap(v.Services, known.Services))
+				return spanOf(v).overlaps(spanOf(known)) && related
+			})
+		}
 
 		switch {
 		case len(st.current.gapsIn(spanOf(v))) == 0:

@@ -58,7 +58,7 @@ func merge(pages []*page, until map[string]int64) *story {
 			st.believed = append(st.believed, p.outside(watched)...)
 		case p.Behind:
 			st.believed = append(st.believed, p.outside(confirmed)...)
-		case p.Incident != "" && p.Lasted == 0:
+		case p.Incident != "" && (p.Lasted == 0 || p.Lasted >= p.length()-skew): // it has no breaks, so it can be cut
 			st.believed = append(st.believed, p.outside(st.current)...)
 		case p.Incident == "", len(st.current.gapsIn(p.span)) > 0:
 			st.believed = append(st.believed, p)

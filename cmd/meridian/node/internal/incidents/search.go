@@ -32,7 +32,10 @@ func (q *Query) matches(in *incident) bool {
 	case len(q.Endpoints) > 0 && !slices.ContainsFunc(in.failures, failed):
 		return false
 	}
-	return slices.ContainsFunc(in.effects, q.concerns) || slices.ContainsFunc(in.failures, q.concerns)
+
+	// A dead pool also lists the services that came to need it in a later incident. Its own are in the effects.
+	absorbed := func(p *period) bool { return q.concerns(p) && !(p.Whole && len(in.effects) > 0) }
+	return slices.ContainsFunc(in.effects, q.concerns) || slices.ContainsFunc(in.failures, absorbed)
 }
 
 // concerns reports whether a period may have reached the query's service and country.

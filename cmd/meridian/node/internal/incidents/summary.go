@@ -75,7 +75,8 @@ func (a *account) stayedUp() []string {
 
 // mainCauses returns the failures that had a part in the effects, or all if none had.
 func (a *account) mainCauses() []*failure {
-	if list := slices.DeleteFunc(slices.Clone(a.causes), func(f *failure) bool { return f.Needed.From == 0 && f.last.Needed.From == 0 }); len(list) > 0 {
+	spare := func(f *failure) bool { return f.Needed.From == 0 && f.last.Needed.From == 0 && f.last.Incident == "" }
+	if list := slices.DeleteFunc(slices.Clone(a.causes), spare); len(list) > 0 {
 		return list
 	}
 	return a.causes
