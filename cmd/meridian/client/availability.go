@@ -94,7 +94,11 @@ func printFailoverCost(out io.Writer, c *api.FailoverCost) {
 		}
 		return secondsText(seconds)
 	}
-	fmt.Fprintf(out, "Some clients were sent to a failed pool for %s, and to single failed servers for %s.\n", text(c.Pools), text(c.Servers))
+	if c.Pools+c.Servers == 0 {
+		fmt.Fprintln(out, "No clients were sent to a pool or server that was found down.")
+	} else {
+		fmt.Fprintf(out, "Some clients were sent to a failed pool for %s, and to single failed servers for %s.\n", text(c.Pools), text(c.Servers))
+	}
 	if c.NotMeasured > 0 {
 		fmt.Fprintf(out, "That was not measured for %s of the known time.\n", secondsText(c.NotMeasured))
 	}

@@ -90,7 +90,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		when = fmt.Sprint("after ", w.limit)
 	}
-	return fmt.Errorf("stopped waiting %s: %s. The %s was not put back", when, last, lifted[0].Action)
+	return fmt.Errorf("stopped waiting %s: %s. The %s stays lifted", when, last, lifted[0].Action)
 }
 
 // readiness finds out whether a target can serve.
