@@ -40,7 +40,7 @@ type condition struct {
 	lowered      string // its present severity, if it was announced with another
 	planned      bool   // it follows from a drain
 	passes       bool   // its probes pass again, and only the flap penalty keeps it down
-	mended       bool   // it was unreliable, and is only watched for a relapse
+	mended       bool   // it was unreliable, and has just stopped failing
 }
 
 // conditions holds the condition of every monitored object, by notice key.

@@ -2,7 +2,6 @@ package notify
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"sync"
@@ -22,6 +21,7 @@ const bootGrace = 5 * time.Minute
 func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	a := assess.Of(snap, 0)
 	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: servicesByPool(snap.State), probes: map[string]probeSummary{}}
+	ev.calm = map[string]int64{}
 	ev.conds = make(conditions, ev.state.Verdicts.Len()+ev.state.Pools.Len()+ev.state.Services.Len())
 
 	a.EachPlace(func(p assess.Place) { ev.addPlace(p, last) })
@@ -40,6 +40,7 @@ type evaluation struct {
 	services map[string][]string // by pool
 	conds    conditions
 	failing  []assess.Place
+	calm     map[string]int64        // by pool: the latest calmSince among its endpoints
 	probes   map[string]probeSummary // by pool and region
 
 	assessment  *assess.Assessment
@@ -80,7 +81,7 @@ func (ev *evaluation) servicesOf(pools []string) (list []string) {
 
 // addPlace adds the condition of an endpoint, pool or region.
 func (ev *evaluation) addPlace(p assess.Place, last conditions) {
-	kind, name, _ := strings.Cut(p.Target, "/")
+	kind, _, _ := strings.Cut(p.Target, "/")
 	c := condition{down: p.Down, flaps: p.Flaps, since: p.Since, regions: p.Regions, services: ev.servicesOf(p.Pools)}
 	c.unmonitored, c.planned = p.Unmonitored, p.Planned
 	c.severity = notification.Critical
@@ -94,7 +95,7 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 
 	switch {
 	case !p.Down:
-		c.markUnreliable(kind, name, p.Incident)
+		c.markUnreliable(p, ev.calmSince(p), ev.state.Clock)
 	case kind == "endpoint":
 		c.text = cmp.Or(c.tie, describeDownVotes(p.Verdict))
 		c.passes = p.Verdict.Waits == policy.WaitsForPenalty
@@ -158,22 +159,5 @@ func (c *condition) awaitBoot(endpoint assess.Place, last conditions, s *policy.
 
 	if before.booting && !endpoint.Up && s.Clock < before.due {
 		c.booting, c.due, c.down = true, before.due, false
-	}
-}
-
-// markUnreliable keeps the condition of an endpoint or pool open while it is in an incident, although it is not down.
-// i may be the zero Incident.
-func (c *condition) markUnreliable(event, name string, i policy.Incident) {
-	if i.FailureVerdict == nil {
-		return
-	}
-
-	c.down, c.unreliable = true, true
-	c.since, c.event = i.Began, event
-	c.mended = !c.flaps && (!i.Impaired() || i.Recovering())
-	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, i.Text(), i.Effect())
-	c.upText = fmt.Sprintf("%s %s is reliable again", event, name)
-	if !i.Impaired() {
-		c.downText = fmt.Sprintf("%s %s was unreliable, and is being watched for a relapse", event, name)
 	}
 }

@@ -37,7 +37,7 @@ func TestFlappingPoolIsOneIncident(t *testing.T) {
 	}
 }
 
-func TestRelapseContinuesTheIncidentAndDeathPages(t *testing.T) {
+func TestUnreliableAlertEndsSoonAfterTheRepairAndDeathPages(t *testing.T) {
 	s := newScenario(t)
 	s.step(func(s *policy.State) {
 		m, _ := s.Monitors.Get("m")
@@ -46,8 +46,19 @@ func TestRelapseContinuesTheIncidentAndDeathPages(t *testing.T) {
 	})
 
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
-	s.step(setFailures(policy.Up, policy.StateProbation, 100))
+	calm := func(s *policy.State) {
+		v, _ := s.Verdicts.Get("us/a@m")
+		v.Failures = new(*v.Failures)
+		v.Failures.Calm = s.Clock
+		s.Verdicts.Set(v.Check, v)
+	}
+
+	s.step(calm)
 	s.step(setFailures(policy.Up, policy.StateUnreliable, 0))
+	s.step(calm)
+	s.step(func(s *policy.State) { s.Clock += int64(holdFor) }, "pool/us up")
+	s.step(setFailures(policy.Up, policy.StateProbation, 100))
+	s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
 	s.step(setFailures(policy.Down, policy.StateUnreliable, 0)) // it may be chance
 	s.step(func(s *policy.State) { s.Clock += int64(15 * time.Second) }, "pool/us down", "region/us down")
 }

@@ -1,0 +1,52 @@
+package notify
+
+import (
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/assess"
+)
+
+// notCalm is the result of calmSince for a place that still fails some probes.
+const notCalm = math.MaxInt64
+
+// calmSince returns when an unreliable endpoint or pool stopped failing, notCalm if it has not, and 0 for any other place.
+// It must be called for a pool's endpoints before the pool.
+func (ev *evaluation) calmSince(p assess.Place) int64 {
+	i := p.Incident
+	if !i.Unreliable() {
+		return 0
+	}
+
+	calm := i.Calm
+	if calm == 0 || p.Flaps {
+		calm = notCalm
+	}
+
+	pool := p.Pools[0]
+	if i.Pool {
+		ev.calm[pool] = max(ev.calm[pool], calm)
+	}
+	if p.Target == "pool/"+pool {
+		return ev.calm[pool]
+	}
+	return calm
+}
+
+// markUnreliable keeps the condition of a place open while it is unreliable, although it is not down, and for holdFor
+// after calm.
+func (c *condition) markUnreliable(p assess.Place, calm, now int64) {
+	if calm == 0 || now-int64(holdFor) >= calm {
+		return
+	}
+	if calm != notCalm {
+		c.mended, c.due = true, calm+int64(holdFor)
+	}
+
+	event, name, _ := strings.Cut(p.Target, "/")
+	c.down, c.unreliable = true, true
+	c.since, c.event = p.Incident.Began, event
+	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, p.Incident.Text(), p.Incident.Effect())
+	c.upText = fmt.Sprintf("%s %s is reliable again", event, name)
+}
