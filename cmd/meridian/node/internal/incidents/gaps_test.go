@@ -164,3 +164,24 @@ func TestOutageDuringAnUpgradeIsToldOnce(t *testing.T) {
 		w.wantIncidents(unfiltered, 1, "was down for at least 20s", "was down for 40s so far")
 	})
 }
+
+func TestSuspendedNodeDoesNotProlongAnOutage(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		paused := w.start("ns2", w.TempDir())
+		w.set(policy.Down, servers...)
+		w.pass(10)
+
+		paused.suspension.tick(w.Context())
+		delete(w.nodes, "ns2")
+		w.set(policy.Up, servers...)
+		w.pass(20)
+
+		w.nodes["ns2"] = paused
+		for range 5 {
+			paused.suspension.tick(w.Context())
+			w.pass(1)
+			w.edit(func(*policy.State) {}) // from which it learns of the recovery
+		}
+		w.wantSpent(www, spent{up: 35, down: 10})
+	})
+}

@@ -63,11 +63,12 @@ type Recorder struct {
 	// Tracer can be shared with the API, so that each service is traced once.
 	Tracer assess.Tracer
 
-	archive  *archive
-	states   *history.StateLog
-	ahead    atomic.Int64 // the last known result of ClockAhead
-	loggedAt atomic.Int64
-	reportAt atomic.Pointer[time.Time] // until when Reports rests
+	archive    *archive
+	states     *history.StateLog
+	suspension suspension
+	ahead      atomic.Int64 // the last known result of ClockAhead
+	loggedAt   atomic.Int64
+	reportAt   atomic.Pointer[time.Time] // until when Reports rests
 
 	swapping   sync.Mutex // held only for moments, because the publisher takes it
 	published  *snapshot.Snapshot
@@ -101,7 +102,8 @@ func New(deps Deps) *Recorder {
 func (r *Recorder) Run(ctx context.Context) error {
 	r.load()
 	save := timing.Step{Interval: interval, Do: func(context.Context) { r.save() }}
-	timing.RunSteps(ctx, append(r.Steps(), save, timing.Step{Interval: copyInterval, Do: r.copyStates}))
+	tick := timing.Step{Interval: interval, Do: r.suspension.tick}
+	timing.RunSteps(ctx, append(r.Steps(), save, tick, timing.Step{Interval: copyInterval, Do: r.copyStates}))
 
 	if r.tracker.until != 0 {
 		r.store(true, 0)
@@ -175,6 +177,10 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 
 	watched, current := r.watching, r.Current()
 	r.watching = false
+	if r.suspension.isWaking() {
+		r.tracker.suspended = true
+		return 0
+	}
 	if !current && !r.CutOff() { // it is starting, or an election is under way
 		return 0
 	}

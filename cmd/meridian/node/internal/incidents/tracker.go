@@ -27,10 +27,11 @@ type entry struct {
 
 // A tracker turns successive observations into periods.
 type tracker struct {
-	watches []watch // oldest first
-	until   int64   // the last observation; 0 before the first of this run
-	before  int64   // the one before it, or the same after a gap
-	started int64   // the first since the last gap
+	watches   []watch // oldest first
+	until     int64   // the last observation; 0 before the first of this run
+	before    int64   // the one before it, or the same after a gap
+	started   int64   // the first since the last gap
+	suspended bool    // the process was, since the last observation
 
 	effects  map[string]*entry // by service
 	failures map[string]*entry // by target
@@ -55,13 +56,13 @@ func (t *tracker) end(e *entry, at int64) {
 }
 
 // isGap reports whether the node has not watched just before a time.
-func (t *tracker) isGap(now int64) bool { return now < t.until || now-t.until > maxStep }
+func (t *tracker) isGap(now int64) bool { return t.suspended || now < t.until || now-t.until > maxStep }
 
 // advance extends the periods to the time of an observation. It cuts them, and reports that, after a gap and whenever
 // the node falls behind or catches up.
 func (t *tracker) advance(o *observation) (cut bool) {
 	gap, last := t.isGap(o.now), len(t.watches)-1
-	t.before, t.until = t.until, o.now
+	t.before, t.until, t.suspended = t.until, o.now, false
 	if !gap && t.watches[last].Behind == o.behind {
 		t.watches[last].To = o.now
 		return false
