@@ -182,11 +182,16 @@ func (n *Node) steps() []timing.Step {
 		n.island.Update()
 	}
 
+	recheck := func(ctx context.Context) {
+		n.yield(ctx)
+		n.vantage.Recheck(ctx)
+	}
+
 	return []timing.Step{
 		{Interval: freshness.Interval, Do: n.freshness.Poll},
 		{Interval: tickInterval, Do: tick},
 		{Interval: tickInterval, Do: n.island.Save},
-		{Interval: tickInterval, Do: n.vantage.Recheck},
+		{Interval: tickInterval, Do: recheck},
 		{Interval: time.Second, Do: n.island.Poll},
 		{Interval: time.Second, Do: n.publishFrozen},
 		{Interval: requests.Interval, Do: n.requests.Poll},
