@@ -185,3 +185,20 @@ func TestSuspendedNodeDoesNotProlongAnOutage(t *testing.T) {
 		w.wantSpent(www, spent{up: 35, down: 10})
 	})
 }
+
+func TestCrashLosesLittleOfAnOutage(t *testing.T) {
+	for _, lasted := range []int{15, 60, 240} {
+		simulate(t, stateOf(t, document), func(w *world) {
+			w.set(policy.Down, servers...)
+			w.pass(lasted)
+
+			w.set(policy.Up, servers...)
+			w.Recorder = w.start("ns1", w.Dir)
+
+			effect := w.newest().Effects[0]
+			if kept := effect.Until.Sub(effect.Began).Seconds(); kept < 0.9*float64(lasted)-2 {
+				w.Errorf("of an outage of %d s, %v s were kept", lasted, kept)
+			}
+		})
+	}
+}

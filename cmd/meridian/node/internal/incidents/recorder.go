@@ -213,7 +213,8 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 }
 
 // store puts the closed periods into the archive. It renews the node's head if the open ones have changed, or after
-// maxAge. It does so sooner after a change, because an outage may take the node with it.
+// maxAge. It does so sooner after a change, because an outage may take the node with it: a crash then loses about a
+// tenth of the time since that change.
 func (r *Recorder) store(assessed bool, maxAge int64) {
 	t, old := &r.tracker, r.archive.ownHead()
 	head := &page{
@@ -224,11 +225,12 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 		head.Periods = pack(t.open())
 	}
 
+	due := t.until-old.Head.Until >= min(maxAge, second+(old.Version-old.Head.Changed)/10)
 	same := func(a, b *period) bool { return a == b || comparePeriods(a, b) == 0 }
 	switch {
 	case !slices.EqualFunc(head.Periods, old.Periods, same), t.watches[len(t.watches)-1].From >= old.Head.Until:
 		head.Head.Changed = head.Version
-	case len(t.closed) == 0 && len(t.booting) == len(old.Head.Booting) && t.until-old.Head.Until < min(maxAge, 3*(old.Version-old.Head.Changed)):
+	case len(t.closed) == 0 && len(t.booting) == len(old.Head.Booting) && !due:
 		r.archive.observed(t.until)
 		return
 	}

@@ -140,13 +140,13 @@ func TestIncidentSurvivesCrash(t *testing.T) {
 		w.Recorder = w.start("ns1", w.Dir)
 		w.pass(5)
 		w.wantIncidents(unfiltered, 1, "had not ended", "was stopped")
-		w.wantSpent(www, spent{up: 10, down: 69})
+		w.wantSpent(www, spent{up: 10, down: 72})
 
 		time.Sleep(time.Hour)
 		w.set(policy.Up, servers...)
 		w.Recorder = w.start("ns1", w.Dir)
 		w.pass(1)
-		w.wantIncidents(unfiltered, 1, "lasted at least 24h1m15s")
+		w.wantIncidents(unfiltered, 1, "lasted at least 24h1m14s")
 
 		time.Sleep(91 * day)
 		w.pass(1)
