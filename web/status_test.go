@@ -87,6 +87,14 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 			tone:    "degraded", headline: "us-east is down; its clients are in eu-central",
 			command: "meridian get health web-us-east/a", counts: api.StatusServices{OnFallback: 1},
 		},
+		"a dead region has just been undrained": {
+			prepare: func(r *rig) {
+				drain := decode[api.Control](r.drain(`{"target":"region/us-east","action":"drain","reason":"r"}`).wantStatus(201))
+				r.fail("web-us-east/a", "web-us-east/b")
+				r.call("DELETE", "/controls/"+drain.Id, "").wantStatus(200)
+			},
+			tone: "degraded", headline: "us-east is not up yet; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+		},
 		"one server of two": {
 			prepare: func(r *rig) { r.fail("web-us-east/b") },
 			ok:      true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},

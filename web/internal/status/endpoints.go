@@ -73,8 +73,11 @@ func (v *survey) describe(f *finding) problem {
 		is = "are"
 	}
 	state := cmp.Or(faultStates[f.Code], string(f.Code))
-	if f.regainsClients() {
+	switch {
+	case f.regainsClients():
 		state = string(assess.Recovering)
+	case f.awaitsProbes():
+		state = "not up yet"
 	}
 	p.Summary = fmt.Sprintf("%s %s %s; %s", subject, is, state, f.outcome(several))
 
@@ -293,7 +296,7 @@ func (f *finding) outcome(several bool) string {
 		return "all clients still have their first choice of pool"
 	case len(to) == 0:
 		return its + " clients have nowhere to go"
-	case f.Code == assess.Overloaded || f.Code == assess.Recovering || f.regainsClients() || f.keepsClients():
+	case f.Code == assess.Overloaded, f.Code == assess.Recovering && !f.awaitsProbes(), f.regainsClients(), f.keepsClients():
 		return "some of " + its + " clients are in " + joinNames(to)
 	default:
 		return its + " clients are in " + joinNames(to)
@@ -308,6 +311,16 @@ func (f *finding) regainsClients() bool {
 		}
 	}
 	return f.Code == assess.Unreliable
+}
+
+// awaitsProbes reports whether the finding is about endpoints that have just been undrained, and are all still down.
+func (f *finding) awaitsProbes() bool {
+	for _, m := range f.Members {
+		if m.Status != policy.Down {
+			return false
+		}
+	}
+	return f.Code == assess.Recovering
 }
 
 // keepsClients reports whether the finding is about a control that leaves its endpoints a share.
