@@ -65,6 +65,8 @@ func (p *Pager) track(firing []Problem, now time.Time) {
 		if p.problems[v.Key] == nil {
 			p.problems[v.Key] = &tracked{width: widthOf(v.Key), news: now}
 		}
+
+		v.Age = p.ageOf(v)
 		p.problems[v.Key].update(v, now)
 	}
 

@@ -3,6 +3,7 @@ package paging
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
@@ -49,6 +50,16 @@ func (p *Pager) restore(pg *page, key string) {
 		p.problems[key] = &tracked{Problem: Problem{Notice: notification.Notice{Key: key}}, width: widthOf(key)}
 		p.problems[key].moveTo(pg)
 	}
+}
+
+// ageOf returns how long a tracked problem counts as having lasted. Records have no times, so a recent problem on a page
+// that an earlier leader sent may be a relapse. It is dated back, or whatever fails with it would only update that page.
+func (p *Pager) ageOf(v Problem) time.Duration {
+	t, recent := p.problems[v.Key], 2*p.timing.Together // which allows for the election
+	if t.began.IsZero() && t.page != nil && t.page.subject != nil && v.Age < recent {
+		return v.Age + recent
+	}
+	return v.Age
 }
 
 // completeRecords adds what the records left open, from the problems of the first step: the severity of a page, and the
