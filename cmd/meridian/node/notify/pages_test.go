@@ -492,29 +492,25 @@ func TestManyCausesShareAPage(t *testing.T) {
 	}
 }
 
-func TestRelapseAfterAnElectionHidesNoWiderFailure(t *testing.T) {
-	for _, calm := range []int{0, 2, 30} {
-		s := newShift(t, 12, onlyCritical)
-		s.set(policy.Down, "us", 0, 1)
-		s.wait(20, "+pool/us0")
-		s.set(policy.Up, "us", 0, 1)
-		s.wait(10)
+func TestRelapseAfterAnElectionHidesNoWorseNews(t *testing.T) {
+	for _, c := range []struct {
+		regions, first, second string
+		delay                  int // of the second page, in seconds
+	}{
+		{"us", "+pool/us0", "+region/us", 9},
+		{"us eu ap", "+service/app0.example.com", "+service/app1.example.com", 1},
+	} {
+		for _, calm := range []int{0, 2, 30} {
+			s := newShift(t, 12, onlyCritical)
+			s.set(policy.Down, c.regions, 0, 1)
+			s.wait(20, c.first)
+			s.set(policy.Up, c.regions, 0, 1)
+			s.wait(10)
 
-		s.elect(s.sender.pager.Records(nil, true))
-		s.wait(calm)
-		s.set(policy.Down, "us", 0, 12)
-		s.wait(9, "+region/us")
+			s.elect(s.sender.pager.Records(nil, true))
+			s.wait(calm)
+			s.set(policy.Down, c.regions, 0, 12)
+			s.wait(c.delay, c.second)
+		}
 	}
-}
-
-func TestRelapseAfterAnElectionHidesNoFurtherOutage(t *testing.T) {
-	s := newShift(t, 3, onlyCritical)
-	s.set(policy.Down, "us eu ap", 0, 1)
-	s.wait(20, "+service/app0.example.com")
-	s.set(policy.Up, "us eu ap", 0, 1)
-	s.wait(10)
-
-	s.elect(s.sender.pager.Records(nil, true))
-	s.set(policy.Down, "us eu ap", 0, 2)
-	s.wait(1, "+service/app1.example.com")
 }
