@@ -152,7 +152,7 @@ func printIncident(out io.Writer, v api.Incident) {
 		fmt.Fprintf(out, "Timings: %s. For details, run: meridian drill report %s\n", timingsText(r.Outage), r.Id)
 	}
 	if len(v.Reports) == 0 {
-		fmt.Fprintln(out, "Timings: none. If servers left the answers, they appear when that is over and its TTL window has closed.")
+		fmt.Fprintln(out, "Timings: none. Only a failover has them, once it is over and its TTL window has closed.")
 	}
 	fmt.Fprintf(out, "Recorded by %s.\n", cmp.Or(strings.Join(v.Nodes, ", "), v.Node))
 	printMissingRecords(out, v.Missing)

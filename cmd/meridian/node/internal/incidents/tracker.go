@@ -31,7 +31,7 @@ type tracker struct {
 	until     int64   // the last observation; 0 before the first of this run
 	before    int64   // the one before it, or the same after a gap
 	started   int64   // the first since the last gap
-	suspended bool    // the process was, since the last observation
+	suspended bool    // whether the process has been suspended since the last observation
 
 	effects  map[string]*entry // by service
 	failures map[string]*entry // by target

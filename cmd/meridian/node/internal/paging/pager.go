@@ -21,7 +21,7 @@ type page struct {
 	key, severity string
 	problems      map[string]*tracked // by key
 	subject       *tracked            // the problem that its last notice was about; nil before the first
-	services      []string            // that this notice named
+	services      []string            // the services in that notice
 	unsent        bool                // that notice may not have arrived
 	recovery      string              // the text with which that problem ended
 }

@@ -53,10 +53,14 @@ func (p *Pager) restore(pg *page, key string) {
 }
 
 // ageOf returns how long a tracked problem counts as having lasted. Records have no times, so a recent problem on a page
-// that an earlier leader sent may be a relapse. It is dated back, or whatever fails with it would only update that page.
+// that an earlier leader sent may be a relapse. Such a problem is backdated. Otherwise it would seem to have begun
+// together with any new failure, which would then only update the old page.
 func (p *Pager) ageOf(v Problem) time.Duration {
-	t, recent := p.problems[v.Key], 2*p.timing.Together // which allows for the election
-	if t.began.IsZero() && t.page != nil && t.page.subject != nil && v.Age < recent {
+	t := p.problems[v.Key]
+	inherited := t.began.IsZero() && t.page != nil && t.page.subject != nil
+	recent := 2 * p.timing.Together // doubled to allow for the election
+
+	if inherited && v.Age < recent {
 		return v.Age + recent
 	}
 	return v.Age
