@@ -64,6 +64,8 @@ const (
 	Pages      = 15 // the record of an open page lists its problems, and alerts have the label cause
 	Undrains   = 15 // the state records the drains that have just ended
 	Timeline   = 15 // the reports of single servers evict no others
+	Endpoints  = 15 // the audit log stores single endpoints, and registrations and their drains can end
+	Nodes      = 15 // root on any node is an admin, former addresses are remembered, and expired tokens make room
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
