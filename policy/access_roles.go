@@ -65,6 +65,10 @@ func CheckTokenRole(level int, role string) error {
 	return nil
 }
 
+// LocalActor is the actor of whoever proves access to a node's data directory, on any node. It is an admin, but may be
+// anybody, so it is never an approver or a second person. No token's or user's name can have its slash.
+const LocalActor = "local/root"
+
 // MayEdit reports whether an actor (a token, a user or an OIDC identity) may still change the configuration.
 func (s *State) MayEdit(actor string) bool {
 	if strings.HasPrefix(actor, "oidc/") { // the role is known only at login
@@ -76,6 +80,10 @@ func (s *State) MayEdit(actor string) bool {
 // hasRole reports whether an actor has at least the given role at the state clock. An OIDC identity needs a valid
 // session.
 func (s *State) hasRole(actor, role string) bool {
+	if actor == LocalActor {
+		return s.Feature >= feature.Nodes
+	}
+
 	if name, ok := strings.CutPrefix(actor, "user/"); ok {
 		u, ok := s.Users.Get(name)
 		return ok && !u.Disabled && RolePermits(u.Role, role)

@@ -84,14 +84,14 @@ func (d Draft) Running(node string) bool {
 	return d.Closed == "" && d.Canary != nil && d.Canary.State == CanaryRunning && slices.Contains(d.Canary.Nodes, node)
 }
 
-// Approvers returns the actors who approve a draft and those who reject it. An approval counts only if the actor is not
-// the author and may still edit.
+// Approvers returns the actors who approve a draft and those who reject it. An approval counts only if the actor is
+// neither the author nor [LocalActor], and may still edit.
 func (s *State) Approvers(d Draft) (approve, reject []string) {
 	for _, r := range d.Reviews {
 		switch {
 		case !r.Approve:
 			reject = append(reject, r.Actor)
-		case r.Actor != d.Author && s.MayEdit(r.Actor):
+		case r.Actor != d.Author && r.Actor != LocalActor && s.MayEdit(r.Actor):
 			approve = append(approve, r.Actor)
 		}
 	}
