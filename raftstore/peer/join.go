@@ -92,15 +92,21 @@ func Join(ctx context.Context, addr, token string, request JoinRequest) (JoinRep
 	ctx, cancel := context.WithTimeout(ctx, joinTimeout)
 	defer cancel()
 
-	raw, err := dialer.DialContext(ctx, "tcp", addr)
+	dialing, stopDialing := context.WithTimeout(ctx, dialTimeout) // a firewall may drop the packets
+	defer stopDialing()
+
+	raw, err := dialer.DialContext(dialing, "tcp", addr)
 	if err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "the node at %s cannot be reached to join: %v", addr, err)
 	}
 	defer func() { _ = raw.Close() }()
 	defer context.AfterFunc(ctx, func() { _ = raw.Close() })()
 
+	handshake, stopHandshake := context.WithTimeout(ctx, handshakeTimeout)
+	defer stopHandshake()
+
 	conn := tls.Client(raw, joinClientConfig())
-	if err := conn.HandshakeContext(ctx); err != nil {
+	if err := conn.HandshakeContext(handshake); err != nil {
 		return JoinReply{}, apierr.Errorf(apierr.Unavailable, "cannot join through the node at %s, which may not be a cluster member yet: the TLS handshake on its cluster port failed: %v", addr, err)
 	}
 	return runJoinClient(conn, addr, JoinKey(token), request)
