@@ -195,13 +195,19 @@ func (s *server) offerSuspensions(report *api.StatusReport) {
 
 // ListNodeAudit responds with this node's local audit log.
 func (s *server) ListNodeAudit(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
 	acts, err := s.cfg.Local.Acts()
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	list := api.NodeAudit{Items: []api.NodeAct{}}
+	acts, more := firstMatches(acts, f.limit, nil)
+	list := api.NodeAudit{Items: []api.NodeAct{}, More: more}
 	for _, a := range acts {
 		list.Items = append(list.Items, api.NodeAct{
 			At: a.At.Truncate(time.Millisecond), Kind: api.NodeActKind(a.Kind), Actor: a.Actor, ActorName: s.actorName(a.Actor),

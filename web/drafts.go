@@ -135,14 +135,21 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 	return change.EncodeBody(batch)
 }
 
-// ListDrafts responds with all drafts, newest first.
+// ListDrafts responds with the matching drafts, newest first.
 func (s *server) ListDrafts(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
 	state := s.cfg.Node.State()
 	list := api.DraftList{Items: []api.Draft{}}
 	for _, v := range state.Drafts.All {
 		list.Items = append(list.Items, s.renderDraft(v))
 	}
 	slices.SortFunc(list.Items, func(a, b api.Draft) int { return b.CreatedAt.Compare(a.CreatedAt) })
+	list.Items, list.More = firstMatches(list.Items, f.limit, func(v *api.Draft) bool { return !f.open || v.State == "open" })
+
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, list)
 }

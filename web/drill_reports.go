@@ -17,6 +17,11 @@ import (
 
 // ListReports responds with summaries of the drill and failover reports, newest first.
 func (s *server) ListReports(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
 	state := s.cfg.Node.State()
 	var all []policy.EvacuationReport
 	for _, v := range state.Reports.All {
@@ -27,7 +32,16 @@ func (s *server) ListReports(c *gin.Context) {
 		return cmp.Or(cmp.Compare(b.At.Ended, a.At.Ended), strings.Compare(b.ID, a.ID))
 	})
 
-	list := api.ReportList{Items: []api.Report{}}
+	for f.from != "" && len(all) > 0 && all[0].ID != f.from {
+		all = all[1:]
+	}
+
+	wanted := f.planMatcher(state)
+	all, more := firstMatches(all, f.limit, func(v *policy.EvacuationReport) bool {
+		return (f.kind == "" || f.kind == v.Kind) && (!f.measured || v.Reached > 0) && wanted(v.Plan)
+	})
+
+	list := api.ReportList{Items: []api.Report{}, More: more}
 	for i := range all {
 		practice := isPractice(state, &all[i])
 		all[i].Checks = nil
@@ -39,6 +53,11 @@ func (s *server) ListReports(c *gin.Context) {
 		all[i].Timeline = slices.DeleteFunc(slices.Clone(all[i].Timeline), func(n policy.DrillNote) bool { return n.Phase != drill.CodeOutage })
 		item := s.renderReport(&all[i], practice)
 		item.Timeline = s.renderNotes(nil)
+		if f.brief {
+			item.Nodes = nil
+			item.Verdict = nil
+			item.Residual = nil
+		}
 		list.Items = append(list.Items, item)
 	}
 

@@ -73,8 +73,13 @@ type drillResponse struct {
 	Plan policy.DrillPlan `json:"plan"`
 }
 
-// ListDrills responds with all drill runs, newest first.
+// ListDrills responds with the matching drill runs, newest first.
 func (s *server) ListDrills(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
 	state := s.cfg.Node.State()
 	var all []policy.Drill
 	for _, r := range state.Drills.All {
@@ -85,11 +90,21 @@ func (s *server) ListDrills(c *gin.Context) {
 		return cmp.Or(cmp.Compare(b.CreatedAt, a.CreatedAt), strings.Compare(b.ID, a.ID))
 	})
 
+	wanted := f.planMatcher(state)
+	all, more := firstMatches(all, f.limit, func(r *policy.Drill) bool { return (!f.open || !r.Ended()) && wanted(r.Plan.Name) })
+
 	list := struct {
 		Items []drillResponse `json:"items"`
-	}{[]drillResponse{}}
+		More  bool            `json:"more,omitempty"`
+	}{[]drillResponse{}, more}
 	for i := range all {
-		list.Items = append(list.Items, s.renderDrill(state, &all[i]))
+		item := s.renderDrill(state, &all[i])
+		if f.brief {
+			item.Steps = item.Steps[:0]
+			item.Checks = item.Checks[:0]
+			item.Timeline = item.Timeline[:0]
+		}
+		list.Items = append(list.Items, item)
 	}
 
 	setVersionHeaders(c, state, state.Revision)

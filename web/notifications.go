@@ -34,12 +34,23 @@ type ownedReceiver struct {
 
 // ListDeliveries responds with the log of notification deliveries.
 func (s *server) ListDeliveries(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
 	n, err := s.cfg.Node.Notifications(c.Request.Context())
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
-	s.writeJSON(c, http.StatusOK, map[string]any{"node": n.Node, "items": n.Deliveries})
+
+	items, more := firstMatches(n.Deliveries, f.limit, nil)
+	s.writeJSON(c, http.StatusOK, struct {
+		Items []notification.Delivery `json:"items"`
+		More  bool                    `json:"more,omitempty"`
+		Node  string                  `json:"node"`
+	}{items, more, n.Node})
 }
 
 // TestNotification sends a test notification and responds with the delivery's result. A failed delivery is not an HTTP

@@ -1429,7 +1429,14 @@ paths:
       operationId: listDrills
       tags: [drills]
       summary: List drill runs
-      parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
+      parameters:
+        - {name: open, in: query, description: 'Only runs that have not ended.', schema: {type: boolean}}
+        - {name: plan, in: query, description: 'Only the runs of this plan.', schema: {type: string}}
+        - {name: latest, in: query, description: 'Only the newest matching run of each stored plan.', schema: {type: boolean}}
+        - {name: brief, in: query, description: 'Leave `steps`, `checks` and `timeline` empty.', schema: {type: boolean}}
+        - {$ref: '#/components/parameters/Newest'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/Index'}
       responses:
         '200':
           description: Active runs and the last 200 finished runs, newest first.
@@ -1572,7 +1579,16 @@ paths:
       operationId: listReports
       tags: [drills]
       summary: List reports
-      parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
+      parameters:
+        - {name: kind, in: query, description: 'Only reports of this kind.', schema: {type: string, enum: [drill, failover]}}
+        - {name: plan, in: query, description: 'Only the reports of this plan.', schema: {type: string}}
+        - {name: measured, in: query, description: 'Only reports that have `achieved`.', schema: {type: boolean}}
+        - {name: latest, in: query, description: 'Only the newest matching report of each stored plan.', schema: {type: boolean}}
+        - {name: from, in: query, description: 'Only the report with this ID, and older ones.', schema: {type: string}}
+        - {name: brief, in: query, description: 'Leave out `nodes`, `verdict` and `residual`.', schema: {type: boolean}}
+        - {$ref: '#/components/parameters/Newest'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/Index'}
       responses:
         '200':
           description: The stored reports, newest first, without steps, checks or timelines.
@@ -1602,7 +1618,11 @@ paths:
       operationId: listDrafts
       tags: [drafts]
       summary: List drafts
-      parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
+      parameters:
+        - {name: open, in: query, description: 'Only drafts that are neither published nor withdrawn.', schema: {type: boolean}}
+        - {$ref: '#/components/parameters/Newest'}
+        - {$ref: '#/components/parameters/Wait'}
+        - {$ref: '#/components/parameters/Index'}
       responses:
         '200':
           description: Open drafts and the last 100 published or withdrawn drafts, newest first.
@@ -1803,6 +1823,7 @@ paths:
       tags: [notifications]
       summary: List notification deliveries
       description: The leader's last 500 messages since its election, newest first. Includes retries and failures.
+      parameters: [{$ref: '#/components/parameters/Newest'}]
       responses:
         '200': {description: The deliveries., content: {application/json: {schema: {$ref: '#/components/schemas/DeliveryList'}}}}
         default: {$ref: '#/components/responses/Refused'}
@@ -2188,6 +2209,9 @@ paths:
         Covers every cause: drains and other controls, verdicts (automatic failover), configuration changes and island mode.
         Collects from all nodes; each keeps its last 1,000 across restarts.
         The CLI equivalent is `meridian get windows`.
+      parameters:
+        - {name: open, in: query, description: 'Only those whose `closesAt` is still to come.', schema: {type: boolean}}
+        - {$ref: '#/components/parameters/Newest'}
       responses:
         '200':
           description: The departures, newest first.
@@ -3212,6 +3236,7 @@ paths:
       description: |
         Lists rejected requests and break-glass actions, which are stored on this node's disk and not replicated.
         Returns the latest 1,000, newest first.
+      parameters: [{$ref: '#/components/parameters/Newest'}]
       responses:
         '200':
           description: The node's local audit log.
@@ -3434,6 +3459,12 @@ components:
         Either way, it returns the current data and its `X-Index`.
       schema: {type: string, maxLength: 20}
       example: 30s
+    Newest:
+      name: limit
+      in: query
+      description: Return at most this many of the newest matching items. Without it, or with 0, all are returned.
+      schema: {type: integer, minimum: 0, maximum: 1000}
+      example: 20
     Until:
       name: until
       in: query
@@ -4905,6 +4936,7 @@ components:
       properties:
         node: {type: string, description: 'The leader, which sends the notifications.'}
         items: {type: array, items: {$ref: '#/components/schemas/Delivery'}, description: Newest first.}
+        more: {type: boolean, description: '`limit` left out older items.'}
       examples: [{"node":"ns1","items":[]}]
     ProviderList: {description: 'All providers.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Provider'}}}, examples: [{"items": [{"name": "aws", "downWhen": "60%"}]}]}
     TemplateList: {description: 'All templates.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Template'}}}, examples: [{"items": [{"name": "worldwide", "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]}]}
@@ -5301,6 +5333,7 @@ components:
       required: [items]
       properties:
         items: {type: array, items: {$ref: '#/components/schemas/Drill'}, description: Newest first.}
+        more: {type: boolean, description: '`limit` left out older items.'}
       examples: [{"items": []}]
     ReportTimes:
       type: object
@@ -5536,6 +5569,7 @@ components:
       required: [items]
       properties:
         items: {type: array, items: {$ref: '#/components/schemas/Report'}, description: Newest first.}
+        more: {type: boolean, description: '`limit` left out older items.'}
       examples: [{"items": []}]
     DraftWrite:
       type: object
@@ -5698,6 +5732,7 @@ components:
       required: [items]
       properties:
         items: {type: array, description: The drafts., items: {$ref: '#/components/schemas/Draft'}}
+        more: {type: boolean, description: '`limit` left out older items.'}
     SafetyRuleList: {description: 'All safety rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SafetyRule'}}}, examples: [{"items": [{"name": "keep-one", "service": "www.example.com", "atLeast": {"regions": 1}}]}]}
     PlaceOverrideList: {description: 'All places.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/PlaceOverride'}}}, examples: [{"items": [{"cidr": "192.0.2.0/24", "country": "DE"}]}]}
     RegionList: {description: 'All regions.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Region'}}}, examples: [{"items": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]}]}
@@ -6039,6 +6074,7 @@ components:
       required: [items, missing]
       properties:
         items: {type: array, description: Newest first., items: {$ref: '#/components/schemas/Departure'}}
+        more: {type: boolean, description: '`limit` left out older items.'}
         missing: {type: array, description: The labels of unreachable nodes., items: {type: string}}
       examples: [{"items": [], "missing": []}]
     Observation:
@@ -6574,7 +6610,9 @@ components:
       description: The node's local audit log.
       type: object
       required: [items]
-      properties: {items: {type: array, description: 'The latest 1,000 entries, newest first.', items: {$ref: '#/components/schemas/NodeAct'}}}
+      properties:
+        items: {type: array, description: 'The latest 1,000 entries, newest first.', items: {$ref: '#/components/schemas/NodeAct'}}
+        more: {type: boolean, description: '`limit` left out older items.'}
       examples: [{"items": [{"at": "2026-01-02T03:04:05Z", "kind": "refused", "actor": "0a1b2c3d", "call": "POST /api/v1/controls", "peer": "192.0.2.7:40112", "text": "forbidden"}]}]
     User:
       description: A user who logs in with a password.

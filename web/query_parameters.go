@@ -92,6 +92,13 @@ var queryParameters = map[string][]string{
 	"GET /incidents":                   {"service", "country", "since", "until", "limit"},
 	"GET /services/:name/availability": {"over", "month"},
 
+	"GET /drills":                   {"open", "plan", "latest", "brief", "limit"},
+	"GET /reports":                  {"kind", "plan", "measured", "latest", "from", "brief", "limit"},
+	"GET /drafts":                   {"open", "limit"},
+	"GET /windows":                  {"open", "limit"},
+	"GET /audit/node":               {"limit"},
+	"GET /notifications/deliveries": {"limit"},
+
 	"GET /drills/:id":       {"until"},
 	"GET /outage-preflight": {"outage", "rto"},
 	"GET /docs":             {"q", "operation", "schema"},

@@ -67,9 +67,17 @@ func renderWindow(w policy.Window) api.Window {
 
 // ListWindows responds with the endpoints that recently left answers, and their TTL windows.
 func (s *server) ListWindows(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
 	d := s.cfg.Node.Departures(c.Request.Context())
-	list := api.DepartureList{Items: make([]api.Departure, 0, len(d.Items)), Missing: append([]string{}, d.Missing...)}
-	for _, v := range d.Items {
+	now := s.cfg.Now()
+	items, more := firstMatches(d.Items, f.limit, func(v *policy.Departure) bool { return !f.open || v.ClosesAt.After(now) })
+
+	list := api.DepartureList{Items: make([]api.Departure, 0, len(items)), More: more, Missing: append([]string{}, d.Missing...)}
+	for _, v := range items {
 		out := api.Departure{
 			Service: v.Service, Endpoint: v.Endpoint, Cause: v.Cause, By: v.By, Index: v.Index,
 			DecidedAt: apiTime(v.DecidedAt), CommittedAt: apiTime(v.CommittedAt), PublishedAt: apiTime(v.PublishedAt),

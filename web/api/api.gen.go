@@ -2331,6 +2331,9 @@ type DeliveryList struct {
 	// Items Newest first.
 	Items []Delivery `json:"items"`
 
+	// More `limit` left out older items.
+	More bool `json:"more,omitempty,omitzero"`
+
 	// Node The leader, which sends the notifications.
 	Node string `json:"node"`
 }
@@ -2398,6 +2401,9 @@ type DepartureList struct {
 
 	// Missing The labels of unreachable nodes.
 	Missing []string `json:"missing"`
+
+	// More `limit` left out older items.
+	More bool `json:"more,omitempty,omitzero"`
 }
 
 // Dnssec The DNSSEC status of a zone.
@@ -2601,6 +2607,9 @@ type DraftHealth struct {
 type DraftList struct {
 	// Items The drafts.
 	Items []Draft `json:"items"`
+
+	// More `limit` left out older items.
+	More bool `json:"more,omitempty,omitzero"`
 }
 
 // DraftRoll A key rollover that starts when the draft is published.
@@ -2924,6 +2933,9 @@ type DrillForecast struct {
 type DrillList struct {
 	// Items Newest first.
 	Items []Drill `json:"items"`
+
+	// More `limit` left out older items.
+	More bool `json:"more,omitempty,omitzero"`
 }
 
 // DrillNote A timeline entry.
@@ -5233,6 +5245,9 @@ type NodeActKind string
 type NodeAudit struct {
 	// Items The latest 1,000 entries, newest first.
 	Items []NodeAct `json:"items"`
+
+	// More `limit` left out older items.
+	More bool `json:"more,omitempty,omitzero"`
 }
 
 // NodeCertificate The expiry of a cluster certificate.
@@ -6778,6 +6793,9 @@ type ReportKind string
 type ReportList struct {
 	// Items Newest first.
 	Items []Report `json:"items"`
+
+	// More `limit` left out older items.
+	More bool `json:"more,omitempty,omitzero"`
 }
 
 // ReportNode One node's part in an evacuation.
@@ -10006,6 +10024,9 @@ type KeepRecords = bool
 
 // Name defines model for Name.
 type Name = string
+
+// Newest defines model for Newest.
+type Newest = int
 
 // ReplaceRecords defines model for ReplaceRecords.
 type ReplaceRecords = bool

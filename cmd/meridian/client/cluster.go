@@ -70,7 +70,7 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 
 // printCanaryWarnings prints a warning for each running canary, naming the nodes that serve its draft.
 func printCanaryWarnings(ctx context.Context, out io.Writer, conn *apiClient) {
-	drafts, _, err := decode[api.DraftList](readResponse(conn.ListDrafts(ctx)))
+	drafts, _, err := decode[api.DraftList](readResponse(listOpen(ctx, conn.ListDrafts)))
 	if err != nil {
 		return // the status is useful without this
 	}

@@ -91,7 +91,7 @@ func withDraftIDArg(g *globalFlags, c *cobra.Command) *cobra.Command {
 
 // draftNames lists the open drafts with their titles, for completion.
 func draftNames(ctx context.Context, c *apiClient) (names []string) {
-	list, _, err := decode[api.DraftList](readResponse(c.ListDrafts(ctx)))
+	list, _, err := decode[api.DraftList](readResponse(listOpen(ctx, c.ListDrafts)))
 	if err != nil {
 		return nil
 	}

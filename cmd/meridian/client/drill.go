@@ -94,7 +94,7 @@ func drillPlanNames(ctx context.Context, c *apiClient) (names []string) {
 
 // activeDrillNames lists the unfinished drill runs, for completion.
 func activeDrillNames(ctx context.Context, c *apiClient) (names []string) {
-	list, _, err := decode[api.DrillList](readResponse(c.ListDrills(ctx)))
+	list, _, err := decode[api.DrillList](readResponse(listOpen(ctx, c.ListDrills)))
 	if err != nil {
 		return nil
 	}
