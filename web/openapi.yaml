@@ -418,6 +418,37 @@ paths:
           description: The new objects, with the recommended values.
           content: {application/json: {schema: {$ref: '#/components/schemas/ServiceSuggestion'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /suggestions/edit:
+    post:
+      operationId: suggestEdit
+      tags: [config]
+      summary: Build the change that adds, replaces or removes a server, or updates or deletes a service
+      description: |
+        Changes nothing, so the viewer role is enough.
+        Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+        They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/EditOutline'}}}
+      responses:
+        '200':
+          description: The change, and what to know before making it.
+          content: {application/json: {schema: {$ref: '#/components/schemas/EditSuggestion'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /servers:
+    get:
+      operationId: listServers
+      tags: [seeing]
+      summary: List servers, with their health and services
+      description: A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+      parameters:
+        - {name: service, in: query, description: 'List only the servers of this service, with their endpoints and health in it.', schema: {type: string}, example: www.example.com}
+        - {name: address, in: query, description: List only the servers with this IP address or hostname., schema: {type: string}, example: 192.0.2.10}
+      responses:
+        '200':
+          description: The servers.
+          content: {application/json: {schema: {$ref: '#/components/schemas/ServerList'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /suggestions/zone:
     post:
       operationId: suggestZone
@@ -7258,7 +7289,7 @@ components:
       examples: [{"name": "www.gtm.example.com", "check": "https://www.example.com/healthz", "servers": [{"region": "us-east", "address": "192.0.2.10"}]}]
     ServerOutline:
       type: object
-      description: A server of a new service.
+      description: A server to add.
       additionalProperties: false
       required: [region, address]
       properties:
@@ -7266,6 +7297,59 @@ components:
         address: {type: string, description: 'An IP address, a hostname, or the addresses of one server joined by `+`.'}
         place: {type: string, description: 'Where the region is: a cloud region, an airport code, a city, or `LAT,LON`. By default it is found from the region''s name or the address.'}
       examples: [{"region": "dc1", "address": "192.0.2.10", "place": "FRA"}]
+    EditOutline:
+      type: object
+      description: An edit of servers or services. A field that its action does not use is refused.
+      additionalProperties: false
+      required: [action]
+      properties:
+        action: {type: string, description: '`addServer`, `replaceServer`, `removeServer`, `updateService` or `deleteService`.'}
+        services: {type: array, description: 'The services to edit. Without any, `replaceServer` and `removeServer` edit every pool that has the address.', items: {type: string}}
+        servers: {type: array, maxItems: 100, description: 'For `addServer`: the servers.', items: {$ref: '#/components/schemas/ServerOutline'}}
+        pool: {type: string, description: 'For `addServer`: the pool to use, if the service has several in the region.'}
+        failover: {type: boolean, description: 'For `addServer`: if the service has one pool so far, make a new region its standby, instead of steering by distance.'}
+        address: {type: string, description: 'For `replaceServer` and `removeServer`: an IP address, a hostname, or addresses joined by `+`. A replacement keeps the addresses that are not named here; a removal takes the whole server.'}
+        newAddress: {type: string, description: 'For `replaceServer`: what takes the place of `address`, in the same forms.'}
+        check: {type: string, description: 'For `updateService`: the new `https`, `http` or `tcp` URL to check.'}
+        ttl: {type: integer, format: uint32, x-go-type: '*uint32', description: 'For `updateService`: the new TTL in seconds. A range keeps its minimum if it can.'}
+        keepRecords: {type: boolean, description: 'For `deleteService`: write its current answers into the zone.'}
+        force: {type: boolean, description: 'Allow changing objects that have an owner, and deleting many endpoints at once.'}
+      examples: [{"action": "replaceServer", "address": "192.0.2.10", "newAddress": "192.0.2.20"}]
+    EditSuggestion:
+      type: object
+      description: The change for an edit of servers or services.
+      required: [summary, changes, services, otherServices, deletes, notes, warnings]
+      properties:
+        summary: {type: string, description: 'What the change does, as a reason for the audit log.'}
+        changes: {type: array, description: The batch. It is empty if there is nothing to do., items: {$ref: '#/components/schemas/ChangeItem'}}
+        services: {type: array, description: 'The services that it affects, including those that share a pool with a named one.', items: {type: string}}
+        otherServices: {type: array, description: The services that keep the address that is replaced or removed., items: {type: string}}
+        deletes: {type: array, description: The IDs of the objects that it deletes., items: {type: string}}
+        keepFor: {type: integer, description: 'For how many seconds after the change resolvers may still return the old address.'}
+        notes: {type: array, description: 'What it does, and how long an old address must keep working.', items: {type: string}}
+        warnings: {type: array, description: 'What may be unintended, such as a drain that the server escapes.', items: {type: string}}
+      examples: [{"summary": "Remove server 192.0.2.11", "changes": [{"deleteEndpoint": {"pool": "www-us-east", "name": "server-2"}}], "services": ["www.example.com"], "otherServices": [], "deletes": [], "keepFor": 30, "notes": [], "warnings": []}]
+    ServerList:
+      type: object
+      description: A list of servers.
+      required: [items]
+      properties:
+        items: {type: array, description: The servers., items: {$ref: '#/components/schemas/ServerSummary'}}
+      examples: [{"items": []}]
+    ServerSummary:
+      type: object
+      description: The endpoints that have the same addresses and region.
+      required: [address, region, state, endpoints, services]
+      properties:
+        address: {type: string, description: 'Its hostname, or its addresses joined by `+`.'}
+        region: {type: string, description: 'Its region, which may be empty.'}
+        state: {$ref: '#/components/schemas/EndpointState', description: 'The state of its endpoints, or `degraded` if they differ.'}
+        why: {type: string, description: Why it is not up.}
+        endpoints: {type: array, description: The IDs of its endpoints., items: {type: string}}
+        services: {type: array, description: 'All services that use one of its addresses, whatever the filter.', items: {type: string}}
+        controls: {type: array, description: The IDs of the controls on its endpoints., items: {type: string}}
+        owners: {type: array, description: Who manages its endpoints or their pools., items: {type: string}}
+      examples: [{"address": "192.0.2.10", "region": "us-east", "state": "up", "endpoints": ["endpoint/www-us-east/server-1"], "services": ["www.example.com"]}]
     ServiceSuggestion:
       type: object
       description: Everything that a new service needs.

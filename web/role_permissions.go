@@ -28,7 +28,7 @@ var requiredRoles = func() map[string]string {
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
 			"GET /drill-plans/:name/preflight", "GET /outage-preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
 			"GET /zones/:zone/dnssec",
-			"POST /suggestions/service", "POST /suggestions/zone", "GET /suggestions/monitor",
+			"POST /suggestions/service", "POST /suggestions/zone", "GET /suggestions/monitor", "POST /suggestions/edit", "GET /servers",
 			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
 		},
 		policy.RoleOperator: {

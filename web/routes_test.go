@@ -56,6 +56,8 @@ var examples = map[string]example{
 	"postChanges":        {path: "/changes", body: `{"reason":"r","changes":[{"ifMatch":0,"putObject":{"region":{"name":"sa"}}},{"editZone":{"zone":"example.com","prerequisites":[{"require":"rrsetAbsent","name":"x.example.com","type":"A"}],"updates":[{"op":"add","name":"x.example.com","type":"A","ttl":5,"records":["192.0.2.7"]}]}}]}`},
 	"probeChanges":       {path: "/changes/probe", body: `{"changes":[{"putObject":{"region":{"name":"sa"}}}]}`},
 	"suggestService":     {path: "/suggestions/service", body: `{"name":"a.example.org","check":"tcp://:1","servers":[{"region":"fra","address":"192.0.2.9"}]}`},
+	"suggestEdit":        {path: "/suggestions/edit", body: `{"action":"removeServer","address":"192.0.2.12"}`},
+	"listServers":        {path: "/servers"},
 	"suggestZone":        {path: "/suggestions/zone", body: `{"name":"example.org"}`},
 	"suggestMonitor":     {path: "/suggestions/monitor"},
 	"planChanges":        {path: "/changes/plan", body: `{"changes":[{"putObject":{"region":{"name":"sa"}}}]}`},

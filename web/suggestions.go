@@ -15,6 +15,9 @@ const maxOutline = 64 << 10
 // SuggestService responds with the objects for a new service.
 func (s *server) SuggestService(c *gin.Context) { writeSuggestion(s, c, suggest.Service) }
 
+// SuggestEdit responds with the change for an edit of servers or services.
+func (s *server) SuggestEdit(c *gin.Context) { writeSuggestion(s, c, suggest.Edit) }
+
 // SuggestZone responds with the records for a new zone.
 func (s *server) SuggestZone(c *gin.Context) { writeSuggestion(s, c, suggest.Zone) }
 
@@ -36,7 +39,9 @@ func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.
 	}
 
 	members := func() []policy.MemberStatus { return s.cfg.Node.Cluster(c.Request.Context()).Members }
-	out, err := build(suggest.Cluster{State: s.cfg.Node.State(), Snapshot: snap, Members: members}, in)
+	state := s.cfg.Node.State()
+	limit := max(1, maxValidatedObjects/(state.IDs.Len()+1))
+	out, err := build(suggest.Cluster{State: state, Snapshot: snap, Members: members, MaxChanges: limit}, in)
 	if err != nil {
 		s.writeError(c, err)
 		return

@@ -3,7 +3,7 @@ package web
 import "github.com/gin-gonic/gin"
 
 // wideReads lists the routes that visit every service or endpoint, and that an open UI reads again after each verdict.
-var wideReads = map[string]bool{"GET /health": true, "GET /pool-health": true, "GET /answers": true, "GET /safety": true}
+var wideReads = map[string]bool{"GET /health": true, "GET /pool-health": true, "GET /servers": true, "GET /answers": true, "GET /safety": true}
 
 // yieldToVerdicts is middleware that lets a mass failover go before the routes in wideReads, and before the status of
 // every service.

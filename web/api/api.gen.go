@@ -3324,6 +3324,73 @@ type Edit struct {
 // EditOp The kind of edit.
 type EditOp string
 
+// EditOutline An edit of servers or services. A field that its action does not use is refused.
+//
+// Examples: {"action":"replaceServer","address":"192.0.2.10","newAddress":"192.0.2.20"}
+type EditOutline struct {
+	// Action `addServer`, `replaceServer`, `removeServer`, `updateService` or `deleteService`.
+	Action string `json:"action"`
+
+	// Address For `replaceServer` and `removeServer`: an IP address, a hostname, or addresses joined by `+`. A replacement keeps the addresses that are not named here; a removal takes the whole server.
+	Address string `json:"address,omitempty,omitzero"`
+
+	// Check For `updateService`: the new `https`, `http` or `tcp` URL to check.
+	Check string `json:"check,omitempty,omitzero"`
+
+	// Failover For `addServer`: if the service has one pool so far, make a new region its standby, instead of steering by distance.
+	Failover bool `json:"failover,omitempty,omitzero"`
+
+	// Force Allow changing objects that have an owner, and deleting many endpoints at once.
+	Force bool `json:"force,omitempty,omitzero"`
+
+	// KeepRecords For `deleteService`: write its current answers into the zone.
+	KeepRecords bool `json:"keepRecords,omitempty,omitzero"`
+
+	// NewAddress For `replaceServer`: what takes the place of `address`, in the same forms.
+	NewAddress string `json:"newAddress,omitempty,omitzero"`
+
+	// Pool For `addServer`: the pool to use, if the service has several in the region.
+	Pool string `json:"pool,omitempty,omitzero"`
+
+	// Servers For `addServer`: the servers.
+	Servers []ServerOutline `json:"servers,omitempty,omitzero"`
+
+	// Services The services to edit. Without any, `replaceServer` and `removeServer` edit every pool that has the address.
+	Services []string `json:"services,omitempty,omitzero"`
+
+	// Ttl For `updateService`: the new TTL in seconds. A range keeps its minimum if it can.
+	Ttl *uint32 `json:"ttl,omitempty,omitzero"`
+}
+
+// EditSuggestion The change for an edit of servers or services.
+//
+// Examples: {"changes":[{"deleteEndpoint":{"name":"server-2","pool":"www-us-east"}}],"deletes":[],"keepFor":30,"notes":[],"otherServices":[],"services":["www.example.com"],"summary":"Remove server 192.0.2.11","warnings":[]}
+type EditSuggestion struct {
+	// Changes The batch. It is empty if there is nothing to do.
+	Changes []ChangeItem `json:"changes"`
+
+	// Deletes The IDs of the objects that it deletes.
+	Deletes []string `json:"deletes"`
+
+	// KeepFor For how many seconds after the change resolvers may still return the old address.
+	KeepFor int `json:"keepFor,omitempty,omitzero"`
+
+	// Notes What it does, and how long an old address must keep working.
+	Notes []string `json:"notes"`
+
+	// OtherServices The services that keep the address that is replaced or removed.
+	OtherServices []string `json:"otherServices"`
+
+	// Services The services that it affects, including those that share a pool with a named one.
+	Services []string `json:"services"`
+
+	// Summary What the change does, as a reason for the audit log.
+	Summary string `json:"summary"`
+
+	// Warnings What may be unintended, such as a drain that the server escapes.
+	Warnings []string `json:"warnings"`
+}
+
 // Effect The effect of a change on the records of one type that the clients of one name get, once new endpoints are up.
 // Clients are weighted by request counts, else by DNS queries, else by population.
 //
@@ -7875,7 +7942,15 @@ type Sentinels struct {
 // SentinelsTls The TLS mode. Defaults to the server's.
 type SentinelsTls string
 
-// ServerOutline A server of a new service.
+// ServerList A list of servers.
+//
+// Examples: {"items":[]}
+type ServerList struct {
+	// Items The servers.
+	Items []ServerSummary `json:"items"`
+}
+
+// ServerOutline A server to add.
 //
 // Examples: {"address":"192.0.2.10","place":"FRA","region":"dc1"}
 type ServerOutline struct {
@@ -7887,6 +7962,35 @@ type ServerOutline struct {
 
 	// Region The name of a new or existing region.
 	Region string `json:"region"`
+}
+
+// ServerSummary The endpoints that have the same addresses and region.
+//
+// Examples: {"address":"192.0.2.10","endpoints":["endpoint/www-us-east/server-1"],"region":"us-east","services":["www.example.com"],"state":"up"}
+type ServerSummary struct {
+	// Address Its hostname, or its addresses joined by `+`.
+	Address string `json:"address"`
+
+	// Controls The IDs of the controls on its endpoints.
+	Controls []string `json:"controls,omitempty,omitzero"`
+
+	// Endpoints The IDs of its endpoints.
+	Endpoints []string `json:"endpoints"`
+
+	// Owners Who manages its endpoints or their pools.
+	Owners []string `json:"owners,omitempty,omitzero"`
+
+	// Region Its region, which may be empty.
+	Region string `json:"region"`
+
+	// Services All services that use one of its addresses, whatever the filter.
+	Services []string `json:"services"`
+
+	// State A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	State EndpointState `json:"state"`
+
+	// Why Why it is not up.
+	Why string `json:"why,omitempty,omitzero"`
 }
 
 // Service One or more DNS names that share a steering tree.
@@ -11380,6 +11484,15 @@ type BindSecretParams struct {
 	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
+// ListServersParams defines parameters for ListServers.
+type ListServersParams struct {
+	// Service List only the servers of this service, with their endpoints and health in it.
+	Service string `form:"service,omitempty" json:"service,omitempty,omitzero"`
+
+	// Address List only the servers with this IP address or hostname.
+	Address string `form:"address,omitempty" json:"address,omitempty,omitzero"`
+}
+
 // DeleteServiceParams defines parameters for DeleteService.
 type DeleteServiceParams struct {
 	// Force Allow deleting more than 10 endpoints or 20% of all endpoints, whichever is larger.
@@ -12051,6 +12164,9 @@ type PutSignalJSONRequestBody = SignalPut
 
 // PutSigningPolicyJSONRequestBody defines body for PutSigningPolicy for application/json ContentType.
 type PutSigningPolicyJSONRequestBody = SigningPolicy
+
+// SuggestEditJSONRequestBody defines body for SuggestEdit for application/json ContentType.
+type SuggestEditJSONRequestBody = EditOutline
 
 // SuggestServiceJSONRequestBody defines body for SuggestService for application/json ContentType.
 type SuggestServiceJSONRequestBody = ServiceOutline
@@ -13736,6 +13852,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /secrets/{name}/binding (the `BindSecret` operationId).
 	BindSecret(ctx context.Context, name Name, params *BindSecretParams, body BindSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListServers List servers, with their health and services
+	//
+	// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+	//
+	// Corresponds with GET /servers (the `ListServers` operationId).
+	ListServers(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListServices List services
 	//
 	// Corresponds with GET /services (the `ListServices` operationId).
@@ -13975,6 +14098,28 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
 	GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestEditWithBody Build the change that adds, replaces or removes a server, or updates or deletes a service
+	//
+	// Changes nothing, so the viewer role is enough.
+	// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+	// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+	SuggestEditWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestEdit Build the change that adds, replaces or removes a server, or updates or deletes a service
+	//
+	// Changes nothing, so the viewer role is enough.
+	// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+	// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+	SuggestEdit(ctx context.Context, body SuggestEditJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// SuggestMonitor Read the recommended settings of a monitor
 	//
@@ -17829,6 +17974,23 @@ func (c *Client) BindSecret(ctx context.Context, name Name, params *BindSecretPa
 	return c.Client.Do(req)
 }
 
+// ListServers List servers, with their health and services
+//
+// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+//
+// Corresponds with GET /servers (the `ListServers` operationId).
+func (c *Client) ListServers(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListServersRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListServices List services
 //
 // Corresponds with GET /services (the `ListServices` operationId).
@@ -18339,6 +18501,48 @@ func (c *Client) GetStats(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // Corresponds with GET /status (the `GetStatus` operationId).
 func (c *Client) GetStatus(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetStatusRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestEditWithBody Build the change that adds, replaces or removes a server, or updates or deletes a service
+//
+// Changes nothing, so the viewer role is enough.
+// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+func (c *Client) SuggestEditWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestEditRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestEdit Build the change that adds, replaces or removes a server, or updates or deletes a service
+//
+// Changes nothing, so the viewer role is enough.
+// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+func (c *Client) SuggestEdit(ctx context.Context, body SuggestEditJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestEditRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -28124,6 +28328,64 @@ func NewBindSecretRequestWithBody(server string, name Name, params *BindSecretPa
 	return req, nil
 }
 
+// NewListServersRequest constructs an http.Request for the ListServers method
+func NewListServersRequest(server string, params *ListServersParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/servers")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "service", params.Service, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "address", params.Address, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewListServicesRequest constructs an http.Request for the ListServices method
 func NewListServicesRequest(server string) (*http.Request, error) {
 	var err error
@@ -29311,6 +29573,46 @@ func NewGetStatusRequest(server string, params *GetStatusParams) (*http.Request,
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewSuggestEditRequest calls the generic SuggestEdit builder with application/json body
+func NewSuggestEditRequest(server string, body SuggestEditJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewSuggestEditRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewSuggestEditRequestWithBody constructs an http.Request for the SuggestEdit method, with any body, and a specified content type
+func NewSuggestEditRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/suggestions/edit")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }

@@ -2906,6 +2906,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /secrets/{name}/binding (the `BindSecret` operationId).
 	BindSecretWithResponse(ctx context.Context, name Name, params *BindSecretParams, body BindSecretJSONRequestBody, reqEditors ...RequestEditorFn) (*BindSecretResponse, error)
 
+	// ListServersWithResponse List servers, with their health and services
+	//
+	// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /servers (the `ListServers` operationId).
+	ListServersWithResponse(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*ListServersResponse, error)
+
 	// ListServicesWithResponse List services
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -3177,6 +3186,28 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /status (the `GetStatus` operationId).
 	GetStatusWithResponse(ctx context.Context, params *GetStatusParams, reqEditors ...RequestEditorFn) (*GetStatusResponse, error)
+
+	// SuggestEditWithBodyWithResponse Build the change that adds, replaces or removes a server, or updates or deletes a service
+	//
+	// Changes nothing, so the viewer role is enough.
+	// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+	// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+	SuggestEditWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestEditResponse, error)
+
+	// SuggestEditWithResponse Build the change that adds, replaces or removes a server, or updates or deletes a service
+	//
+	// Changes nothing, so the viewer role is enough.
+	// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+	// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+	SuggestEditWithResponse(ctx context.Context, body SuggestEditJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestEditResponse, error)
 
 	// SuggestMonitorWithResponse Read the recommended settings of a monitor
 	//
@@ -11479,6 +11510,54 @@ func (r BindSecretResponse) ContentType() string {
 	return ""
 }
 
+type ListServersResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *ServerList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListServersResponse) GetJSON200() *ServerList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListServersResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListServersResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListServersResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListServersResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListServersResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListServicesResponse200Headers the declared response headers of an HTTP 200 response for ListServices
 type ListServicesResponse200Headers struct {
 	ETag   string
@@ -12691,6 +12770,54 @@ func (r GetStatusResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetStatusResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type SuggestEditResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *EditSuggestion
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SuggestEditResponse) GetJSON200() *EditSuggestion {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r SuggestEditResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r SuggestEditResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SuggestEditResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SuggestEditResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SuggestEditResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -18107,6 +18234,21 @@ func (c *ClientWithResponses) BindSecretWithResponse(ctx context.Context, name N
 	return ParseBindSecretResponse(rsp)
 }
 
+// ListServersWithResponse List servers, with their health and services
+//
+// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /servers (the `ListServers` operationId).
+func (c *ClientWithResponses) ListServersWithResponse(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*ListServersResponse, error) {
+	rsp, err := c.ListServers(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListServersResponse(rsp)
+}
+
 // ListServicesWithResponse List services
 //
 // Returns a wrapper object for the known response body format(s).
@@ -18545,6 +18687,40 @@ func (c *ClientWithResponses) GetStatusWithResponse(ctx context.Context, params 
 		return nil, err
 	}
 	return ParseGetStatusResponse(rsp)
+}
+
+// SuggestEditWithBodyWithResponse Build the change that adds, replaces or removes a server, or updates or deletes a service
+//
+// Changes nothing, so the viewer role is enough.
+// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+func (c *ClientWithResponses) SuggestEditWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestEditResponse, error) {
+	rsp, err := c.SuggestEditWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestEditResponse(rsp)
+}
+
+// SuggestEditWithResponse Build the change that adds, replaces or removes a server, or updates or deletes a service
+//
+// Changes nothing, so the viewer role is enough.
+// Send the response's `changes` to `POST /changes/plan`, `/changes/probe` and `/changes`, or put them in a draft.
+// They fail with 412 if an object that they replace has changed meanwhile; then ask again.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/edit (the `SuggestEdit` operationId).
+func (c *ClientWithResponses) SuggestEditWithResponse(ctx context.Context, body SuggestEditJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestEditResponse, error) {
+	rsp, err := c.SuggestEdit(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestEditResponse(rsp)
 }
 
 // SuggestMonitorWithResponse Read the recommended settings of a monitor
@@ -26427,6 +26603,39 @@ func ParseBindSecretResponse(rsp *http.Response) (*BindSecretResponse, error) {
 	return response, nil
 }
 
+// ParseListServersResponse parses an HTTP response from a ListServersWithResponse call
+func ParseListServersResponse(rsp *http.Response) (*ListServersResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListServersResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest ServerList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseListServicesResponse parses an HTTP response from a ListServicesWithResponse call
 func ParseListServicesResponse(rsp *http.Response) (*ListServicesResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -27508,6 +27717,39 @@ func ParseGetStatusResponse(rsp *http.Response) (*GetStatusResponse, error) {
 			headers.XIndex = value
 		}
 		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseSuggestEditResponse parses an HTTP response from a SuggestEditWithResponse call
+func ParseSuggestEditResponse(rsp *http.Response) (*SuggestEditResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SuggestEditResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest EditSuggestion
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
 	}
 
 	return response, nil

@@ -317,6 +317,9 @@ type ServerInterface interface {
 	// BindSecret Limit a secret to some uses and destinations
 	// (PUT /secrets/{name}/binding)
 	BindSecret(c *gin.Context, name Name, params BindSecretParams)
+	// ListServers List servers, with their health and services
+	// (GET /servers)
+	ListServers(c *gin.Context, params ListServersParams)
 	// GetAvailability Read a service's availability
 	// (GET /services/{name}/availability)
 	GetAvailability(c *gin.Context, name string, params GetAvailabilityParams)
@@ -359,6 +362,9 @@ type ServerInterface interface {
 	// GetStatus Read whether users are all right, and what to do if not
 	// (GET /status)
 	GetStatus(c *gin.Context, params GetStatusParams)
+	// SuggestEdit Build the change that adds, replaces or removes a server, or updates or deletes a service
+	// (POST /suggestions/edit)
+	SuggestEdit(c *gin.Context)
 	// SuggestMonitor Read the recommended settings of a monitor
 	// (GET /suggestions/monitor)
 	SuggestMonitor(c *gin.Context)
@@ -4621,6 +4627,41 @@ func (siw *ServerInterfaceWrapper) BindSecret(c *gin.Context) {
 	siw.Handler.BindSecret(c, name, params)
 }
 
+// ListServers operation middleware
+func (siw *ServerInterfaceWrapper) ListServers(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ListServersParams
+
+	// ------------- Optional query parameter "service" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "service", c.Request.URL.Query(), &params.Service, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter service: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "address" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "address", c.Request.URL.Query(), &params.Address, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter address: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ListServers(c, params)
+}
+
 // GetAvailability operation middleware
 func (siw *ServerInterfaceWrapper) GetAvailability(c *gin.Context) {
 
@@ -4965,6 +5006,19 @@ func (siw *ServerInterfaceWrapper) GetStatus(c *gin.Context) {
 	}
 
 	siw.Handler.GetStatus(c, params)
+}
+
+// SuggestEdit operation middleware
+func (siw *ServerInterfaceWrapper) SuggestEdit(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.SuggestEdit(c)
 }
 
 // SuggestMonitor operation middleware
@@ -6817,6 +6871,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.PUT(options.BaseURL+"/secrets/:name", wrapper.PutSecret)
 	router.DELETE(options.BaseURL+"/secrets/:name/binding", wrapper.UnbindSecret)
 	router.PUT(options.BaseURL+"/secrets/:name/binding", wrapper.BindSecret)
+	router.GET(options.BaseURL+"/servers", wrapper.ListServers)
 	router.GET(options.BaseURL+"/services/:name/availability", wrapper.GetAvailability)
 	router.DELETE(options.BaseURL+"/session", wrapper.EndSession)
 	router.GET(options.BaseURL+"/session", wrapper.GetSession)
@@ -6831,6 +6886,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/sources", wrapper.ListSources)
 	router.GET(options.BaseURL+"/stats", wrapper.GetStats)
 	router.GET(options.BaseURL+"/status", wrapper.GetStatus)
+	router.POST(options.BaseURL+"/suggestions/edit", wrapper.SuggestEdit)
 	router.GET(options.BaseURL+"/suggestions/monitor", wrapper.SuggestMonitor)
 	router.POST(options.BaseURL+"/suggestions/service", wrapper.SuggestService)
 	router.POST(options.BaseURL+"/suggestions/zone", wrapper.SuggestZone)

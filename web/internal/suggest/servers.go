@@ -62,7 +62,7 @@ func parseAddress(text string) (netip.Addr, bool) {
 // groupServers returns the outline's servers by region, in the order given.
 func (b *builder) groupServers(service dnszone.Name) (sites []*site) {
 	if n := len(b.in.Servers); n == 0 || n > maxServers {
-		b.problems.Add("/servers", "a new service needs 1 to %d servers, not %d", maxServers, n)
+		b.problems.Add("/servers", "give 1 to %d servers, not %d", maxServers, n)
 		return nil
 	}
 
@@ -77,7 +77,7 @@ func (b *builder) groupServers(service dnszone.Name) (sites []*site) {
 			b.problems.Add(at+"/address", "%s is the service itself; give the server's own address", service)
 		case len(e.Addresses) > 0 && b.State.Feature < feature.Addresses:
 			b.warn("of the server %s, only %s is probed until the cluster is at feature level %d; see meridian cluster status",
-				strings.Join(snapshot.EndpointAddresses(&e), "+"), e.Addresses[0], feature.Addresses)
+				addressOf(&e), e.Addresses[0], feature.Addresses)
 		}
 
 		for _, host := range snapshot.EndpointAddresses(&e) {
@@ -169,4 +169,15 @@ func (b *builder) warnOfSplitServer(s *site) {
 		b.warn("%s and %s count as two servers; if they are one machine, write %[1]s+%[2]s, so that one drain covers both",
 			s.endpoints[ipv4].Address, s.endpoints[ipv6].Address)
 	}
+}
+
+// addressOf returns an endpoint's addresses or hostname in the form that parseServer reads.
+func addressOf(e *policy.Endpoint) string { return strings.Join(snapshot.EndpointAddresses(e), "+") }
+
+// overlap reports whether two endpoints have an address or their hostname in common.
+func overlap(a, b *policy.Endpoint) bool {
+	if a.Hostname != "" {
+		return a.Hostname == b.Hostname
+	}
+	return slices.ContainsFunc(a.Addrs(), func(addr netip.Addr) bool { return slices.Contains(b.Addrs(), addr) })
 }

@@ -1,5 +1,6 @@
-// Package suggest builds ordinary services, monitors and zones with the recommended values, for the CLI and the UI, and
-// advises on monitors that were written by hand. It changes nothing. Start reading at [Service].
+// Package suggest builds ordinary services, monitors and zones with the recommended values, for the CLI and the UI. It
+// also builds later edits of their servers, and advises on monitors that were written by hand. It changes nothing. Start
+// reading at [Service] and [Edit].
 package suggest
 
 import (
@@ -29,6 +30,8 @@ type Cluster struct {
 	State    *policy.State
 	Snapshot *snapshot.Snapshot           // locates addresses
 	Members  func() []policy.MemberStatus // with their DNS addresses; called only for a new zone
+
+	MaxChanges int // the most changes of the configuration that one batch may hold
 }
 
 // ServiceSuggestion is an api.ServiceSuggestion that holds policy types.
@@ -103,8 +106,8 @@ func (b *builder) serviceName() dnszone.Name {
 	}
 
 	if id, taken := b.State.SteeredBy(name)[name]; taken {
-		b.problems.Add("/name", "the name is taken by service %s; choose another name, or to add a server, "+
-			"edit the output of meridian get config and apply it, or use Pools > New endpoint in the web UI", id)
+		b.problems.Add("/name", "the name is taken by service %s; choose another name, or change that service "+
+			"with meridian server add or meridian service update, or on its page in the web UI", id)
 	}
 	return name
 }
@@ -148,8 +151,7 @@ func (b *builder) ensureZone(name dnszone.Name) dnszone.Name {
 // addObjects adds the monitor, a pool for each site, and the service.
 func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites []*site) {
 	doc := &b.out.Document
-	label, _, _ := strings.Cut(strings.TrimLeft(name.String(), "*._-"), ".")
-	m.Name = freeName(cmp.Or(label, "web"), b.State.Monitors.Has)
+	m.Name = freeName(labelOf(name), b.State.Monitors.Has)
 	doc.Monitors = []monitor.Monitor{m}
 	b.create(map[string]any{"monitor": m})
 
@@ -240,6 +242,12 @@ func (b *builder) describeFailover(m *monitor.Monitor, sites []*site) {
 	b.note("A failover takes up to about %s for new connections: %s to detect the failure, and %s for cached answers to expire.",
 		(detection + ttl).Brief(), detection.Brief(), ttl.Brief())
 	b.note("Open connections stay on a failed server until one side closes them; %s.", seePrepare)
+}
+
+// labelOf returns the stem for the names of a service's monitor and pools.
+func labelOf(service dnszone.Name) string {
+	label, _, _ := strings.Cut(strings.TrimLeft(service.String(), "*._-"), ".")
+	return cmp.Or(label, "web")
 }
 
 // freeName returns stem, with a number if that is needed to make it unique.

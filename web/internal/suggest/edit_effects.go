@@ -1,0 +1,220 @@
+package suggest
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"math"
+	"net/netip"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// maxTTL is the longest TTL that a service can have.
+const maxTTL = 24 * time.Hour
+
+// A move is an endpoint before and after an edit. One of the two may be nil.
+type move struct {
+	pool    *policy.Pool
+	was, is *policy.Endpoint
+}
+
+// moves returns the endpoints that the edit adds, changes or removes.
+func (ed *editor) moves() (list []move) {
+	for _, name := range ed.next.Pools.Touched(ed.State.Pools) {
+		was, _ := ed.State.Pools.Get(name)
+		is, kept := ed.next.Pools.Get(name)
+		pool := &was.Spec
+		if kept {
+			pool = &is.Spec
+		}
+
+		for old, e := range changedEndpoints(&was.Spec, &is.Spec) {
+			list = append(list, move{pool, old, e})
+		}
+	}
+	return list
+}
+
+// affectedServices returns the IDs of the services that have changed so far, or whose pools or monitors have.
+func (ed *editor) affectedServices() []string {
+	ids := changedNames(ed.State, ed.next, "service")
+	for _, pool := range changedPools(ed.State, ed.next) {
+		ids = append(ids, ed.users[pool]...)
+	}
+	return distinct(ids)
+}
+
+// warnOfSharing names the affected services that the outline does not.
+func (ed *editor) warnOfSharing(affected []string) {
+	switch others := slices.DeleteFunc(slices.Clone(affected), ed.isNamed); {
+	case len(others) == 0:
+	case len(ed.services) == 0:
+		ed.note("This affects %s.", brief(others))
+	default:
+		ed.warn("this also changes %s, through a shared pool", brief(others))
+	}
+}
+
+// warnOfControls warns of the drains and other controls that a server escapes, comes under or leaves behind.
+func (ed *editor) warnOfControls() {
+	var list []string
+	moves := ed.moves()
+	for _, c := range ed.State.Controls.Refs {
+		if t, err := policy.ParseTarget(c.Target); err == nil && c.Phase != policy.Refused {
+			list = append(list, ed.controlWarnings(c, t, moves)...)
+		}
+	}
+	ed.out.Warnings = append(ed.out.Warnings, shorten(list, "%d more controls are affected; see meridian get controls")...)
+}
+
+// controlWarnings is like warnOfControls for one control, whose target is t.
+func (ed *editor) controlWarnings(c *policy.Control, t policy.Target, moves []move) (list []string) {
+	covers := func(pool *policy.Pool, e *policy.Endpoint) bool {
+		if e != nil && t.Kind == "service" {
+			return slices.Contains(ed.users[pool.Name], t.Name)
+		}
+		return e != nil && t.Covers(ed.next.Region(e.RegionOr(pool)), pool, e)
+	}
+
+	hosts := map[string]bool{} // that it covers afterwards
+	for _, e := range ed.next.CoveredEndpoints(t) {
+		mark(hosts, snapshot.EndpointAddresses(e))
+	}
+
+	control := fmt.Sprintf("%s %s of %s", c.Action, c.ID, c.Target)
+	if !c.Active() {
+		control = "scheduled " + control
+	}
+
+	isCovered := func(host string) bool { return hosts[host] && t.Kind != "service" }
+	shrinks := t.Kind == "service" && ed.isNamed(t.Name)
+	for _, m := range moves {
+		was, is := covers(m.pool, m.was), covers(m.pool, m.is)
+		shrinks = shrinks || was
+
+		switch {
+		case m.is == nil || (m.was != nil && addressOf(m.was) == addressOf(m.is)):
+		case is:
+			list = append(list, fmt.Sprintf("the %s covers %s too, until you run meridian lift %s", control, addressOf(m.is), c.ID))
+		case was || slices.ContainsFunc(snapshot.EndpointAddresses(m.is), isCovered):
+			list = append(list, fmt.Sprintf("%s escapes the %s, and gets clients whenever it is healthy", addressOf(m.is), control))
+		}
+	}
+
+	list = distinct(list)
+	if shrinks && len(hosts) == 0 {
+		list = append(list, fmt.Sprintf("the %s then covers no server; unless it ends by itself, run meridian lift %s", control, c.ID))
+	}
+	return list
+}
+
+// describeDeparture says how long the addresses that leave the affected services must keep working, and what still uses
+// them. It returns the services that do, and that time in seconds.
+func (ed *editor) describeDeparture(affected []string) (others []string, keepFor int) {
+	gone := map[string]bool{}
+	for _, m := range ed.moves() {
+		kept := snapshot.EndpointAddresses(cmp.Or(m.is, &policy.Endpoint{}))
+		for _, host := range snapshot.EndpointAddresses(cmp.Or(m.was, &policy.Endpoint{})) {
+			if !slices.Contains(kept, host) {
+				gone[host] = true
+			}
+		}
+	}
+	if len(gone) == 0 || ed.outline.Address == "" {
+		return []string{}, 0
+	}
+
+	hosts := strings.Join(sortedKeys(gone), " and ")
+	others, rest := ed.remainingUses(gone)
+	if uses := slices.Concat(others, rest); len(uses) > 0 {
+		ed.warn("the server %s is still used by %s, so do not switch it off yet", hosts, brief(uses))
+	}
+
+	if len(affected) == 0 {
+		ed.note("No service uses %s.", hosts)
+		return others, 0
+	}
+
+	ttl := ed.cacheTime(affected)
+	ed.note("Keep %s working for at least %s after the change, until cached answers expire. Open connections may last longer.",
+		hosts, units.Duration(ttl).Brief())
+	if slices.ContainsFunc(affected, ed.isTransferred) {
+		ed.warn("secondaries serve %s until their next transfer, and then for their own TTL; see meridian zone transfer status", hosts)
+	}
+	return others, int(ttl / time.Second)
+}
+
+// isTransferred reports whether secondaries have a copy of a service's answers.
+func (ed *editor) isTransferred(id string) bool {
+	return slices.ContainsFunc(ed.service(id).Owners(), func(name dnszone.Name) bool {
+		z := ed.State.ZoneFor(name)
+		return z != nil && len(ed.State.TransfersOf(z.Name)) > 0
+	})
+}
+
+// remainingUses returns the services that have one of the hosts after the edit, and the probes and records that do.
+func (ed *editor) remainingUses(hosts map[string]bool) (services, rest []string) {
+	for name, o := range ed.next.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			if slices.ContainsFunc(snapshot.EndpointAddresses(e), func(host string) bool { return hosts[host] }) {
+				services = append(services, ed.users[name]...)
+			} else if e.Probe != nil && hosts[e.Probe.Address.String()] {
+				rest = append(rest, "the probes of "+name+"/"+e.Name)
+			}
+		}
+	}
+
+	for name, o := range ed.next.Monitors.Refs {
+		if t := o.Spec.Target; t != nil && hosts[t.Address.String()] {
+			rest = append(rest, "the target of monitor "+name)
+		}
+	}
+
+	for _, z := range ed.State.Zones.All {
+		for name, set := range z.SetsOf(dnszone.TypeA, dnszone.TypeAAAA) {
+			for _, data := range set.Data {
+				if a, _ := netip.AddrFromSlice(data); hosts[a.String()] && !ed.State.Hides(z, name, set.Type) {
+					rest = append(rest, "the record "+name.String())
+				}
+			}
+		}
+	}
+	return distinct(services), distinct(rest)
+}
+
+// cacheTime returns how long resolvers may keep the answers that some services have given. People lower a TTL just before
+// they move a server, so an earlier TTL counts in full until it has run out.
+func (ed *editor) cacheTime(services []string) (longest time.Duration) {
+	ttlOf := func(svc *policy.Service) time.Duration { return time.Duration(svc.TTLRange().Max) * time.Second }
+	wanted := map[string]bool{}
+	for _, id := range services {
+		wanted["service/"+id] = true
+		longest = max(longest, ttlOf(ed.service(id)))
+	}
+
+	ed.State.Audit.Descend(auditlog.Key(math.MaxUint64), func(_ string, r auditlog.Record) bool {
+		entry, err := r.Decode()
+		if err != nil {
+			return true
+		}
+
+		age := time.Duration(ed.State.Clock - entry.Clock)
+		for _, edit := range entry.Edits {
+			var old policy.Service
+			if wanted[edit.Object] && json.Unmarshal(edit.Before, &old) == nil && ttlOf(&old) > age {
+				longest = max(longest, ttlOf(&old))
+			}
+		}
+		return age < maxTTL
+	})
+	return longest
+}

@@ -1,0 +1,35 @@
+package web
+
+import (
+	"cmp"
+	"net/http"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
+	"github.com/meridian-gtm/meridian/web/internal/suggest"
+)
+
+// ListServers responds with the endpoints, grouped by address and region.
+func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
+	health := map[string]suggest.Health{}
+	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
+		item := suggest.Health{State: h.State, Controls: h.Controls}
+		if h.State != "up" {
+			_, cause := status.Cause(h)
+			item.Why = cmp.Or(h.Why, cause)
+		}
+
+		health[h.Endpoint] = item
+		return false
+	})
+
+	list, err := suggest.Servers(s.cfg.Node.State(), params, health)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, api.ServerList{Items: list})
+}
