@@ -196,22 +196,23 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	}
 
 	state := conn.ConnectionState()
-	if state.NegotiatedProtocol == protoVacant {
+	proto, _ := protocolOf(state)
+	if proto == protoVacant {
 		_ = conn.Close()
 		return
 	}
 
-	if state.NegotiatedProtocol == protoJoin {
+	if proto == protoJoin {
 		p.join.serve(ctx, conn, state)
 		_ = conn.Close()
 		return
 	}
 
 	from, expires, err := p.authenticate(state)
-	if err == nil && from.agent && state.NegotiatedProtocol == protoRaft {
+	if err == nil && from.agent && proto == protoRaft {
 		err = fmt.Errorf("%s is an agent (a member that only runs probes), and agents do not take part in Raft", from.id)
 	}
-	if err == nil && state.NegotiatedProtocol != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
+	if err == nil && proto != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
 		err = NotMemberError(from.id)
 	}
 
@@ -226,11 +227,11 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	}
 
 	c.closeAt(expires)
-	switch state.NegotiatedProtocol {
+	switch proto {
 	case protoRaft:
 		p.streams.offer(ctx, conn)
 	case protoCall:
-		listener.offer(ctx, &callConn{Conn: conn, caller: from})
+		listener.offer(ctx, &callConn{Conn: withCompression(conn), caller: from})
 	default: // no ALPN
 		_ = c.Close()
 	}

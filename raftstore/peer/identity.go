@@ -86,7 +86,7 @@ func (id *Identity) serverConfig() *tls.Config {
 		Certificates:           []tls.Certificate{id.Certificate},
 		ClientAuth:             tls.RequireAnyClientCert, // checked by verify
 		ClientCAs:              id.CA,
-		NextProtos:             []string{protoRaft, protoCall},
+		NextProtos:             []string{protoRaft + compressedSuffix, protoCall + compressedSuffix, protoRaft, protoCall},
 		SessionTicketsDisabled: true, // so that every connection's certificate is verified
 		VerifyConnection:       func(cs tls.ConnectionState) error { return id.verify(cs, "", x509.ExtKeyUsageClientAuth) },
 	}
@@ -110,15 +110,22 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 		role = agentRoleName(id.ClusterID)
 	}
 
+	// Agents get monitors' secrets unsealed and repeatedly, beside text that users choose. The compressed size could
+	// betray those.
+	protos := []string{proto}
+	if !agent && !id.Agent {
+		protos = append(protos, proto+compressedSuffix)
+	}
+
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{id.Certificate},
 		InsecureSkipVerify:     true, // checked by verify instead
 		ServerName:             role,
-		NextProtos:             []string{proto},
+		NextProtos:             protos,
 		SessionTicketsDisabled: true,
 		VerifyConnection: func(cs tls.ConnectionState) error {
-			if cs.NegotiatedProtocol != proto {
+			if agreed, _ := protocolOf(cs); agreed != proto {
 				return fmt.Errorf("the other end does not speak %s; check that the address is the cluster port of a Meridian node", proto)
 			}
 			if err := id.verify(cs, role, x509.ExtKeyUsageServerAuth); err != nil {

@@ -21,7 +21,7 @@ const (
 // makes a leader whose disk hangs look dead to the others, although it would keep sending heartbeats.
 type Streams struct {
 	port     *Port
-	incoming chan net.Conn
+	incoming chan *tls.Conn
 
 	mu         sync.Mutex
 	conns      map[*stream]struct{}
@@ -30,7 +30,7 @@ type Streams struct {
 }
 
 func newStreams(p *Port) *Streams {
-	s := &Streams{port: p, incoming: make(chan net.Conn), conns: map[*stream]struct{}{}}
+	s := &Streams{port: p, incoming: make(chan *tls.Conn), conns: map[*stream]struct{}{}}
 	s.connected, s.disconnect = context.WithCancel(context.Background())
 	return s
 }
@@ -120,8 +120,8 @@ func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 }
 
 // add registers a stream. If the streams are cut, it closes the connection and returns nil.
-func (s *Streams) add(conn net.Conn, accepted bool) *stream {
-	c := &stream{Conn: conn, owner: s, accepted: accepted}
+func (s *Streams) add(conn *tls.Conn, accepted bool) *stream {
+	c := &stream{Conn: withCompression(conn), socket: conn.NetConn(), owner: s, accepted: accepted}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.connected.Err() != nil {
@@ -135,6 +135,7 @@ func (s *Streams) add(conn net.Conn, accepted bool) *stream {
 // stream is one Raft connection, which Cut can close.
 type stream struct {
 	net.Conn
+	socket    net.Conn // below TLS
 	owner     *Streams
 	accepted  bool
 	inMessage bool // a request has begun and is unanswered; only for accepted streams, which one goroutine uses
@@ -191,10 +192,4 @@ func (c *stream) Close() error {
 }
 
 // abort closes the socket at once, because sending a TLS close_notify could block on a dead peer.
-func (c *stream) abort() {
-	if t, ok := c.Conn.(*tls.Conn); ok {
-		_ = t.NetConn().Close()
-		return
-	}
-	_ = c.Conn.Close()
-}
+func (c *stream) abort() { _ = c.socket.Close() }

@@ -64,7 +64,7 @@ func (c *calls) resetClient() {
 			if err != nil {
 				return nil, &unsentError{err}
 			}
-			return &callConn{Conn: conn}, nil // the wrapper hides the ALPN protocol from net/http
+			return &callConn{Conn: withCompression(conn)}, nil // the wrapper hides the ALPN protocol from net/http
 		},
 		MaxIdleConnsPerHost:    16, // a new connection costs two round trips
 		IdleConnTimeout:        idleTimeout,
@@ -113,6 +113,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 		return nil, apierr.Errorf(apierr.Invalid, "the address %q of a node is malformed: %v", addr, err)
 	}
 
+	req.Header["User-Agent"] = nil // no member reads it
 	res, err := p.calls.client.Load().RoundTrip(req)
 	if err != nil {
 		return nil, &CallError{Addr: addr, Name: name, Err: err}
@@ -208,7 +209,8 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header()["Content-Type"] = nil // no member reads these
+	w.Header()["Date"] = nil
 	_, _ = w.Write(answer) // the caller is gone if this fails
 }
 
