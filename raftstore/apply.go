@@ -25,12 +25,21 @@ func (e *applyPanic) Error() string {
 }
 
 // applyTimed applies an entry to the state of f, and records meanwhile when it began, so that a hang can be noticed.
-func (f *fsm) applyTimed(l *raft.Log) (*policy.State, policy.Outcome, error) {
-	f.applying.Store(new(time.Now()))
+func (f *fsm) applyTimed(l *raft.Log) (Commit, error) {
+	began := time.Now()
+	f.applying.Store(&began)
 	defer f.applying.Store(nil)
 
-	return applyEntry(f.validated, f.state, l)
+	next, outcome, err := applyEntry(f.validated, f.state, l)
+	return Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome, Took: time.Since(began)}, err
 }
+
+// workPerByte makes about five seconds of applying weigh as much as the default of Config.SnapshotBytes.
+const workPerByte = 80 * time.Nanosecond
+
+// weight returns how many bytes the entry counts towards the next raft snapshot. A small entry may be slow to apply, and
+// a node that joins or has lost its journal must apply all since the last one.
+func (c Commit) weight() int64 { return max(int64(len(c.Data)), int64(c.Took/workPerByte)) }
 
 // applyEntry decodes a log entry and applies it to s. It returns a panic as an error, which stops the state machine as
 // an unknown change does.

@@ -37,6 +37,7 @@ type Commit struct {
 	Data    []byte // from change.Encode; must not be modified
 	State   *policy.State
 	Outcome policy.Outcome
+	Took    time.Duration // to decode and apply it
 }
 
 // Config configures a Store. The zero value of an optional field selects its default.
@@ -95,7 +96,7 @@ type Config struct {
 	// Raft snapshots. A lagging node is sent one when the log no longer has the entries that it needs.
 	SnapshotInterval  time.Duration // between checks whether one is due; default 1 min
 	SnapshotThreshold uint64        // entries since the last one; default 8192
-	SnapshotBytes     int64         // or bytes in those entries; default 64 MiB
+	SnapshotBytes     int64         // or bytes in those entries, where slow ones count as larger; default 64 MiB
 	TrailingLogs      uint64        // the most entries kept before a snapshot's index; default 10240
 
 	hooks testHooks

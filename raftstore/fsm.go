@@ -22,7 +22,7 @@ type fsm struct {
 	delivered    uint64        // index of the last entry that Raft delivered
 	stopped      atomic.Pointer[apierr.Error]
 	applying     atomic.Pointer[time.Time] // when the entry that is being applied began, or nil
-	appliedBytes atomic.Int64              // bytes of the entries applied since the last raft snapshot
+	appliedBytes atomic.Int64              // weight of the entries applied since the last raft snapshot
 
 	validated *change.ValidationCache
 }
@@ -48,16 +48,16 @@ func (f *fsm) Apply(l *raft.Log) any {
 		return policy.Outcome{Index: l.Index} // applied before Raft was opened; no caller waits for it
 	}
 
-	f.appliedBytes.Add(int64(len(l.Data)))
-	next, outcome, err := f.applyTimed(l)
+	c, err := f.applyTimed(l)
 	if err != nil {
 		return f.stop(l.Index, err)
 	}
 
 	prev := f.state
-	f.state = next
-	f.holder.advance(prev, Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome})
-	return outcome
+	f.state = c.State
+	f.appliedBytes.Add(c.weight())
+	f.holder.advance(prev, c)
+	return c.Outcome
 }
 
 // Snapshot captures the state. It fails if applying has stopped, because the log must keep the entry for a later

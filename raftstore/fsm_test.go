@@ -6,6 +6,7 @@ import (
 	"io"
 	"runtime"
 	"testing"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -230,5 +231,14 @@ func TestReplayUpToTheJournal(t *testing.T) {
 	f.Apply(&raft.Log{Index: 5, Data: encoded(putMember("", "m5"))})
 	if s := b.state.Load(); !s.Members.Has("m5") || !s.Members.Has("m4") || s.Members.Has("damaged") || len(commits) != 1 {
 		t.Errorf("after the journal came %v, and the state is %+v", commits, s.Header)
+	}
+}
+
+func TestSlowEntriesWeighMore(t *testing.T) {
+	limit := Config{}.withDefaults().SnapshotBytes
+	quick := Commit{Data: make([]byte, 400), Took: 100 * time.Microsecond}
+	slow := Commit{Data: quick.Data, Took: 10 * time.Millisecond}
+	if 8192*quick.weight() >= limit || 1000*slow.weight() < limit {
+		t.Errorf("entries weigh %d and %d, and a raft snapshot is due at %d", quick.weight(), slow.weight(), limit)
 	}
 }

@@ -170,7 +170,7 @@ func (s *Store) announceCommits(ctx context.Context, inst *instance) {
 // snapshotRetry is the interval between attempts to save a raft snapshot that failed.
 const snapshotRetry = 10 * time.Second
 
-// runSnapshots takes a raft snapshot when many bytes have been applied since the last one, or when the last one failed.
+// runSnapshots takes a raft snapshot when the entries since the last one are large or slow, or when that one failed.
 // Raft itself counts only entries, most of which are small, and waits as long after a failure as after a success.
 func (s *Store) runSnapshots(ctx context.Context, inst *instance) {
 	tick, retry := time.NewTicker(s.cfg.SnapshotInterval), time.NewTicker(snapshotRetry)

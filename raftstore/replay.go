@@ -6,6 +6,7 @@ import (
 	"math"
 	"os"
 	"path/filepath"
+	"time"
 
 	"github.com/hashicorp/raft"
 
@@ -35,6 +36,9 @@ func ReplayLog(dir string, from *policy.State, index uint64, log *slog.Logger) (
 	return scan.state, err
 }
 
+// progressInterval is the time between the log lines of a slow replay.
+const progressInterval = 2 * time.Second
+
 // replay advances the state from the newest raft snapshot and the log, until it reaches index or has applied entry
 // last.
 func (scan *logScan) replay(dir string, d disk, index, last uint64, log *slog.Logger) error {
@@ -46,7 +50,13 @@ func (scan *logScan) replay(dir string, d disk, index, last uint64, log *slog.Lo
 		return err
 	}
 
+	logged := time.Now()
 	for i := max(scan.snapshotIndex, scan.state.Index) + 1; scan.state.Index < index && i <= last; i++ {
+		if time.Since(logged) >= progressInterval {
+			logged = time.Now()
+			log.Info("this node is still replaying Raft's log", "index", i)
+		}
+
 		var l raft.Log
 		if err := d.GetLog(i, &l); err != nil {
 			return fmt.Errorf("reading entry %d of the log: %w", i, err)
