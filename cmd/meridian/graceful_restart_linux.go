@@ -86,8 +86,29 @@ func startSuccessor(sockets []*os.File) (io.ReadWriteCloser, error) {
 		return nil, err
 	}
 
-	go func() { _ = cmd.Wait() }() // the new process logs its own errors
-	return ours, nil
+	exited := make(chan struct{})
+	go func() {
+		_ = cmd.Wait() // the new process logs its own errors
+		close(exited)
+	}()
+	return &successor{ours, cmd.Process, exited}, nil
+}
+
+// successor is the connection to a new process.
+type successor struct {
+	io.ReadWriteCloser
+	process *os.Process
+	exited  <-chan struct{}
+}
+
+// Kill ends the process, and waits for that unless a hanging disk holds it.
+func (s *successor) Kill() {
+	_ = s.process.Kill() // it may have exited already
+
+	select {
+	case <-s.exited:
+	case <-time.After(5 * time.Second):
+	}
 }
 
 // inheritedFiles returns the sockets passed in by the old process or by systemd, which keeps them across a restart. It

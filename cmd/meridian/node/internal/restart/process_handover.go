@@ -18,12 +18,13 @@ import (
 //  3. The new process starts like any node, publishes, and signals.
 //  4. The old process stops serving DNS, and closes the connection.
 //
-// If the new process exits before step 3, the old one restarts the node within itself, by the same steps.
+// If the new process exits before step 3, the old one restarts the node within itself, by the same steps. One that
+// has not reached that step within timeLimit is killed.
 
 // Config tells a node when and how to start the process that replaces it.
 type Config struct {
 	Wanted <-chan os.Signal                                              // each value requests a restart
-	Start  func(sockets []*os.File) (line io.ReadWriteCloser, err error) // starts the new process, and returns a connection to it
+	Start  func(sockets []*os.File) (line io.ReadWriteCloser, err error) // starts the new process, and returns a connection to it, which may have a method Kill()
 	Level  func() (int, error)                                           // returns the highest feature level of the binary that Start would run; may be nil
 }
 
@@ -135,6 +136,7 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 		}
 
 		if err == nil {
+			conn = newSuccessor(conn, log)
 			stop := context.AfterFunc(ctx, func() { conn.Close() })
 			err = AwaitStep(conn)
 			if stop() && err == nil {
