@@ -75,6 +75,7 @@ type Node struct {
 	opts     Options
 	log      *slog.Logger
 	registry *prometheus.Registry
+	created  time.Time // before any file was read
 	started  time.Time
 	wall     func() time.Time // time.Now, except in tests
 

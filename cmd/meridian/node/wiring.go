@@ -42,7 +42,7 @@ import (
 // New creates later.
 func newNode(cfg Config, opts Options) *Node {
 	n := &Node{
-		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(), wall: time.Now,
+		cfg: cfg, opts: opts, log: opts.Log.With("node", cfg.Node), registry: prometheus.NewRegistry(), wall: time.Now, created: time.Now(),
 		dir: datadir.New(cfg.DataDir), events: events.New(cfg.Node), resolver: hostnames.NewResolver(cfg.Probing.Resolvers),
 		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
 	}
@@ -93,7 +93,7 @@ func (n *Node) connectCluster() {
 	n.gate.Publisher = n.publisher
 	n.members = membership.New(membership.Deps{
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal, CheckStopped: n.dnsReach.CheckStopped,
-		ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
+		Began: n.created, ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
 		Publisher: &n.gate, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.RecordState(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})

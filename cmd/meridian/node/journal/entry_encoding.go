@@ -5,6 +5,7 @@ import (
 	"errors"
 	"hash/crc32"
 	"io"
+	"time"
 )
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -13,6 +14,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type entry struct {
 	index uint64
 	data  []byte
+	took  time.Duration // to apply; not stored
 }
 
 // entryHeaderSize covers an entry's length, CRC-32C and index, all big-endian. The encoded change follows.
@@ -41,7 +43,7 @@ func parseEntry(b []byte) (entry, []byte, error) {
 	if crc32.Checksum(b[8:entryHeaderSize+n], castagnoli) != binary.BigEndian.Uint32(b[4:]) {
 		return entry{}, nil, errors.New("an entry in the journal (this node's copy of the cluster's data on disk) fails its checksum")
 	}
-	return entry{binary.BigEndian.Uint64(b[8:]), b[entryHeaderSize : entryHeaderSize+n]}, b[entryHeaderSize+n:], nil
+	return entry{index: binary.BigEndian.Uint64(b[8:]), data: b[entryHeaderSize : entryHeaderSize+n]}, b[entryHeaderSize+n:], nil
 }
 
 // highestIntactIndex returns the highest index of any intact entry in b. It skips over damaged bytes.

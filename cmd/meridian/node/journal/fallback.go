@@ -101,7 +101,7 @@ func (j *Journal) Search(good, bad *policy.State, usable func(*policy.State) boo
 
 	bases, _ := j.generations()
 	for _, base := range bases {
-		if s, err := j.readBase(base); err == nil && precedesFault(s) {
+		if s, err := readState(j.path("base", base)); err == nil && precedesFault(s) {
 			bisect(s, j.intactEntries(base), precedesFault)
 			break
 		}

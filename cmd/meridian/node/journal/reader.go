@@ -90,9 +90,19 @@ func (j *Journal) highestLoggedIndex(base uint64) uint64 {
 	return highestIntactIndex(b)
 }
 
-// readBase reads the full state that was saved at index.
+// readBase reads the full state that was saved at index, and logs its progress.
 func (j *Journal) readBase(index uint64) (*policy.State, error) {
-	return readState(j.path("base", index))
+	f, err := os.Open(j.path("base", index))
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+
+	info, err := f.Stat()
+	if err != nil {
+		return nil, err
+	}
+	return change.ReadState(&countingReader{Reader: f, note: func(done int64) { j.noteProgress(f.Name(), done, info.Size()) }})
 }
 
 // readState reads a file that holds a full state.
@@ -108,7 +118,8 @@ func readState(path string) (*policy.State, error) {
 // readLog applies a log's changes to s. At a bad entry, such as one torn by a crash, it returns the state so far with
 // the error.
 func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
-	b, err := os.ReadFile(j.path("log", base))
+	file := j.path("log", base)
+	b, err := os.ReadFile(file)
 	if errors.Is(err, os.ErrNotExist) {
 		return s, nil
 	}
@@ -117,7 +128,10 @@ func (j *Journal) readLog(s *policy.State, base uint64) (*policy.State, error) {
 	}
 
 	var validated change.ValidationCache
+	size := int64(len(b))
 	for len(b) > 0 {
+		j.noteProgress(file, size-int64(len(b)), size)
+
 		e, rest, err := parseEntry(b)
 		if err != nil {
 			j.highestIndex = max(j.highestIndex, highestIntactIndex(b), s.Index+1) // there was at least one more

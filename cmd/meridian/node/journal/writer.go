@@ -33,13 +33,6 @@ const (
 	retryAfter      = time.Second
 )
 
-// A new generation starts when the log has half the size of its base, within these limits. The journal's size and the
-// time to replay it at a restart are then in proportion to the state.
-const (
-	minLogBytes = 1 << 20
-	maxLogBytes = 64 << 20
-)
-
 // Journal persists committed changes in the background. Only Run writes to the disk, so callers of Append never wait
 // for it.
 type Journal struct {
@@ -65,9 +58,10 @@ type Journal struct {
 	highestIndex uint64 // the highest index found at Open, even in damaged files
 	logLost      bool   // the newest log was lost, with an unknown number of changes
 
-	file    *os.File
-	written int64 // bytes in file
-	limit   int64 // of written
+	progressAt time.Time // when Open began, or last logged its progress
+
+	file   *logFile                             // nil if none is open
+	encode func(io.Writer, *policy.State) error // change.WriteState, except in tests
 }
 
 // Open reads the journal in dir, creating the directory if needed. The state is nil if none is stored or readable; see
@@ -77,7 +71,10 @@ func Open(dir string, log *slog.Logger) (*Journal, *policy.State, error) {
 		return nil, nil, fmt.Errorf("journal: %w", err)
 	}
 
-	j := &Journal{dir: dir, log: log, wake: make(chan struct{}, 1), advanced: make(chan struct{}), rebase: true}
+	j := &Journal{
+		dir: dir, log: log, wake: make(chan struct{}, 1), advanced: make(chan struct{}), rebase: true,
+		progressAt: time.Now(), encode: change.WriteState,
+	}
 	s, err := j.read()
 	if err != nil {
 		return nil, nil, err
@@ -126,12 +123,18 @@ func (j *Journal) path(kind string, index uint64) string {
 	return filepath.Join(j.dir, fmt.Sprintf("%s-%016x", kind, index))
 }
 
-// Append queues a committed change, given with the state after it. It does not wait for the disk.
+// Append is like AppendTimed, for a change that took no time to speak of.
 func (j *Journal) Append(index uint64, data []byte, s *policy.State) {
+	j.AppendTimed(index, data, s, 0)
+}
+
+// AppendTimed queues a committed change, given with the state after it and the time that it took to apply. It does not
+// wait for the disk.
+func (j *Journal) AppendTimed(index uint64, data []byte, s *policy.State, took time.Duration) {
 	j.mu.Lock()
 	if j.state == nil || j.state.Epoch < s.Epoch || (j.state.Epoch == s.Epoch && j.state.Index < index) {
 		j.state = s
-		j.queue = append(j.queue, entry{index, data})
+		j.queue = append(j.queue, entry{index, data, took})
 		j.queued += len(data)
 		if j.queued > maxQueueBytes {
 			j.queue = nil
@@ -181,11 +184,7 @@ func (j *Journal) wakeWriter() {
 
 // Run writes queued changes until ctx ends, and then flushes the queue.
 func (j *Journal) Run(ctx context.Context) error {
-	defer func() {
-		if j.file != nil {
-			j.file.Close()
-		}
-	}()
+	defer j.closeLog()
 
 	for {
 		var retry <-chan time.Time
@@ -221,110 +220,77 @@ func (j *Journal) flush() error {
 	j.rebase = false
 	j.mu.Unlock()
 
-	var err error
+	if rebase {
+		j.closeLog()
+	}
 	if forget {
-		if j.file != nil {
-			j.file.Close()
-			j.file = nil
+		if err := errors.Join(j.prune(0), atomicfile.SyncDir(j.dir)); err != nil { // a power cut must not bring it back
+			return j.recordFailure(err, true)
 		}
-		err = errors.Join(j.prune(0), atomicfile.SyncDir(j.dir)) // a power cut must not bring it back
 	}
-	if err == nil && !rebase && j.file != nil {
-		err = j.appendToLog(queue)
-	}
-	if err == nil && state != nil && (rebase || j.file == nil || j.written > j.limit) {
+
+	var err error
+	if j.file != nil {
+		err = j.file.append(queue)
+	} else if state != nil {
 		err = j.startGeneration(state)
 	}
-
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	j.err = err
 	if err != nil {
-		j.rebase, j.discard = true, j.discard || forget
-	} else {
-		j.durable, j.durableAt = policy.Position{}, time.Now()
-	}
-	if err == nil && state != nil {
-		j.durable = state.Position()
-	}
-	close(j.advanced)
-	j.advanced = make(chan struct{})
-	return err
-}
-
-// appendToLog writes entries to the current log and syncs it.
-func (j *Journal) appendToLog(queue []entry) error {
-	var b []byte
-	for _, e := range queue {
-		b = appendEntry(b, e)
+		return j.recordFailure(err, forget)
 	}
 
-	n, err := j.file.Write(b)
-	j.written += int64(n)
-	if err != nil {
-		return err
-	}
-	return j.file.Sync()
-}
-
-// startGeneration writes s as a new base, opens its log, and deletes old generations. The log starts with an empty
-// entry, so that a log that has lost its contents can be distinguished from a new one.
-func (j *Journal) startGeneration(s *policy.State) error {
-	if j.file != nil {
-		j.file.Close()
-		j.file = nil
-	}
-
-	var log *os.File
-	var n int
-	var baseSize int64
-	err := atomicfile.Write(j.path("base", s.Index), atomicfile.Options{}, func(base *os.File) (err error) {
-		if err := errors.Join(change.WriteState(base, s), base.Sync()); err != nil {
-			return err
-		}
-
-		if baseSize, err = base.Seek(0, io.SeekCurrent); err != nil {
-			return err
-		}
-
-		// The log must be on disk before the base gets its name.
-		if log, err = os.OpenFile(j.path("log", s.Index), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600); err != nil {
-			return err
-		}
-		if n, err = log.Write(appendEntry(nil, entry{index: s.Index})); err != nil {
-			return err
-		}
-		return log.Sync()
-	})
-	if err == nil {
-		err = atomicfile.SyncDir(j.dir)
-	}
-
-	if err != nil {
-		if log != nil {
-			log.Close()
-		}
-		return err
-	}
-
-	j.file, j.written = log, int64(n)
-	j.limit = min(max(baseSize/2, minLogBytes), maxLogBytes)
-	return j.prune(keepGenerations)
-}
-
-// prune deletes all but the newest keep generations.
-func (j *Journal) prune(keep int) error {
-	bases, err := j.generations()
-	if err != nil {
-		return err
-	}
-
-	for _, old := range bases[min(len(bases), keep):] {
-		if err := errors.Join(removeIfExists(j.path("base", old)), removeIfExists(j.path("log", old))); err != nil {
-			return err
+	j.recordDurable(state)
+	if j.file != nil && j.file.full() {
+		if err := j.startGeneration(state); err != nil {
+			return j.recordFailure(err, false)
 		}
 	}
 	return nil
+}
+
+// takeUnbroken empties the queue, and returns it with the state after it. It leaves a queue that has a gap.
+func (j *Journal) takeUnbroken() ([]entry, *policy.State) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	if j.rebase {
+		return nil, nil
+	}
+
+	queue := j.queue
+	j.queue = nil
+	j.queued = 0
+	return queue, j.state
+}
+
+// recordDurable records that the disk holds s, which is nil for an empty journal.
+func (j *Journal) recordDurable(s *policy.State) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	j.durable, j.durableAt = policy.Position{}, time.Now()
+	if s != nil {
+		j.durable = s.Position()
+	}
+	j.announce(nil)
+}
+
+// recordFailure makes the next flush start a new generation, after deleting the files if discard is set. It returns err.
+func (j *Journal) recordFailure(err error, discard bool) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+
+	j.rebase = true
+	j.discard = j.discard || discard
+	j.announce(err)
+	return err
+}
+
+// announce passes the result of a write to the callers of Wait. The caller must hold j.mu.
+func (j *Journal) announce(err error) {
+	j.err = err
+	close(j.advanced)
+	j.advanced = make(chan struct{})
 }
 
 func removeIfExists(name string) error {

@@ -232,6 +232,18 @@ func (c *CatchUp) waitFor(ctx context.Context, attempt *catchUpAttempt, newest p
 	return time.Since(began), true
 }
 
+// logStart logs how far the node has caught up, at growing intervals, until ctx is done.
+func (m *Manager) logStart(ctx context.Context, position func() policy.Position) {
+	for wait := 2 * time.Second; ; wait = min(2*wait, time.Minute) {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+		m.Log.Info("this node is still catching up with the cluster", "index", position().Index, "after", time.Since(m.Began).Round(time.Second))
+	}
+}
+
 // RunCatchUp brings the node up to date at startup, and again whenever it has been cut off or has rejoined, until ctx
 // is done.
 func (m *Manager) RunCatchUp(ctx context.Context) error {
@@ -257,10 +269,13 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 		},
 	}
 
-	began := time.Now()
+	starting, started := context.WithCancel(ctx)
+	go m.logStart(starting, a.Position)
 	a.Run(ctx)
+	started()
+
 	if ctx.Err() == nil && !m.IsRemoved() {
-		m.Log.Info("this node has finished starting", "index", a.Position().Index, "after", time.Since(began).Round(time.Millisecond))
+		m.Log.Info("this node has finished starting", "index", a.Position().Index, "after", time.Since(m.Began).Round(time.Millisecond))
 		if err := m.announce(ctx); err != nil {
 			m.Log.Debug("could not send this node's details to the cluster; retrying", "error", err)
 		}

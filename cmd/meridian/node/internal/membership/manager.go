@@ -57,6 +57,7 @@ type Deps struct {
 	Token    string            // the admin token at bootstrap, or the join token; may be empty
 	Notify   func(line string) // shows the operator a new admin token; may be nil
 	Terminal bool              // the token itself may be shown, not only its path
+	Began    time.Time         // when the node began to start
 
 	Validated *change.ValidationCache // passed to the Raft store; may be nil
 
@@ -204,7 +205,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		Streams: m.Port.Streams(), Calls: m.Port, Logger: m.Log, Registry: registry,
 		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: m.Config.Cluster.RaftMultiplier,
 		OnCommit: func(c raftstore.Commit) {
-			m.Journal.Append(c.Index, c.Data, c.State)
+			m.Journal.AppendTimed(c.Index, c.Data, c.State, c.Took)
 			m.OnCommit(c.State)
 		},
 		OnRestore: m.Journal.Replace,
