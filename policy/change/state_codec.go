@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
@@ -63,6 +64,12 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	if t.Tag() == arrivalTag && string(bytes.TrimSpace(value)) == "null" {
 		return errors.New("the saved cluster state is damaged: its record of an incoming zone transfer has no zone")
 	}
+	if t.Tag() == auditTag {
+		if r, ok := parsePlainRecord(value); ok {
+			s.Audit.Set(key, r)
+			return nil
+		}
+	}
 	if err := t.Read(s, key, value); err != nil {
 		return err
 	}
@@ -70,9 +77,8 @@ func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
 	switch t.Tag() {
 	case stagedTag:
 		return checkStaged(s, key)
-	case auditTag: // its bytes are hashed, so encoding must not change them
-		r, _ := s.Audit.Get(key)
-		if written, err := json.Marshal(r.Entry); err != nil || !bytes.Equal(written, r.Entry) {
+	case auditTag:
+		if r, _ := s.Audit.Get(key); !isCanonical(r.Entry) {
 			return errors.New("the saved cluster state is damaged: an audit entry is missing or reformatted (its JSON is not in the exact form that Meridian writes)")
 		}
 	}
@@ -133,6 +139,8 @@ type frameWriter struct {
 	w   *bufio.Writer
 	err error
 	crc uint32
+
+	record []byte // reused for audit records
 }
 
 // bytes writes b unchanged, unless an earlier write has failed.
@@ -154,6 +162,12 @@ func (w *frameWriter) frame(tag byte, key string, value []byte) {
 
 // json writes a frame whose value is v encoded as JSON.
 func (w *frameWriter) json(tag byte, key string, v any) {
+	if r, ok := v.(auditlog.Record); ok && isPlainRecord(r) {
+		w.record = append(appendRecordStart(w.record[:0], r), r.Entry...)
+		w.frame(tag, key, append(w.record, '}'))
+		return
+	}
+
 	b, err := json.Marshal(v)
 	if err != nil && w.err == nil {
 		w.err = err
