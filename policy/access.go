@@ -13,6 +13,8 @@ const (
 	MinTokenLife          = units.Duration(time.Minute)
 	MaxTokenLife          = units.Duration(10 * 365 * 24 * time.Hour)
 	expiredTokenRetention = units.Duration(30 * 24 * time.Hour) // how long an expired token stays listed
+	longTokenLife         = 7 * 24 * time.Hour
+	tokenUseInterval      = 12 * time.Hour
 )
 
 // Token is an API credential. Only a hash of its 256 random bits is kept.
@@ -25,6 +27,16 @@ type Token struct {
 	CreatedAt int64  `json:"createdAt,omitempty"` // state clock
 	CreatedBy string `json:"createdBy,omitempty"` // ID of the token that created it
 	ExpiresAt int64  `json:"expiresAt,omitempty"` // state clock; 0 for never
+	// UsedAt is roughly when a [Token.LongLived] token was last used, on the state clock. From feature.Nodes.
+	UsedAt int64 `json:"usedAt,omitempty"`
+}
+
+// LongLived reports whether the token expires, but so long after its creation that people forget when.
+func (t Token) LongLived() bool { return t.ExpiresAt-t.CreatedAt >= int64(longTokenLife) }
+
+// UseIsNews reports whether a use at the given state clock should be recorded in UsedAt.
+func (t Token) UseIsNews(clock int64) bool {
+	return t.LongLived() && clock-t.UsedAt >= int64(tokenUseInterval)
 }
 
 // Expired reports whether the token has expired at the given state clock.

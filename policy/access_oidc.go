@@ -24,8 +24,12 @@ type OIDC struct {
 	Domains      []string     `json:"domains,omitempty"` // e-mail domains that may log in; default any
 	// TrustEmail treats an address as verified if the provider does not say whether it is. An address that the provider
 	// calls unverified never counts.
-	TrustEmail bool       `json:"trustEmail,omitempty"`
-	Roles      []OIDCRole `json:"roles"` // the first match applies; without a match, login is refused
+	TrustEmail bool `json:"trustEmail,omitempty"`
+	// TrustEmailWithoutUserInfo extends TrustEmail to logins for which the request to UserInfo fails, although UserInfo
+	// might have called the address unverified. From feature.Nodes.
+	TrustEmailWithoutUserInfo bool `json:"trustEmailWithoutUserInfo,omitempty"`
+
+	Roles []OIDCRole `json:"roles"` // the first match applies; without a match, login is refused
 }
 
 // OIDCRole assigns a role to one of the provider's groups, or to one e-mail address.
@@ -69,6 +73,9 @@ func (o *OIDC) CheckAt(level int) error {
 	}
 	if o.ClientID == "" || len(o.ClientID) > 255 {
 		p.Add("/clientID", "the client ID is missing or longer than 255 bytes")
+	}
+	if o.TrustEmailWithoutUserInfo && !o.TrustEmail {
+		p.Add("/trustEmailWithoutUserInfo", "this setting extends trustEmail, so set that too")
 	}
 	if len(o.Roles) == 0 || len(o.Roles) > 100 {
 		p.Add("/roles", "found %d role mappings; between 1 and 100 are required, because nobody can log in without one", len(o.Roles))

@@ -138,6 +138,8 @@ type State struct {
 
 	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
 	Undrains   *cowtree.Tree[int64]    // by target: the state clock at which a drain has just ended; empty below feature.Undrains
+
+	FormerAddresses *cowtree.Tree[FormerAddress] // by HostOf; empty below feature.Nodes
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new

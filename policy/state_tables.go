@@ -79,6 +79,7 @@ var Tables = func() (list []Table) {
 		table[feed.Retraction]{'6', 63, func(s *State) **cowtree.Tree[feed.Retraction] { return &s.Retractions }},
 		table[NameLoss]{'0', 64, func(s *State) **cowtree.Tree[NameLoss] { return &s.NameLosses }},
 		table[int64]{'^', 65, func(s *State) **cowtree.Tree[int64] { return &s.Undrains }},
+		table[FormerAddress]{'@', 66, func(s *State) **cowtree.Tree[FormerAddress] { return &s.FormerAddresses }},
 	)
 }()
 

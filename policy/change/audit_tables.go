@@ -51,7 +51,7 @@ var nonConfigTables = []auditTable{
 	treeTable("switch/", func(s *policy.State) *cowtree.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
 	signingTable,
 	treeTable("token/", func(s *policy.State) *cowtree.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any {
-		t.Hash = nil
+		t.Hash, t.UsedAt = nil, 0
 		return t
 	}),
 	tsigTable,

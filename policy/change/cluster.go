@@ -96,6 +96,7 @@ func (b PutMember) apply(tx *txn) error {
 	}
 
 	tx.Members.Set(b.ID, b.Member)
+	tx.retireAddresses(tx.base)
 	return nil
 }
 
@@ -108,6 +109,8 @@ func (b DeleteMember) apply(tx *txn) error {
 	if !tx.Members.Delete(b.ID) {
 		return apierr.Errorf(apierr.NotFound, "there is no member with id %q", b.ID)
 	}
+
 	tx.Removed.Set(b.ID, tx.Clock)
+	tx.retireAddresses(tx.base)
 	return nil
 }

@@ -44,6 +44,7 @@ func (b RecoverCluster) apply(tx *txn) error {
 	}
 
 	tx.Members.Set(b.Member.ID, b.Member)
+	tx.retireAddresses(tx.base)
 	tx.Epoch++
 	tx.Revision += lostRevisions
 	tx.outcome.Revision = tx.Revision

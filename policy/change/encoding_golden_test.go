@@ -135,6 +135,8 @@ func sampleChanges(t testingT) []Change {
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
 		with(&NoteStepDown{"ns2"}),
+		with(&TouchToken{"0a1b2c3d"}),
+		with(&KeepAddress{"192.0.2.53"}),
 		with(&NoteTrial{}),
 		with(&StartOutage{[]string{"region/us"}, units.Duration(time.Minute), units.Duration(time.Second), true}),
 		with(&DetectOutage{"d17", []string{"endpoint/us/a"}}),
@@ -397,6 +399,8 @@ func TestStateGolden(t *testing.T) {
 	states["state-losses"] = lossesState()
 	states["state-undrains"] = policy.NewState()
 	states["state-undrains"].Undrains.Set("region/us", 1)
+	states["state-former"] = policy.NewState()
+	states["state-former"].FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Node: "ns3", Kind: policy.FormerAdvertised})
 	seen := map[byte]bool{}
 	for _, table := range tables {
 		empty := true

@@ -130,6 +130,8 @@ var kinds = []kind{
 	{"drill.outage", 1, func() Body { return new(StartOutage) }},             // from feature.Outages
 	{"drill.detect", 1, func() Body { return new(DetectOutage) }},            // likewise
 	{"drill.judge", 1, func() Body { return new(JudgeDrill) }},               // likewise
+	{"token.touch", 1, func() Body { return new(TouchToken) }},               // from feature.Nodes
+	{"address.keep", 1, func() Body { return new(KeepAddress) }},             // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }

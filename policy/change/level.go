@@ -130,6 +130,9 @@ func requiredLevel(b Body) (level int) {
 		DeleteSession, *DeleteSession:
 		return feature.Review
 	case PutOIDC:
+		if b.OIDC != nil && b.OIDC.TrustEmailWithoutUserInfo {
+			return feature.Nodes
+		}
 		if b.OIDC != nil && b.OIDC.TrustEmail {
 			return feature.Restore
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // PutSession starts a login session at the change's clock, and deletes expired sessions.
@@ -28,6 +29,10 @@ func (b PutSession) apply(tx *txn) error {
 	}
 
 	tx.endSessions(func(s policy.Session) bool { return s.ExpiresAt(0) <= tx.Clock })
+	if tx.Feature >= feature.Nodes && tx.Sessions.Len() >= policy.MaxSessions { // those of expired tokens make room
+		tx.endSessions(func(s policy.Session) bool { return tx.CheckSession(s) != nil })
+	}
+
 	var mine []policy.Session
 	for _, o := range tx.Sessions.All {
 		if o.Actor() == s.Actor() {

@@ -115,6 +115,7 @@ func (b Restore) apply(tx *txn) error {
 		return err
 	}
 
+	tx.restoreFormerAddresses(from)
 	tx.mergeSerials(from, from.Cluster.ID != tx.Cluster.ID)
 	if err := tx.checkSafety(before); err != nil {
 		return err
@@ -239,6 +240,8 @@ func (tx *txn) restoreAccess(from *policy.State) error {
 		tx.Cluster.OIDC = o
 		tx.endSessions(func(s policy.Session) bool { return s.Subject != "" && s.Actor() != tx.change.Actor })
 	}
+
+	tx.evictExpiredTokens(policy.MaxTokens)
 	if tx.Tokens.Len() > policy.MaxTokens || tx.Users.Len() > policy.MaxUsers {
 		return apierr.Errorf(apierr.Conflict, "restoring would leave %d tokens and %d users, but the limits are %d and %d; revoke some first", tx.Tokens.Len(), tx.Users.Len(), policy.MaxTokens, policy.MaxUsers)
 	}

@@ -1,10 +1,13 @@
 package change
 
 import (
+	"cmp"
 	"crypto/sha256"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -50,6 +53,7 @@ func (b PutToken) apply(tx *txn) error {
 	}
 
 	tx.pruneTokens()
+	tx.evictExpiredTokens(policy.MaxTokens - 1)
 	if tx.Tokens.Len() >= policy.MaxTokens {
 		return apierr.Errorf(apierr.Conflict, "the limit of %d tokens is reached; revoke some", policy.MaxTokens)
 	}
@@ -79,6 +83,46 @@ func (tx *txn) pruneTokens() {
 		tx.Tokens.Delete(id)
 		tx.setJoinKey(id, nil)
 	}
+}
+
+// evictExpiredTokens deletes expired tokens, the earliest first, until at most limit tokens remain.
+func (tx *txn) evictExpiredTokens(limit int) {
+	excess := tx.Tokens.Len() - limit
+	if excess <= 0 || tx.Feature < feature.Nodes {
+		return
+	}
+
+	var expired []policy.Token
+	for _, t := range tx.Tokens.All {
+		if t.Expired(tx.Clock) {
+			expired = append(expired, t)
+		}
+	}
+
+	slices.SortStableFunc(expired, func(a, b policy.Token) int { return cmp.Compare(a.ExpiresAt, b.ExpiresAt) })
+	for _, t := range expired[:min(excess, len(expired))] {
+		tx.Tokens.Delete(t.ID)
+		tx.setJoinKey(t.ID, nil)
+	}
+}
+
+// TouchToken records that a token is in use. Nodes propose it when [policy.Token.UseIsNews] says so.
+type TouchToken struct {
+	ID string `json:"id"`
+}
+
+func (TouchToken) level() int { return feature.Nodes }
+
+func (b TouchToken) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+
+	if t, ok := tx.Tokens.Get(b.ID); ok {
+		t.UsedAt = tx.Clock
+		tx.Tokens.Set(t.ID, t)
+	}
+	return nil
 }
 
 // setJoinKey sets a token's join key, or deletes it if key is nil. It copies the map, which earlier states share.

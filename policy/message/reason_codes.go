@@ -24,6 +24,7 @@ const (
 	NamesLost           = "names-lost"           // names stop resolving; on a problem, a maxRemoved rule is broken
 	NameserversReplaced = "nameservers-replaced" // a zone keeps none of its NS records
 	DanglingRecords     = "dangling-records"     // in a preview: records are left pointing at nothing
+	NamesReduced        = "names-reduced"        // in a preview: names lose an address family, or a delegation hides them
 
 	OutcomeUnknown = "outcome-unknown" // a write may or may not have been applied
 	SlowLeader     = "slow-leader"     // there is a leader, but a write did not reach it in time

@@ -57,7 +57,7 @@ func (m *Manager) abandonID(ctx context.Context, why string) error {
 
 // replacedLabelPrefix followed by a new ID is the label of a member that is rejoining under that ID. This frees its
 // label, while its old certificate stays valid in case it has to ask again.
-const replacedLabelPrefix = "left-for-"
+const replacedLabelPrefix = change.ReplacedLabelPrefix
 
 // HandleRejoin serves the request of the member from to join again under a new ID.
 func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
