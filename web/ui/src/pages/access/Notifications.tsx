@@ -11,6 +11,7 @@ import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { withOwners } from '../../shared/ManagedBy'
+import { Older, useNewest } from '../../shared/Older'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { type State, StatusBadge } from '../../shared/Status'
@@ -26,7 +27,8 @@ const how: Record<Delivery['status'], [State, string]> = { delivered: ['up', 'de
 
 export default function Notifications() {
   const list = useQuery({ ...get('/notifications'), refetchInterval: 10_000 })
-  const deliveries = useQuery({ ...get('/notifications/deliveries'), refetchInterval: 10_000 })
+  const { limit, showAll } = useNewest()
+  const deliveries = useQuery({ ...get('/notifications/deliveries', { params: { query: { limit } } }), placeholderData: (old) => old, refetchInterval: 10_000 })
   const columns = useMemo<Column<Status>[]>(() => [
     { key: 'name', title: 'Receiver', width: 'minmax(130px, 1fr)', sort: (r) => r.name, cell: (r) => <b className="mono">{r.name}</b> },
     { key: 'kind', title: 'Kind', width: '120px', sort: (r) => r.kind, cell: (r) => r.kind },
@@ -42,7 +44,10 @@ export default function Notifications() {
           ? <EmptyState title="No receivers yet" command="meridian notify add pagerduty" action={<ReceiverForm />}>Meridian can alert you to events such as outages and drains. Alerts can go to PagerDuty, email, Slack, Teams, Discord, Alertmanager or a webhook. Each destination is called a receiver, and you choose which alerts it gets. In YAML, receivers are listed under <span className="mono">notifications</span>.</EmptyState>
           : <DataTable label="Receivers" rows={body.items} columns={withOwners(columns, body.items)} id={(r) => r.name} sortBy={{ key: 'name' }} tools={<><ReceiverForm /><CopyAs curl={{ path: '/notifications' }} cli="notify list" json={body} /></>} />}
       </Loaded>
-      <Panel title="Deliveries" note="the last 500 notifications that the current leader sent, newest first"><Loaded of={deliveries}>{({ body }) => <Deliveries items={body.items} />}</Loaded></Panel>
+      <Panel title="Deliveries" note="the latest notifications that the current leader sent, newest first">
+        <Loaded of={deliveries}>{({ body }) => <Deliveries items={body.items} />}</Loaded>
+        <Older what="deliveries" more={deliveries.data?.body.more} show={showAll} />
+      </Panel>
     </Page>
   )
 }

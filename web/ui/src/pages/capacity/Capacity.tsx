@@ -4,6 +4,7 @@ import { getRouteApi } from '@tanstack/react-router'
 import { useRef } from 'react'
 
 import type { Schemas } from '../../api/client'
+import { openDrafts } from '../../api/lists'
 import { get } from '../../api/queries'
 import { DrainOrLift } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
@@ -146,10 +147,7 @@ export default function Capacity() {
     refetchInterval: 10_000,
   })
   const regions = useQuery(get('/regions')).data?.body.items ?? []
-  const drafts =
-    useQuery(get('/drafts'))
-      .data?.body.items.filter((d) => d.state === 'open')
-      .map((d) => d.id) ?? []
+  const drafts = useQuery(openDrafts).data?.body.items.map((d) => d.id) ?? []
   const assumptions = new Set([
     ...(assume ?? []),
     ...regions.flatMap((r) => ['down', 'drain', 'up'].map((verb) => `${verb}:region/${r.name}`)),

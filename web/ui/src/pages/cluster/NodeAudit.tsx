@@ -6,6 +6,7 @@ import { useSession } from '../../api/guard'
 import { get } from '../../api/queries'
 import { Actor } from '../../shared/Actor'
 import { type Column, DataTable } from '../../shared/DataTable'
+import { Older, useNewest } from '../../shared/Older'
 import { Loaded } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
@@ -25,12 +26,14 @@ const columns: Column<Act>[] = [
 /** What the node that is asked has on record alone. */
 export function NodeAudit() {
   const admin = useSession().data?.body.role === 'admin'
-  const q = useQuery({ ...get('/audit/node'), enabled: admin, retry: false })
+  const { limit, showAll } = useNewest()
+  const q = useQuery({ ...get('/audit/node', { params: { query: { limit } } }), placeholderData: (old) => old, enabled: admin, retry: false })
   if (!admin) return null
   return (
     <Panel title="Local audit log" note="refused requests, emergency (break-glass) actions and local backups on this node">
       <Loaded of={q}>{({ body }) => body.items.length === 0 ? <Text size="sm" c="dimmed">This node has recorded no refused requests and no emergency actions.</Text>
         : <DataTable label="Local audit log" rows={body.items.map((a, i) => ({ ...a, i }))} columns={columns} id={(a) => String(a.i)} height="360px" />}</Loaded>
+      <Older what="entries" more={q.data?.body.more} show={showAll} />
     </Panel>
   )
 }

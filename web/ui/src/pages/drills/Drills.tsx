@@ -3,6 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 import { useMemo } from 'react'
 
+import { runningDrills } from '../../api/lists'
 import { get } from '../../api/queries'
 import { actorText } from '../../shared/Actor'
 import { CopyAs } from '../../shared/CopyAs'
@@ -10,25 +11,27 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { withOwners } from '../../shared/ManagedBy'
+import { Older, useNewest } from '../../shared/Older'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time, parseDuration } from '../../shared/Time'
 import { EditLink } from '../edit/EditLink'
 import { RunningNow } from './Clock'
+import { reportsQuery, runsQuery, trendQuery } from './history'
 import { Recovery, Result, recoveryOf } from './Result'
 import { Trend } from './Trend'
 import { type Drill, type Plan, type Report, planText, scheduleText, trend } from './words'
 
 const route = getRouteApi('/app/drills')
 
-interface PlanRow { plan: Plan; last?: Drill; report?: Report }
+interface PlanRow { plan: Plan; known: boolean; last?: Drill; report?: Report }
 interface Past { id: string; title: string; plan?: string; targets: string; phase: string; code?: string; at?: string; achieved?: string; atLeast?: boolean; except?: string[]; rto?: string; met?: boolean; report: boolean; practice?: boolean; actor?: string }
 
 const plans: Column<PlanRow>[] = [
   { key: 'name', title: 'Plan', width: 'minmax(130px, 1fr)', sort: (r) => r.plan.name, text: (r) => `${r.plan.name} ${r.plan.title ?? ''}`, cell: (r) => <Go to="/drills/plans/$name" params={{ name: r.plan.name }} fw={600} className="mono">{r.plan.name}</Go> },
   { key: 'what', title: 'Scenario', width: 'minmax(180px, 2fr)', text: (r) => planText(r.plan), cell: (r) => <span title={r.plan.title}>{planText(r.plan)}{r.plan.practice && <Text span size="xs" c="dimmed"> practice only</Text>}</span> },
   { key: 'when', title: 'Schedule', width: 'minmax(130px, 1.1fr)', sort: (r) => r.plan.schedule?.cron ?? '', cell: (r) => r.plan.schedule ? scheduleText(r.plan.schedule.cron) : <Text span size="sm" c="dimmed">on demand</Text> },
-  { key: 'last', title: 'Last run', width: 'minmax(240px, 1.3fr)', cell: (r) => r.last ? <Group gap="0 8px" align="baseline" display="inline-flex"><Result phase={r.last.phase} met={r.report?.drill === r.last.id ? r.report.met : undefined} practice={r.last.practice} /><Go to="/drills/$id" params={{ id: r.last.id }} size="xs"><Time at={r.last.startedAt ?? r.last.createdAt} /></Go></Group> : <Text span size="sm" c="dimmed">never</Text> },
+  { key: 'last', title: 'Last run', width: 'minmax(240px, 1.3fr)', cell: (r) => r.last ? <Group gap="0 8px" align="baseline" display="inline-flex"><Result phase={r.last.phase} met={r.report?.drill === r.last.id ? r.report.met : undefined} practice={r.last.practice} /><Go to="/drills/$id" params={{ id: r.last.id }} size="xs"><Time at={r.last.startedAt ?? r.last.createdAt} /></Go></Group> : r.known && <Text span size="sm" c="dimmed">never</Text> },
   { key: 'rto', title: 'Recovery', width: '210px', align: 'right', cell: (r) => <Recovery achieved={r.report?.achieved} rto={r.report ? r.report.rto : r.plan.rto} met={r.report?.met} /> },
   { key: 'edit', title: '', width: '56px', align: 'right', cell: (r) => <Go to="/edit/$kind/$name" params={{ kind: 'drill-plan', name: r.plan.name }} aria-label={`Edit ${r.plan.name}`}>Edit</Go> },
 ]
@@ -46,22 +49,27 @@ export default function Drills() {
   const { q, plan } = route.useSearch()
   const navigate = route.useNavigate()
   const planned = useQuery(get('/drill-plans'))
-  const drills = useQuery(get('/drills'))
-  const reports = useQuery(get('/reports'))
+  const { limit, showAll } = useNewest(q)
+  const drills = useQuery({ ...runsQuery({ plan, limit }), placeholderData: (old) => old })
+  const reports = useQuery({ ...reportsQuery({ plan, limit }), placeholderData: (old) => old })
+  const lastRuns = useQuery(runsQuery({ latest: true }))
+  const lastMeasured = useQuery(reportsQuery({ latest: true, measured: true })).data?.body.items
   const runs = drills.data?.body.items
-  const told = useMemo(() => reports.data?.body.items.filter((r) => r.kind === 'drill'), [reports.data])
-  const rows = useMemo<PlanRow[]>(() => (planned.data?.body.items ?? []).map((p) => ({ plan: p, last: runs?.find((d) => d.plan.name === p.name), report: told?.find((r) => r.plan === p.name && r.achieved) })), [planned.data, runs, told])
+  const told = reports.data?.body.items
+  const rows = useMemo<PlanRow[]>(() => (planned.data?.body.items ?? []).map((p) => ({ plan: p, known: !!lastRuns.data, last: lastRuns.data?.body.items.find((d) => d.plan.name === p.name), report: lastMeasured?.find((r) => r.plan === p.name) })), [planned.data, lastRuns.data, lastMeasured])
   const history = useMemo<Past[]>(() => {
     const known = new Set(told?.map((r) => r.id))
     return [
       ...(told ?? []).map((r): Past => ({ id: r.id, title: r.title, plan: r.plan, targets: r.targets.join(', '), phase: r.result, code: r.code, at: r.at.decided ?? r.at.ended, ...recoveryOf(r), report: true, practice: r.practice, actor: actorText(r.actor, r.actorName) })),
       ...(runs ?? []).filter((d) => d.over && !known.has(d.id)).map((d): Past => ({ id: d.id, title: d.plan.title || d.plan.name, plan: d.plan.name, practice: d.practice, targets: (d.plan.evacuate ?? []).join(', '), phase: d.phase, code: d.code, at: d.startedAt ?? d.createdAt, report: false, actor: actorText(d.actor, d.actorName) })),
-    ].filter((r) => !plan || r.plan === plan)
-  }, [told, runs, plan])
-  const going = runs?.filter((d) => !d.over) ?? []
-  const named = [...new Set(told?.flatMap((r) => (r.plan && r.achieved ? [r.plan] : [])))].sort()
+    ].sort((a, b) => Date.parse(b.at ?? '') - Date.parse(a.at ?? ''))
+  }, [told, runs])
+  const more = drills.data?.body.more || reports.data?.body.more
+  const going = useQuery(runningDrills).data?.body.items ?? []
+  const named = [...new Set([...(lastMeasured ?? []), ...(told ?? [])].flatMap((r) => (r.plan && r.achieved ? [r.plan] : [])))].sort()
   const shown = plan ?? named[0]
-  const points = told && shown ? trend(told, shown) : []
+  const measured = useQuery(trendQuery(shown, { limit })).data?.body
+  const points = measured && shown ? trend(measured.items, shown) : []
   const set = (next: { q?: string; plan?: string }) => void navigate({ search: { q, plan, ...next }, replace: true })
   return (
     <Page title="Drills" lead="Rehearse an outage and measure how quickly new connections move to other endpoints."
@@ -76,7 +84,7 @@ export default function Drills() {
         ) : <Panel title="Plans" note={String(body.items.length)}><DataTable label="Drill plans" rows={rows} columns={withOwners(plans, rows, (r) => r.plan)} id={(r) => r.plan.name} sortBy={{ key: 'name' }} height="420px" open={(r) => void navigate({ to: '/drills/plans/$name', params: { name: r.plan.name } })} /></Panel>}
       </Loaded>
       {points.length > 1 && shown && (
-        <Panel title="Recovery over time" note={`${points.length} runs`} actions={named.length > 1 || plan ? <Select size="xs" aria-label="Plan" data={named} value={shown} onChange={(v) => set({ plan: v ?? undefined })} allowDeselect={false} /> : <Text size="xs" className="mono">{shown}</Text>}>
+        <Panel title="Recovery over time" note={`${measured?.more ? 'the last ' : ''}${points.length} runs`} actions={named.length > 1 || plan ? <Select size="xs" aria-label="Plan" data={named} value={shown} onChange={(v) => set({ plan: v ?? undefined })} allowDeselect={false} /> : <Text size="xs" className="mono">{shown}</Text>}>
           <Trend reports={points} />
         </Panel>
       )}
@@ -85,8 +93,9 @@ export default function Drills() {
           <Panel title="History" note={<>Real failovers are under <Go to="/incidents" size="xs" className="underlined">Incidents</Go>.</>}>
             <Stack gap="xs">
               {plan && <Text size="sm">Showing runs of <b className="mono">{plan}</b>. <Anchor component="button" size="sm" onClick={() => set({ plan: undefined })}>Show all</Anchor></Text>}
-              <DataTable label="Past drills" rows={history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}
+              <DataTable label="Past drills" rows={more ? history.slice(0, limit) : history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}
                 open={(r) => void (r.report ? navigate({ to: '/drills/reports/$id', params: { id: r.id } }) : navigate({ to: '/drills/$id', params: { id: r.id } }))} />
+              <Older what="runs" more={more} show={showAll} />
             </Stack>
           </Panel>
         )}

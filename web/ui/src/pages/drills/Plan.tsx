@@ -4,6 +4,7 @@ import { getRouteApi, useNavigate } from '@tanstack/react-router'
 import { useMemo, useState } from 'react'
 
 import { type Got, write } from '../../api/client'
+import { runningDrills } from '../../api/lists'
 import { get, useWrite } from '../../api/queries'
 import { actorText } from '../../shared/Actor'
 import { ConfirmAction } from '../../shared/ConfirmAction'
@@ -19,6 +20,7 @@ import { Waiting } from '../../shared/Waiting'
 import { EditLink } from '../edit/EditLink'
 import { RunningNow } from './Clock'
 import css from './Drills.module.css'
+import { runsQuery, trendQuery } from './history'
 import { Preview } from './Preview'
 import { Result } from './Result'
 import { Checks, Steps } from './Steps'
@@ -42,10 +44,10 @@ function Shown({ got }: { got: Got<Plan> }) {
   const { service } = route.useSearch()
   const navigate = route.useNavigate()
   const preflight = useQuery({ ...get('/drill-plans/{name}/preflight', { params: { path: { name: plan.name } } }), retry: false, refetchInterval: 15_000 })
-  const runs = useQuery(get('/drills')).data?.body.items
-  const reports = useQuery(get('/reports')).data?.body.items
-  const mine = runs?.filter((d) => d.plan.name === plan.name) ?? []
-  const going = runs?.find((d) => !d.over)
+  const runs = useQuery(runsQuery({ plan: plan.name, limit: 12 })).data?.body
+  const reports = useQuery(trendQuery(plan.name)).data?.body.items
+  const mine = runs?.items ?? []
+  const going = useQuery(runningDrills).data?.body.items[0]
   const of = useMemo(() => (reports ? trend(reports, plan.name) : []), [reports, plan.name])
   const assume = useMemo(() => assumptions(plan), [plan])
   const check = preflight.data?.body
@@ -85,9 +87,9 @@ function Shown({ got }: { got: Got<Plan> }) {
       {assume.length > 0 ? <Preview assume={assume} service={service} set={(s) => void navigate({ search: { service: s }, replace: true })} />
         : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which endpoints are up. DNS answers change only if an endpoint’s state changes as a result.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
-        <div><Panel title="Runs" note={String(mine.length)}>
+        <div><Panel title="Runs" note={runs?.more ? <Go to="/drills" search={{ plan: plan.name }} size="xs" className="underlined">All runs</Go> : String(mine.length)}>
           {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has not run yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
-            <ul className="plainlist">{mine.slice(0, 12).map((d) => (
+            <ul className="plainlist">{mine.map((d) => (
               <li key={d.id} className="change"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Group gap="xs"><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>
           )}

@@ -20,6 +20,7 @@ import { VerdictPanel } from '../../shared/Verdict'
 import { Summary } from '../incidents/Summary'
 import css from './Drills.module.css'
 import { EditPlan, PlanName } from './EditPlan'
+import { trendQuery } from './history'
 import { Outage } from './Outage'
 import { Nodes, Residual } from './ReportParts'
 import { Result } from './Result'
@@ -52,8 +53,8 @@ function Times({ at, drill }: { at: Schemas['ReportTimes']; drill?: string }) {
 }
 
 function Shown({ report }: { report: Report }) {
-  const others = useQuery(get('/reports')).data?.body.items
-  const of = useMemo(() => (others && report.plan ? trend(others, report.plan).filter((r) => r.targets.join() === report.targets.join()) : []), [others, report.plan, report.targets])
+  const others = useQuery(trendQuery(report.plan, { from: report.id })).data?.body
+  const of = useMemo(() => (others && report.plan ? trend(others.items, report.plan).filter((r) => r.targets.join() === report.targets.join()) : []), [others, report.plan, report.targets])
   const at = of.findIndex((r) => r.id === report.id)
   const before = at > 0 ? of[at - 1] : undefined
   const than = compared(report.achieved, before?.achieved)
@@ -67,7 +68,7 @@ function Shown({ report }: { report: Report }) {
         {(!report.outage || report.achieved) && <div><dt>{report.outage ? 'Failover decision to cache expiry' : 'Recovery time (new connections)'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>}
         {!report.outage && <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>}
         {report.met !== undefined && <div><dt>Result</dt><dd><StatusBadge state={report.met ? 'up' : 'degraded'} word={report.met ? 'met' : 'missed'} /></dd></div>}
-        {at >= 0 && <div><dt>Trend</dt><dd>{than && before ? <>{than} (<Go to="/drills/reports/$id" params={{ id: before.id }} className="mono">{before.id}</Go>)</> : 'first measured run'}</dd></div>}
+        {(at > 0 || (at === 0 && !others?.more)) && <div><dt>Trend</dt><dd>{than && before ? <>{than} (<Go to="/drills/reports/$id" params={{ id: before.id }} className="mono">{before.id}</Go>)</> : 'first measured run'}</dd></div>}
         {!report.outage && <div><dt>Plan and run</dt><dd>{report.plan ? <PlanName name={report.plan} /> : report.kind}{report.drill && <> <Go to="/drills/$id" params={{ id: report.drill }} className="mono">{report.drill}</Go></>}</dd></div>}
         {!report.outage && <div><dt>Started by</dt><dd><Actor id={report.actor} name={report.actorName} /></dd></div>}
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
@@ -85,7 +86,7 @@ function Shown({ report }: { report: Report }) {
           {report.residual && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>} note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
           {!report.residual && !report.outage && report.at.closed && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>}><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. Meridian therefore cannot tell whether clients with open connections kept using the endpoints after cached DNS answers expired.</Text></Panel>}
           <PredictedLoads checks={report.checks} />
-          {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan`}><Trend reports={of} /></Panel>}
+          {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan, up to this one`}><Trend reports={of} /></Panel>}
           {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}><Checks checks={report.checks} /></Panel> : null}
         </div>
         <div><Panel title="Timeline"><Notes notes={report.timeline ?? []} /></Panel></div>

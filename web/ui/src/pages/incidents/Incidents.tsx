@@ -7,6 +7,7 @@ import { get } from '../../api/queries'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Go } from '../../shared/Go'
+import { Older, useNewest } from '../../shared/Older'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
@@ -70,13 +71,18 @@ const columns: Column<Report>[] = [
 export default function Incidents() {
   const { q = '' } = route.useSearch()
   const navigate = route.useNavigate()
-  const reports = useQuery({ ...get('/reports'), refetchInterval: 10_000 }) // no event announces a failover's report
-  const rows = useMemo(() => reports.data?.body.items.filter((r) => r.kind !== 'drill') ?? [], [reports.data])
+  const { limit, showAll } = useNewest(q)
+  const reports = useQuery({
+    ...get('/reports', { params: { query: { kind: 'failover', brief: true, limit } } }),
+    placeholderData: (old) => old,
+    refetchInterval: 10_000, // no event announces a failover's report
+  })
+  const rows = useMemo(() => reports.data?.body.items ?? [], [reports.data])
   return (
     <Page
       title="Incidents"
       lead="What is wrong now, and what past failures did to clients."
-      actions={<CopyAs curl={{ path: '/reports' }} json={rows} />}
+      actions={<CopyAs curl={{ path: '/reports?kind=failover' }} json={rows} />}
     >
       <Users />
       <List />
@@ -104,6 +110,7 @@ export default function Incidents() {
             )
           }
         </Loaded>
+        <Older what="failovers" more={reports.data?.body.more} show={showAll} />
       </Panel>
     </Page>
   )

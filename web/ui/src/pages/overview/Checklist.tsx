@@ -61,8 +61,9 @@ export function Checklist() {
   const empty = services?.length === 0
   const delegated = delegation?.state === 'ok'
   const notifies = !!useQuery(get('/notifications')).data?.body.items.length
-  const drilled = !!useQuery(get('/drills')).data?.body.items.some(
-    (d) => d.phase === 'done' && !d.practice && d.achieved,
+  const query = { kind: 'drill', measured: true, brief: true, limit: 20 } as const
+  const drilled = !!useQuery(get('/reports', { params: { query } })).data?.body.items.some(
+    (r) => r.result === 'done' && !r.practice,
   )
   const finished = !empty && (hidden || (delegated && notifies && drilled))
   useEffect(() => setSettingUp(!finished), [finished])

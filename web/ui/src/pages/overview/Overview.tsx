@@ -6,6 +6,7 @@ import { memo, useCallback, useMemo } from 'react'
 import type { Schemas } from '../../api/client'
 import { useControls } from '../../api/controls'
 import { useCluster } from '../../api/guard'
+import { runningDrills } from '../../api/lists'
 import { get } from '../../api/queries'
 import { groupBy, standing } from '../../api/standing'
 import { Sparkline } from '../../shared/chart'
@@ -46,7 +47,7 @@ export default function Overview() {
   const health = useQuery(get('/pool-health'))
   const controls = useControls()
   const answers = useAnswers()
-  const running = useQuery(get('/drills')).data?.body.items.filter((d) => !d.over) ?? []
+  const running = useQuery(runningDrills).data?.body.items ?? []
   const groups = health.data?.body.items
   const color = useRegionColors((regions.data?.body.items ?? []).map((r) => r.name))
   const shares = useMemo(() => new Map(answers.data?.body.regions.map((r) => [r.region, r.probability])), [answers.data])

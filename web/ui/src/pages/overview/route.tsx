@@ -1,6 +1,7 @@
 import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
 
 import { clusterQuery } from '../../api/guard'
+import { openWindows, runningDrills } from '../../api/lists'
 import { get } from '../../api/queries'
 import { ready } from '../../app/ready'
 import { appRoute } from '../../app/routes'
@@ -13,7 +14,7 @@ const index = createRoute({
   getParentRoute: () => appRoute,
   path: '/',
   validateSearch: (s: Record<string, unknown>): { q?: string; drain?: string; lift?: string } => ({ q: text(s.q), drain: text(s.drain), lift: text(s.lift) }),
-  loader: ready(clusterQuery, ...paths.map((p) => get(p)), answersQuery(), latestQuery),
+  loader: ready(clusterQuery, ...paths.map((p) => get(p)), answersQuery(), runningDrills, openWindows, latestQuery),
   component: lazyRouteComponent(() => import('./Overview')),
 })
 

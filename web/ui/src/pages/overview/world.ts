@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useEffect, useMemo, useRef, useState } from 'react'
 
 import type { Schemas } from '../../api/client'
+import { openWindows } from '../../api/lists'
 import { get } from '../../api/queries'
 import type { Arc, Marker, Shade } from '../../shared/map'
 import { useRegionColors } from '../../shared/map/colors'
@@ -79,7 +80,7 @@ export function movingText(c: Schemas['Control']): string {
 
 /** Arcs from regions that clients are leaving to those that have gained, for as long as resolvers may still hold what was answered before. */
 export function useArcs(answers: Answers | undefined, points: readonly Schemas['RegionPoint'][], regionOf: Map<string, string>): Arc[] {
-  const windows = useQuery(get('/windows')).data?.body.items
+  const windows = useQuery(openWindows).data?.body.items
   const controls = useQuery(get('/controls')).data?.body.items
   const calm = useRef<Map<string, number>>(undefined)
   const [before, setBefore] = useState<Map<string, number>>()

@@ -4,6 +4,7 @@ import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 
 import { serviceName } from '../../api/names'
+import { openDrafts } from '../../api/lists'
 import { get } from '../../api/queries'
 import { ClientSelect } from '../../shared/ClientSelect'
 import { offer } from '../../shared/offer'
@@ -17,7 +18,7 @@ const types = ['A', 'AAAA', 'CNAME', 'HTTPS', 'SVCB', 'MX', 'TXT', 'NS', 'SOA', 
 /** Asks who asks for what, and what is to be taken as given. */
 export function Ask({ asked, set }: { asked: Question & { name: string; client: string }; set: (q: Partial<Question>) => void }) {
   const services = useQuery(get('/services'))
-  const drafts = useQuery(get('/drafts')).data?.body.items.filter((d) => d.state === 'open') ?? []
+  const drafts = useQuery(openDrafts).data?.body.items ?? []
   const names = useMemo(() => [...new Set((services.data?.body.items ?? []).flatMap((s) => [serviceName(s), ...(s.names ?? [])]))].filter((n) => n && !n.startsWith('*')), [services.data])
   const [text, setText] = useState(asked.name)
   const [was, setWas] = useState(asked.name)
