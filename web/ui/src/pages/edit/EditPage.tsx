@@ -23,7 +23,7 @@ import { ServiceForm, newService } from './forms/Service'
 import { TemplateForm } from './forms/Template'
 import { SecondaryZoneForm, ZoneTransferForm } from './forms/Transfers'
 import { listOf, same, valueAt } from './model/json'
-import { idOf, kindOfList, nameOf, newMonitor, nounOf, soleHost } from './model/objects'
+import { idOf, kindOfList, nameOf, newMonitor, nounOf, soleHost, withMonitor } from './model/objects'
 import { OwnerNotice } from './OwnerNotice'
 import type { Subject } from './useEditor'
 
@@ -52,7 +52,8 @@ const forms: Form[] = [
   {
     list: 'pools',
     lead: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
-    start: () => withEndpoint({ pools: [{ name: '' }] }, '/pools/0'),
+    start: (config, _, recommended) =>
+      withMonitor(withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), config, recommended),
     fields: poolForm,
   },
   {

@@ -3,7 +3,7 @@ import { useQuery } from '@tanstack/react-query'
 import { get } from '../../../api/queries'
 import { cloudRegions, placeText } from '../model/cities'
 import { type Json, listOf, objectOf, textOf } from '../model/json'
-import { type Related, kindOfList, nameOf, namesIn, withRelated } from '../model/objects'
+import { type Related, kindOfList, nameOf, namesIn, withMonitor, withRelated } from '../model/objects'
 import { useForm } from './context'
 import { type Common, type Offer, Picker, folded, matching } from './inputs'
 import { usePlaces } from './Location'
@@ -31,7 +31,11 @@ export function Reference({ list, at, set, ...props }: Props & { list: Related |
     )
     if (list === 'templates' || (typed && known[0]?.label === typed)) return known
     const defaults = list === 'monitors' ? recommended : {}
-    const create = (given: Json) => () => edit((d) => withRelated(d, config, list, at, { ...defaults, ...given }))
+    const create = (given: Json) => () =>
+      edit((d) => {
+        const next = withRelated(d, config, list, at, { ...defaults, ...given })
+        return list === 'pools' ? withMonitor(next, config, recommended) : next
+      })
     const places = matching(
       (list === 'regions' ? cities.places : []).map(({ name, label, place }) => ({
         label,

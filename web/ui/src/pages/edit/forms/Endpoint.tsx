@@ -172,7 +172,7 @@ function Row({ pool, index }: { pool: string; index: number }) {
 
 export function withEndpoint(doc: Json, pool: string): Json {
   return withItem(doc, `${pool}/endpoints`, {
-    name: freeName('endpoint', listOf(valueAt(doc, `${pool}/endpoints`)).map(nameOf), true),
+    name: freeName('server', listOf(valueAt(doc, `${pool}/endpoints`)).map(nameOf), true),
   })
 }
 

@@ -3,7 +3,7 @@ import { Field } from '../fields/Fields'
 import { Grid, More, Section } from '../fields/layout'
 import { type Spec, lacks } from '../fields/spec'
 import { type Json, isObject, listOf, valueAt } from '../model/json'
-import { followHostname, nameOf, withRelated } from '../model/objects'
+import { followHostname, nameOf, withMonitor, withRelated } from '../model/objects'
 import { InsideSection, isInsideOnly } from './Inside'
 import { Branch, LastResort, lastResort } from './Steering'
 import { ZoneChoice } from './ZoneChoice'
@@ -66,7 +66,10 @@ export function newService(config: Json, recommended: Json): Json {
   const doc: Json = { services: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }
   if (listOf(config.pools).length > 0) return doc
   if (listOf(config.monitors).length === 0) doc.monitors = [recommended]
-  return [0, 1].reduce((d, i) => withRelated(d, config, 'pools', `${at}/steer/failover/${i}/pool`), doc)
+  return [0, 1].reduce(
+    (d, i) => withMonitor(withRelated(d, config, 'pools', `${at}/steer/failover/${i}/pool`), config, recommended),
+    doc,
+  )
 }
 
 export function ServiceForm() {

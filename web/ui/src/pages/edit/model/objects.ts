@@ -103,13 +103,27 @@ export function withRelated(doc: Json, config: Json, list: Related, at: string, 
   const taken = [...namesIn(config, list), ...namesIn(doc, list)]
   const stem = textOf(given.name) || { pools: stemOf(doc), regions: 'region', monitors: 'health' }[list]
   const name = freeName(stem, taken, list === 'pools' && !given.name)
-  const monitor = valueAt(doc, '/pools/0/monitor') ?? namesIn(doc, 'monitors')[0]
   const object = {
-    pools: { name, ...(monitor ? { monitor } : {}), endpoints: [{ name: 'endpoint-1' }] },
+    pools: { name, endpoints: [{ name: 'server-1' }] },
     regions: { ...given, name },
     monitors: newMonitor(given, name, doc.services ? hostOf(doc) : soleHost(config)),
   }[list]
   return withItem(withValue(doc, at, name), `/${list}`, object)
+}
+
+/**
+ * Gives the document's last pool a monitor: that of the pools beside it, or the cluster's only one, or else a new one.
+ * A choice among the monitors of other services could check the wrong site.
+ */
+export function withMonitor(doc: Json, config: Json, recommended: Json): Json {
+  const at = `/pools/${listOf(doc.pools).length - 1}/monitor`
+  const monitorsOf = (pools: unknown[]) => [...new Set(pools.map((p) => objectOf(p).monitor).filter(Boolean))]
+  const stored = listOf(config.pools)
+  const beside = [...listOf(doc.pools), ...stored.filter((p) => references(doc, 'pools', nameOf(p)).length > 0)]
+  const only = [monitorsOf(stored), namesIn(config, 'monitors')].find((names) => names.length === 1)
+
+  const monitor = monitorsOf(beside)[0] ?? namesIn(doc, 'monitors')[0] ?? only?.[0]
+  return monitor ? withValue(doc, at, monitor) : withRelated(doc, config, 'monitors', at, recommended)
 }
 
 /** Keeps the hosts of new monitors and the suggested pool names in step with the hostname until the user changes them. */
