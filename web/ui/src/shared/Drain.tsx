@@ -1,13 +1,15 @@
 import { type ButtonProps, Text } from '@mantine/core'
-import { useQuery } from '@tanstack/react-query'
+import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type ReactNode, useState } from 'react'
 
-import { read, write } from '../api/client'
+import { type Got, read, write } from '../api/client'
 import { serverTime } from '../api/clock'
-import { drains } from '../api/controls'
+import { type Control, drains } from '../api/controls'
 import { get, useWrite } from '../api/queries'
+import { writeAsSeen } from '../api/seen'
 import { ConfirmAction } from './ConfirmAction'
 import { canRamp, commandOf, durationOf, flags, plainDrain, question, requestOf, verbs } from './controlPlan'
+import { controlPreview } from './controlPreview'
 import { because, shell } from './CopyAs'
 import { targetText } from './kinds'
 import { later } from './later'
@@ -49,7 +51,9 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
   const [rejected, setRejected] = useState(false)
   const controls = useQuery(get('/controls')).data
   const current = () => requestOf(target, plan, serverTime(Date.now()))
-  const make = useWrite((reason: string) => write('post', '/controls', { body: { ...current().request, reason } }, { etag: controls?.etag }), touches)
+  const cache = useQueryClient()
+  const send = (reason: string, etag?: string) => write('post', '/controls', { body: { ...current().request, reason } }, { etag })
+  const make = useWrite((reason: string) => writeAsSeen(controlPreview(cache, [target], controls?.etag), ({ etag }) => send(reason, etag)), touches)
   const { mistakes } = current()
   return (
     <ConfirmAction label={label} title={target ? question(plan.action, target) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
@@ -64,14 +68,21 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
 
 /** Lifts a control, as it is on the screen: if it has changed since, nothing happens. */
 export function LiftAction({ id, what, button }: { id: string; what: string; button?: ButtonProps }) {
-  const [seen, setSeen] = useState<{ etag?: string; gradual: boolean }>()
+  const [seen, setSeen] = useState<Got<Control>>()
   const [plan, setPlan] = useState<LiftPlan>({ override: [] })
   const over = durationOf(plan.over ?? '')
-  const lift = useWrite((reason: string) => write('delete', '/controls/{id}', { params: { path: { id }, query: { over } } } as never, { etag: seen?.etag, reason, override: plan.override }), touches)
+  const reread = async () => {
+    const got = await read('/controls/{id}', { params: { path: { id } } })
+    setSeen(got)
+    return got
+  }
+  const shown = (c: Control) => [c.target, c.action, c.phase === 'returning']
+  const send = (reason: string, etag?: string) => write('delete', '/controls/{id}', { params: { path: { id }, query: { over } } } as never, { etag, reason, override: plan.override })
+  const lift = useWrite((reason: string) => (seen ? writeAsSeen({ seen, reread, shown }, ({ etag }) => send(reason, etag)) : send(reason)), touches)
   const open = () => {
     setPlan({ override: [] })
     lift.reset()
-    read('/controls/{id}', { params: { path: { id } } }).then(({ etag, body }) => setSeen({ etag, gradual: canRamp(body.action) && body.kept !== undefined }), () => undefined)
+    reread().catch(() => undefined)
   }
   return (
     <ConfirmAction label="Lift" title={`Lift ${id}?`} needs="operator" reason="optional" danger={false} button={button} incomplete={plan.over !== undefined && !over}
@@ -81,7 +92,7 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
       })}
       onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
       <Text size="sm">This ends the manual override on <b>{targetText(what)}</b> {plan.over === undefined ? 'immediately' : 'in ten even steps'}. Health checks and any remaining overrides then decide whether the target gets traffic.</Text>
-      <LiftOptions plan={plan} set={setPlan} gradual={!!seen?.gradual} error={lift.error} />
+      <LiftOptions plan={plan} set={setPlan} gradual={!!seen && canRamp(seen.body.action) && seen.body.kept !== undefined} error={lift.error} />
     </ConfirmAction>
   )
 }

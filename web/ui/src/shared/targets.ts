@@ -18,6 +18,7 @@ function poolsByTarget({ regions = [], pools = [] }: Config): Map<string, Set<st
         e.az && `az/${region}/${e.az}`,
         `pool/${pool.name}`,
         `endpoint/${pool.name}/${e.name}`,
+        ...[e.address ?? e.addresses ?? []].flat().map((a) => `address/${a}`),
         ...Object.entries(e.labels ?? {}).map(([key, value]) => `label/${key}=${value}`),
       ]
       for (const target of targets)
@@ -35,10 +36,13 @@ export function targetsOf(config: Config): string[] {
   return order.flatMap((kind) => all.filter((t) => t.startsWith(`${kind}/`)).sort())
 }
 
-/** The services whose answers a control on the target can change. */
-export function servicesAt(config: Config, target: string): string[] {
-  const pools = poolsByTarget(config).get(target)
+/** The services whose answers a control on one of the targets can change. */
+export function servicesAt(config: Config, ...targets: string[]): string[] {
+  const byTarget = poolsByTarget(config)
+  const pools = new Set(targets.flatMap((t) => [...(byTarget.get(t) ?? [])]))
   const templates = new Map(config.templates?.map((t) => [t.name, t.steer]))
-  const uses = (s: Schemas['Service']) => [...poolsOf(s, templates)].some((p) => pools?.has(p))
-  return (config.services ?? []).filter((s) => target === `service/${serviceName(s)}` || uses(s)).map(serviceName)
+  const uses = (s: Schemas['Service']) => [...poolsOf(s, templates)].some((p) => pools.has(p))
+  return (config.services ?? [])
+    .filter((s) => targets.includes(`service/${serviceName(s)}`) || uses(s))
+    .map(serviceName)
 }

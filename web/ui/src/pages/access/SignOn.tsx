@@ -3,9 +3,10 @@ import IconTrash from '@tabler/icons-react/dist/esm/icons/IconTrash.mjs'
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
-import { type Schemas, write } from '../../api/client'
+import { type Schemas, read, write } from '../../api/client'
 import { problemOf } from '../../api/problem'
 import { get, useWrite } from '../../api/queries'
+import { writeAsSeen } from '../../api/seen'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs } from '../../shared/CopyAs'
 import { EmptyState } from '../../shared/EmptyState'
@@ -16,11 +17,12 @@ import { FormButton, roles } from './Form'
 
 type OIDC = Schemas['OIDC']
 const touches = ['/access/oidc', '/session'] as const
+const reread = () => read('/access/oidc')
 
 export default function SignOn() {
   const oidc = useQuery({ ...get('/access/oidc'), retry: false })
   const none = oidc.error && problemOf(oidc.error).status === 404
-  const remove = useWrite((reason: string) => write('delete', '/access/oidc', {} as never, { etag: oidc.data?.etag, reason }), touches)
+  const remove = useWrite((reason: string) => writeAsSeen({ seen: oidc.data!, reread }, ({ etag }) => write('delete', '/access/oidc', {} as never, { etag, reason })), touches)
   if (none) { // what was there before it was ended is still in the query
     return (
       <EmptyState title="No single sign-on" command="meridian oidc set -f oidc.yaml" action={<Edit />}>
@@ -62,7 +64,8 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
   const secrets = useQuery({ ...get('/secrets'), retry: false })
   const names = (secrets.data?.body.items ?? []).map((s) => s.name)
   const row = (i: number, p: Partial<OIDC['roles'][number]>) => set({ roles: v.roles.map((r, j) => (i === j ? { ...r, ...p } : r)) })
-  const save = useWrite((reason: string) => write('put', '/access/oidc', { body: v } as never, { etag, reason }), touches)
+  const send = (reason: string, base?: string) => write('put', '/access/oidc', { body: v } as never, { etag: base, reason })
+  const save = useWrite((reason: string) => (of ? writeAsSeen({ seen: { body: of, etag }, reread }, (base) => send(reason, base.etag)) : send(reason)), touches)
   const missing = !v.issuer || !v.clientID || !v.redirectURL || v.roles.length === 0 || v.roles.some((r) => !(r.group ?? r.email))
   return (
     <FormButton label={of ? 'Edit' : 'Set up'} title="Log in with OpenID Connect" button={of ? undefined : { variant: 'filled' }} missing={missing} save={(reason) => save.mutateAsync(reason)} onOpen={() => setV(of ?? empty())}>

@@ -6,6 +6,7 @@ import { useState } from 'react'
 import { type Schemas, write } from '../../api/client'
 import { problemOf } from '../../api/problem'
 import { useWrite } from '../../api/queries'
+import { writeAsSeen } from '../../api/seen'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { type Copyable, because } from '../../shared/CopyAs'
 import { Effects } from '../../shared/Effect'
@@ -22,19 +23,18 @@ function useRevert(action: 'undo' | 'rollback', revision: number, current?: numb
   const [force, setForce] = useState(false)
   const url = `/revisions/{revision}/${action}` as const
   const path = { revision }
+  const reread = () => write('post', url, { params: { path, query: { dryRun: true } } })
   const plan = useQuery({
     queryKey: ['/revisions', action, revision, current],
     enabled: opened,
     retry: false,
     gcTime: 0,
-    queryFn: () => write('post', url, { params: { path, query: { dryRun: true } } }),
+    queryFn: reread,
   })
   const apply = useWrite(async (reason: string) => {
-    const done = await write(
-      'post',
-      url,
-      { params: { path, query: force ? { force } : {} } },
-      { etag: plan.data?.etag, reason },
+    const shown = (body: unknown) => [(body as Result).changes, (body as Result).more]
+    const done = await writeAsSeen({ seen: plan.data!, reread, shown }, ({ etag }) =>
+      write('post', url, { params: { path, query: force ? { force } : {} } }, { etag, reason }),
     )
     await navigate({ to: '/changes/history/$revision', params: { revision: String((done.body as Result).revision) } })
   }, touches)
