@@ -48,7 +48,7 @@ export default {
     })
     await s.step('the service page shows the drain too', async () => {
       await s.go(page, service, 'www.example.com')
-      const endpoint = page.getByRole('table', { name: 'Endpoints' }).getByRole('row', { name: /web-eu-central/ })
+      const endpoint = page.getByRole('table', { name: 'Servers' }).getByRole('row', { name: /web-eu-central/ })
       await s.sees(endpoint.getByText('drained: CHG-1, kernel upgrade'))
       const [{ createdAt }] = (await s.put('GET', '/controls')).body.items
       assert.equal(Date.parse(await endpoint.locator('time').getAttribute('datetime')), Date.parse(createdAt))

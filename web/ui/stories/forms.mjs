@@ -165,7 +165,8 @@ export default {
         ['region', 'iberia'],
       ]) {
         await s.go(page, `/edit/${kind}/${name}`)
-        await s.confirm(page, 'Delete', { type: kind === 'service' ? name : undefined })
+        const fill = (box) => box.getByLabel('Keep its pools').check()
+        await s.confirm(page, 'Delete', kind === 'service' ? { type: name, fill } : {})
         assert.equal((await s.api('GET', `/${kind}s/${name}`)).status, 404)
       }
     })

@@ -8,7 +8,7 @@ import { stale } from './queries'
 export type LiveEvent = components['schemas']['Event']
 
 const config = ['/config', ...kinds.map((k) => k.path)]
-const seen = ['/status', '/health', '/pool-health', '/explain', '/answers', '/safety', '/windows', '/stats']
+const seen = ['/status', '/health', '/servers', '/pool-health', '/explain', '/answers', '/safety', '/windows', '/stats']
 
 /** What an event of each type makes stale. */
 export const touched: Record<string, readonly string[]> = {

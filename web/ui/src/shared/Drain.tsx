@@ -1,6 +1,6 @@
 import { type ButtonProps, Text } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
-import { type ReactNode, useState } from 'react'
+import { type ReactNode, useMemo, useState } from 'react'
 
 import { type Got, read, write } from '../api/client'
 import { serverTime } from '../api/clock'
@@ -16,6 +16,7 @@ import { later } from './later'
 import type { LiftPlan } from './LiftOptions'
 
 const Outlook = later(() => import('./DrainOutlook'))
+const Shared = later(() => import('./DrainShared'))
 const LiftOptions = later(() => import('./LiftOptions'))
 
 const touches = ['/controls', '/health', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
@@ -50,18 +51,25 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
   const [plan, setPlan] = useState(plainDrain)
   const [rejected, setRejected] = useState(false)
   const controls = useQuery(get('/controls')).data
-  const current = () => requestOf(target, plan, serverTime(Date.now()))
+  const [wider, setWider] = useState<{ of: string; targets?: string[] }>()
+  const server = wider?.of === target ? wider.targets : undefined
+  const targets = useMemo(() => server ?? [target], [server, target])
+  const current = (on = targets[0]!) => requestOf(on, plan, serverTime(Date.now()))
+  const callOf = (reason: string) => targets.length === 1
+    ? { path: '/controls' as const, body: { ...current().request, reason } }
+    : { path: '/changes' as const, body: { reason, changes: targets.map((t) => ({ putControl: current(t).request })) } }
   const cache = useQueryClient()
-  const send = (reason: string, etag?: string) => write('post', '/controls', { body: { ...current().request, reason } }, { etag })
-  const make = useWrite((reason: string) => writeAsSeen(controlPreview(cache, [target], controls?.etag), ({ etag }) => send(reason, etag)), touches)
+  const send = (reason: string, etag?: string) => write('post', callOf(reason).path, { body: callOf(reason).body } as never, { etag })
+  const make = useWrite((reason: string) => writeAsSeen(controlPreview(cache, targets, controls?.etag), ({ etag }) => send(reason, etag)), touches)
   const { mistakes } = current()
   return (
-    <ConfirmAction label={label} title={target ? question(plan.action, target) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
+    <ConfirmAction label={label} title={target ? question(plan.action, server?.length === 1 ? server[0]! : target) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
       refused={refused} incomplete={!target || rejected || Object.keys(mistakes).length > 0} run={(reason) => make.mutateAsync(reason)}
-      does={(reason) => ({ curl: { method: 'POST', path: '/controls', body: { ...current().request, reason } }, cli: commandOf(current().request, reason) })}
-      onOpen={() => { setPlan(plainDrain); setRejected(false); onOpen?.() }}>
+      does={(reason) => ({ curl: { method: 'POST', ...callOf(reason) }, cli: targets.length === 1 ? commandOf(current().request, reason) : undefined })}
+      onOpen={() => { setPlan(plainDrain); setRejected(false); setWider(undefined); onOpen?.() }}>
       {children}
-      {target && <Outlook {...{ target, service, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
+      {target.startsWith('endpoint/') && <Shared endpoint={target} widened={!!server} widen={(to) => setWider({ of: target, targets: to })} />}
+      {target && <Outlook {...{ targets, service, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
     </ConfirmAction>
   )
 }

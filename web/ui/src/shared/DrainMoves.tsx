@@ -17,20 +17,20 @@ import { servicesAt } from './targets'
 const most = 3 // services, and destinations of each
 
 interface Props {
-  target: string
+  targets: string[]
   first?: string
-  assume: string
+  assume: string[]
 }
 
 /** One line for each service whose clients a control would move. A line opens to show the countries. */
-export function DrainMoves({ target, first, assume }: Props) {
+export function DrainMoves({ targets, first, assume }: Props) {
   const config = useQuery(get('/config'))
   const body = config.data?.body
   const services = useMemo(() => {
-    const names = new Set(servicesAt(body ?? {}, target))
+    const names = new Set(servicesAt(body ?? {}, ...targets))
     const found = body?.services?.filter((s) => names.has(serviceName(s))) ?? []
     return found.sort((a, b) => Number(serviceName(b) === first) - Number(serviceName(a) === first))
-  }, [body, target, first])
+  }, [body, targets, first])
   if (!body) return config.error ? <ErrorBox error={config.error} /> : <Skeleton height={20} />
   if (services.length === 0)
     return (
@@ -62,9 +62,9 @@ export function DrainMoves({ target, first, assume }: Props) {
   )
 }
 
-function Line({ service, assume, inside }: { service: string; assume: string; inside?: true }) {
+function Line({ service, assume, inside }: { service: string; assume: string[]; inside?: true }) {
   const answers = useQuery({
-    ...get('/answers', { params: { query: { service, assume: [assume], inside } } }),
+    ...get('/answers', { params: { query: { service, assume, inside } } }),
     retry: false,
   })
   const regions = groupBy(useQuery(get('/pool-health')).data?.body.items ?? [], (g) => g.region)

@@ -7,7 +7,7 @@ import { type Schemas, write } from '../api/client'
 import { serverTime } from '../api/clock'
 import { problemOf } from '../api/problem'
 import { ControlOptions, type OptionProps } from './ControlOptions'
-import { type ControlPlan, requestOf } from './controlPlan'
+import { type ControlPlan, type Request, requestOf } from './controlPlan'
 import { DrainMoves } from './DrainMoves'
 import { ErrorBox } from './ErrorBox'
 import { LoadLines, besidesLoads } from './LoadBars'
@@ -16,7 +16,7 @@ import { Points } from './Points'
 import { useNow } from './Time'
 
 interface Props extends OptionProps {
-  target: string
+  targets: string[]
   service?: string
   setRejected: (rejected: boolean) => void
 }
@@ -32,28 +32,37 @@ function explanation({ action, start, pace }: ControlPlan): string {
   }[action]
 }
 
+async function rehearse(request: Request) {
+  const { body } = await write('post', '/controls', {
+    params: { query: { dryRun: true } },
+    body: { ...request, reason: 'rehearsal' },
+  })
+  return body as Schemas['ControlRehearsal']
+}
+
 /** A dry run of the control, shortly after the last keystroke. `rejected` is never about earlier input. */
-function useRehearsal(target: string, plan: ControlPlan) {
+function useRehearsal(targets: string[], plan: ControlPlan) {
   const [settled] = useDebouncedValue(plan, 300)
-  const { request, mistakes } = requestOf(target, settled, serverTime(useNow()))
+  const { request, mistakes } = requestOf(targets[0]!, settled, serverTime(useNow()))
   const valid = Object.keys(mistakes).length === 0
   const { data, error } = useQuery({
-    queryKey: ['/controls', 'rehearsal', target, settled],
+    queryKey: ['/controls', 'rehearsal', targets, settled],
     enabled: valid,
     retry: false,
     gcTime: 0,
     placeholderData: (old) => old,
-    queryFn: async () =>
-      (
-        await write('post', '/controls', {
-          params: { query: { dryRun: true } },
-          body: { ...request, reason: 'rehearsal' },
-        })
-      ).body as Schemas['ControlRehearsal'],
+    queryFn: async () => {
+      const all = await Promise.all(targets.map((target) => rehearse({ ...request, target })))
+      return {
+        warnings: [...new Set(all.flatMap((r) => r.warnings))],
+        outages: [...new Set(all.flatMap((r) => r.outages ?? []))],
+        capacity: all.length === 1 ? all[0]?.capacity : undefined, // each forecast knows only its own control
+      }
+    },
   })
   const assume = mistakes.share
     ? undefined
-    : `${request.action}:${target}${request.share === undefined ? '' : `=${request.share}`}`
+    : targets.map((target) => `${request.action}:${target}${request.share === undefined ? '' : `=${request.share}`}`)
   return {
     result: valid && !error ? data : undefined,
     error,
@@ -63,8 +72,8 @@ function useRehearsal(target: string, plan: ControlPlan) {
 }
 
 /** The options of a control, the clients that it would move, and the loads and warnings that would result. */
-export default function DrainOutlook({ target, service, plan, change, mistakes, setRejected }: Props) {
-  const { result, error, assume, rejected } = useRehearsal(target, plan)
+export default function DrainOutlook({ targets, service, plan, change, mistakes, setRejected }: Props) {
+  const { result, error, assume, rejected } = useRehearsal(targets, plan)
   useEffect(() => setRejected(rejected), [rejected, setRejected])
   const outages = result?.outages ?? []
   const forecast = result?.capacity
@@ -82,7 +91,7 @@ export default function DrainOutlook({ target, service, plan, change, mistakes, 
         </Alert>
       )}
       <Text size="sm">{explanation(plan)}</Text>
-      {assume && <DrainMoves target={target} first={service} assume={assume} />}
+      {assume && <DrainMoves targets={targets} first={service} assume={assume} />}
       {forecast && <LoadLines forecast={forecast} />}
       {warnings.length > 0 && (
         <Alert color="yellow" variant="light" p="xs" aria-label="Warnings">

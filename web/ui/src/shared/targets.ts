@@ -46,3 +46,15 @@ export function servicesAt(config: Config, ...targets: string[]): string[] {
     .filter((s) => targets.includes(`service/${serviceName(s)}`) || uses(s))
     .map(serviceName)
 }
+
+/**
+ * The targets that cover a server in every pool, given the endpoints that have each of its addresses.
+ * A control cannot name a hostname, so that takes one for each endpoint.
+ */
+export function serverTargets(addresses: string[], endpoints: string[][]): string[] {
+  return addresses.flatMap((address, i) => {
+    const earlier = new Set(endpoints.slice(0, i).flat())
+    const further = endpoints[i]?.filter((id) => !earlier.has(id)) ?? []
+    return further.length > 0 && /^[\d.]+$|:/.test(address) ? `address/${address}` : further
+  })
+}

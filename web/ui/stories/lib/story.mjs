@@ -68,6 +68,7 @@ export class Story {
     page.on('dialog', (d) => { this.find(`a dialog opened: ${d.message()}`); void d.dismiss() })
     page.on('response', (r) => {
       const url = new URL(r.url())
+      if (r.request().method() === 'GET' && /^\/api\/v1\/(windows|drills|reports)$/.test(url.pathname + url.search)) this.find(`${new URL(page.url()).pathname} loads all of ${url.pathname}`)
       if (r.status() >= 500 && r.status() !== 503 || r.status() === 404 && !url.pathname.startsWith('/api/')) this.find(`${r.request().method()} ${url.pathname}: ${r.status()}`)
     })
     this.pages.push(page)

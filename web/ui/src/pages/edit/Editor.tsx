@@ -7,6 +7,7 @@ import { get } from '../../api/queries'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { Loaded } from '../../shared/Page'
 import { Waiting } from '../../shared/Waiting'
+import { DeleteService, Dialogs, EditButton } from '../services/edits/Dialogs'
 import { DeleteObject } from './DeleteObject'
 import './edit.css'
 import { FormContext } from './fields/context'
@@ -120,7 +121,14 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
             <p className="edit-note from-sm">Not saved yet. This browser remembers your edits if you leave the page.</p>
           )}
           <Group gap="xs" ml="auto">
-            {kind && name && work.base && afterDelete && (
+            {kind?.name === 'service' && name && (
+              <Dialogs>
+                <EditButton dialog={(close) => <DeleteService service={name} close={close} done={editor.forget} />}>
+                  Delete
+                </EditButton>
+              </Dialogs>
+            )}
+            {kind && kind.name !== 'service' && name && work.base && afterDelete && (
               <DeleteObject
                 kind={kind}
                 name={name}
@@ -132,7 +140,11 @@ function Ready({ current, children, preview, saveLabel, afterDelete, ...subject 
             {editor.dirty && (
               <CopyAs
                 json={editor.doc}
-                cli={`${proposal ? `draft create --title ${shell(title)}` : 'apply'} -f - <<< ${shell(JSON.stringify(editor.doc))}`}
+                cli={
+                  editor.readdress.parts.length > 0
+                    ? undefined
+                    : `${proposal ? `draft create --title ${shell(title)}` : 'apply'} -f - <<< ${shell(JSON.stringify(editor.doc))}`
+                }
                 curl={{
                   method: 'POST',
                   path: proposal ? '/drafts' : '/changes',
@@ -239,6 +251,6 @@ function Outlook({ editor, effects }: { editor: EditorState; effects: boolean })
   }
   if (missing.length > 0) return note(`Still to fill in: ${missing.join(', ').toLowerCase()}.`)
   if (!editor.dirty) return note('As you edit, this shows what will change and which clients will move.')
-  const advice = editor.suggestion.service ?? editor.suggestion.zone
+  const advice = editor.suggestion.service ?? editor.suggestion.zone ?? editor.readdress.advice
   return plan.result ? <PlanPreview result={plan.result} effects={effects} advice={advice} /> : <Waiting lines={3} />
 }

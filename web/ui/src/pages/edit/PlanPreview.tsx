@@ -49,11 +49,12 @@ function FirstAnswers({ effect, byPlace }: { effect: Schemas['Effect']; byPlace:
 interface Props {
   result: Schemas['ConfigResult']
   effects: boolean
+  folded?: boolean // the changed fields are behind a click
   advice?: { notes?: string[]; warnings: string[] } // about the objects that the node has suggested
 }
 
 /** What saving would do: who moves, what is created, and what changes. */
-export function PlanPreview({ result, effects: showEffects, advice }: Props) {
+export function PlanPreview({ result, effects: showEffects, advice, folded }: Props) {
   const { changes = [], effects = [] } = result
   const created = changes.filter((e) => e.op === 'add' && !e.field)
   const edits = changes.filter((e) => !created.some((c) => c.object === e.object))
@@ -74,6 +75,7 @@ export function PlanPreview({ result, effects: showEffects, advice }: Props) {
   const byPlace = created.some((e) => /"(nearest|latency|geo|template)":/.test(e.new ?? ''))
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
   const rechecked = edits.some((e) => e.object.startsWith('monitor/') || /(^|\.)(monitor|probe)/.test(e.field ?? ''))
+  const diff = <Diff edits={edits} more={result.more} />
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
     <Stack gap="sm">
@@ -117,7 +119,15 @@ export function PlanPreview({ result, effects: showEffects, advice }: Props) {
           </ul>
         </div>
       )}
-      {edits.length > 0 && <Diff edits={edits} more={result.more} />}
+      {edits.length > 0 &&
+        (folded ? (
+          <details className="reasons">
+            <summary>Changes to the configuration</summary>
+            {diff}
+          </details>
+        ) : (
+          diff
+        ))}
     </Stack>
   )
 }

@@ -3,6 +3,7 @@ import { useHotkeys } from '@mantine/hooks'
 import { useState } from 'react'
 
 import { Guarded } from '../../shared/Guarded'
+import { SharedAddress } from '../../shared/SharedAddress'
 import { TrialAlert } from './TrialAlert'
 import type { EditorState } from './useEditor'
 
@@ -36,6 +37,11 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
   )
   return (
     <section className="panel edit-section" aria-label="Save">
+      <SharedAddress
+        {...editor.readdress.sharing}
+        offer="Change the address in every service"
+        include={(everywhere) => set({ everywhere })}
+      />
       {rule && (
         <Text size="sm">
           Review rule <b className="mono">{rule}</b> requires approval, so this change is saved as a draft.

@@ -2,6 +2,7 @@ import { Alert } from '@mantine/core'
 import { useLocation } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
+import { Advice } from '../../shared/Advice'
 import { Go } from '../../shared/Go'
 import { ProviderSteps } from '../zones/ProviderSteps'
 
@@ -12,6 +13,7 @@ declare module '@tanstack/react-router' {
       revision: number
       unpublished: string[]
       trial?: string
+      notes?: string[]
       steps?: Schemas['ProviderStep'][]
       zone?: string
     }
@@ -36,6 +38,9 @@ export function Saved() {
       </Go>
       .{late && ` These nodes did not confirm it in time: ${late}.`}
       {saved.trial && ` ${saved.trial}.`}
+      {saved.notes?.map((note) => (
+        <Advice key={note} text={note} />
+      ))}
       {saved.steps && <ProviderSteps steps={saved.steps} zone={saved.zone} />}
     </Alert>
   )

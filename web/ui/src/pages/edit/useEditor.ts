@@ -4,7 +4,6 @@ import { useMemo, useState } from 'react'
 
 import { newKey, write } from '../../api/client'
 import { useWhyNot } from '../../api/guard'
-import { kinds } from '../../api/kinds.gen'
 import { problemOf } from '../../api/problem'
 import { stale } from '../../api/queries'
 import type { FormState } from './fields/context'
@@ -25,6 +24,8 @@ import { emptyOutline, pointIntoOutline } from './model/outline'
 import { locate, readText, writeText } from './model/text'
 import { type Objection, tryChecks } from './trial'
 import { usePlan } from './usePlan'
+import { configPaths } from './paths'
+import { useReaddress } from './useReaddress'
 import { useSlots } from './useSlots'
 import { useSuggestion } from './useSuggestion'
 import { type Work, useWork } from './useWork'
@@ -47,22 +48,6 @@ export interface Current {
   stored?: Base
   deleted: boolean
 }
-
-export const configPaths = [
-  '/config',
-  '/zones',
-  '/drafts',
-  '/revisions',
-  '/answers',
-  '/explain',
-  '/health',
-  '/pool-health',
-  '/safety',
-  '/secondary-status',
-  '/transfers',
-  '/tsig-keys',
-  ...kinds.map((k) => k.path),
-]
 
 export type EditorState = ReturnType<typeof useEditor>
 
@@ -93,6 +78,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
   const suggestion = useSuggestion(newService ? work : undefined, zones, replaceRecords, !saving)
   const { zone } = suggestion
   const doc: Json = suggestion.service?.document ?? work.doc
+  const readdress = useReaddress(work, !saving)
   const syntax = useMemo(
     () => (work.unreadable ? readText(text, kind?.list).issues : []),
     [work.unreadable, text, kind],
@@ -100,11 +86,15 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
   const local = [
     ...syntax,
     ...suggestion.issues,
+    ...readdress.issues,
     ...(kind && !saving && !work.unreadable ? nameIssues(doc, config, base) : []),
   ]
   const removals = asRemovals(doc, base)
-  const complete = outline ? !!suggestion.service : !work.unreadable && !suggestion.pending
-  const plan = usePlan([...asMerge(doc, zone, options), ...removals], dirty && complete && !outdated && !saving)
+  const complete = outline ? !!suggestion.service : !work.unreadable && !suggestion.pending && !readdress.pending
+  const plan = usePlan(
+    [...readdress.parts, ...asMerge(doc, zone, options), ...removals],
+    dirty && complete && !outdated && !saving,
+  )
   const rejected = failure?.doc === doc && !outdated && local.length === 0 ? failure.issues : []
   const found = [...local, ...(plan.issues.length ? plan.issues : rejected)]
   const placed = work.asText ? locate(text, found, kind?.list) : found
@@ -126,9 +116,11 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
   const untouched = !work.unreadable && (kind ? same(doc, base?.doc) : !dirty)
   const blocked =
     denied ??
-    (suggestion.pending ? 'Checking your input…' : undefined) ??
+    (suggestion.pending || readdress.pending ? 'Checking your input…' : undefined) ??
     (outdated ? 'Load the latest version first.' : untouched ? 'There are no changes to save.' : undefined)
-  const parts = kind ? [...asWrites(doc, base, zone, options), ...removals] : asMerge(doc, zone, options)
+  const parts = kind
+    ? [...readdress.parts, ...asWrites(doc, base, zone, options), ...removals]
+    : asMerge(doc, zone, options)
 
   const leave = (href: string, saved?: HistoryState['saved']) => {
     input.forget()
@@ -184,6 +176,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
           revision,
           unpublished,
           trial: trial.note,
+          notes: readdress.advice?.notes,
           steps: (suggestion.service ?? zone)?.steps,
           zone: zone?.name,
         })
@@ -224,6 +217,7 @@ export function useEditor({ id, kind, start, proposal, next }: Subject, current:
     doc,
     form,
     suggestion,
+    readdress,
     plan,
     parts,
     missing,

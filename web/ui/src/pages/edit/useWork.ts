@@ -13,6 +13,7 @@ export interface Work {
   base?: Base
   outline?: Outline // set while the short form of a new service stands in for `doc`
   unfinished?: Outline // what the short form held, if the full form could not take it over
+  everywhere?: boolean // a changed address also changes in other pools
   zoneName?: string
   text?: string // the last YAML, for its comments
   asText?: boolean

@@ -1,4 +1,4 @@
-import { Group, Skeleton, Text } from '@mantine/core'
+import { Group, Skeleton, Text, Title } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 import { type ReactNode, useMemo } from 'react'
@@ -26,9 +26,10 @@ import { Saved } from '../edit/Saved'
 import { useAnswers } from '../overview/world'
 import { Availability } from './Availability'
 import { Controls } from './Controls'
-import { Endpoints } from './Endpoints'
+import { AddServer, DeleteService, Dialogs, EditButton, UpdateService } from './edits/Dialogs'
 import { History } from './History'
 import { Inside } from './Inside'
+import { Servers } from './Servers'
 import { Traffic } from './Traffic'
 import { WeightsButton, weighable } from './Weights'
 import { ttlText, useEndpoints, usePoolHealth, useTemplates } from './uses'
@@ -41,9 +42,9 @@ export default function ServicePage() {
   const { name } = route.useParams()
   const service = useQuery(get('/services/{name}', { params: { path: { name } } }))
   return (
-    <>
+    <Dialogs key={name}>
       {service.data ? <Service service={service.data.body} name={name} /> : <Page title={name}><Loaded of={service} lines={8}>{() => null}</Loaded></Page>}
-    </>
+    </Dialogs>
   )
 }
 
@@ -68,11 +69,17 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
       lead={service.names && service.names.length > 0 ? `Also serves ${service.names.filter((n) => n !== name).slice(0, 8).join(', ')}` : undefined}
       actions={<>
         <EditLink to={`/edit/service/${encodeURIComponent(name)}`}>Edit</EditLink>
+        <EditButton dialog={(close) => <UpdateService service={service} monitors={list.flatMap((e) => e.checks.map((c) => c.monitor))} close={close} />}>Health check and TTL</EditButton>
+        <EditButton dialog={(close) => <DeleteService service={name} close={close} />}>Delete</EditButton>
         <CopyAs curl={{ path: `/services/${encodeURIComponent(name)}` }} cli={`get service ${shell(name)} -o yaml`} json={service} />
       </>}>
       <Saved />
+      <Group justify="space-between" mb={-8}>
+        <Title order={2} className="paneltitle">Servers</Title>
+        <EditButton dialog={(close) => <AddServer service={name} pools={pools} close={close} />}>Add server</EditButton>
+      </Group>
       {groups && (s.all === 0 || list.length > 0)
-        ? <Endpoints endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
+        ? <Servers endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
         : <Skeleton height={180} role="status" aria-busy="true" aria-label="Loading" />}
       {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}
       {list.length > 0 && <Controls endpoints={list} service={name} />}

@@ -15,6 +15,7 @@ import { Ratio, StatusBadge, urgency } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { summary } from '../../shared/steering'
 import { EditLink } from '../edit/EditLink'
+import { Saved } from '../edit/Saved'
 import { useClientStates } from './clients'
 import { type ServiceRow, ttlText, useServices } from './uses'
 import { Go } from '../../shared/Go'
@@ -51,6 +52,7 @@ export default function Services() {
   return (
     <Page title="Services" lead="The hostnames whose traffic Meridian directs, and the health of their endpoints"
       actions={<>{!!rows?.length && create}<CopyAs curl={{ path: '/services' }} cli="get services" json={services.data?.body} /></>}>
+      <Saved />
       <Loaded of={services} lines={10}>
         {() => rows?.length === 0 ? (
           <EmptyState title="No services yet" command="meridian apply -f service.yaml" action={create}>

@@ -1,0 +1,188 @@
+import { Group, Text } from '@mantine/core'
+import { useMemo, useState } from 'react'
+
+import { useAddresses } from '../../api/addresses'
+import { bare } from '../../api/names'
+import { type EndpointHealth, reason, sinceOf } from '../../api/standing'
+import { type Column, DataTable } from '../../shared/DataTable'
+import { DrainOrLift } from '../../shared/Drain'
+import { EndpointLink } from '../../shared/EndpointLink'
+import { useOwnedEndpoints, withOwners } from '../../shared/ManagedBy'
+import { percentsBy } from '../../shared/shares'
+import { StatusBadge, urgency } from '../../shared/Status'
+import { Time, parseDuration } from '../../shared/Time'
+import { Go } from '../../shared/Go'
+import { endpointUrgency, endpointWord } from '../health/matrix'
+import { ChangeServer, EditButton } from './edits/Dialogs'
+
+/** The fastest and the slowest that vantages find an endpoint now. */
+export function latency(e: EndpointHealth): string {
+  const ms = e.checks
+    .flatMap((c) => c.reports)
+    .filter((r) => r.latency && r.status === 'up')
+    .map((r) => parseDuration(r.latency))
+  if (ms.length === 0) return ''
+  const f = (v: number) => (v < 10 ? v.toFixed(1) : v.toFixed(0))
+  const [lo, hi] = [Math.min(...ms), Math.max(...ms)]
+  return f(lo) === f(hi) ? `${f(lo)} ms` : `${f(lo)} to ${f(hi)} ms`
+}
+
+interface Row {
+  e: EndpointHealth
+  addresses: string[]
+  share: number
+  percent: string
+}
+
+/** Nothing for an endpoint that has only other records. */
+function Change(props: { verb: 'Replace' | 'Remove'; service: string; addresses: string[] }) {
+  if (props.addresses.length === 0) return null
+  return (
+    <EditButton
+      size="compact-xs"
+      aria-label={`${props.verb} ${props.addresses.join(', ')}`}
+      dialog={(close) => <ChangeServer {...props} close={close} />}
+    >
+      {props.verb}
+    </EditButton>
+  )
+}
+
+/** A service's servers, with their health and share of traffic. Regions with a failure come first. */
+export function Servers({
+  endpoints,
+  shares,
+  service,
+}: {
+  endpoints: readonly EndpointHealth[]
+  shares: Map<string, number>
+  service: string
+}) {
+  const addresses = useAddresses()
+  const rows = useMemo<Row[]>(() => {
+    // With several endpoints in one answer, the probabilities add up to more than 1.
+    const total = Math.max(
+      1,
+      [...shares.values()].reduce((sum, share) => sum + share, 0),
+    )
+    const percents = percentsBy([...shares].map(([id, share]) => [id, share / total] as const))
+    const urgent = endpoints.toSorted(
+      (a, b) =>
+        Number(b.state === 'down') - Number(a.state === 'down') ||
+        a.region.localeCompare(b.region) ||
+        endpointUrgency(a) - endpointUrgency(b),
+    )
+    return [...Map.groupBy(urgent, (e) => e.region).values()]
+      .flat()
+      .map((e) => ({
+        e,
+        addresses: addresses.get(e.endpoint) ?? [],
+        share: shares.get(e.endpoint) ?? 0,
+        percent: percents.get(e.endpoint) ?? '0 %',
+      }))
+  }, [endpoints, shares, addresses])
+  const owned = useOwnedEndpoints()
+  const [q, setQ] = useState('')
+  const columns = useMemo<Column<Row>[]>(
+    () => [
+      {
+        key: 'endpoint',
+        title: 'Server',
+        width: 'minmax(160px, 1.3fr)',
+        wrap: true,
+        sort: (r) => r.e.endpoint,
+        text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`,
+        cell: (r) => <EndpointLink id={r.e.endpoint} addresses={r.e.addresses} fw={600} />,
+      },
+      {
+        key: 'region',
+        title: 'Region',
+        width: 'minmax(104px, .8fr)',
+        sort: (r) => r.e.region,
+        cell: (r) => <span className="mono">{r.e.region}</span>,
+      },
+      {
+        key: 'state',
+        title: 'State',
+        width: '128px',
+        sort: (r) => urgency[r.e.state],
+        cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} />,
+      },
+      {
+        key: 'since',
+        title: 'Since',
+        width: '112px',
+        sort: (r) => sinceOf(r.e) ?? '',
+        cell: (r) => sinceOf(r.e) && <Time at={sinceOf(r.e)} />,
+      },
+      {
+        key: 'share',
+        title: 'Clients',
+        width: '76px',
+        align: 'right',
+        sort: (r) => -r.share,
+        cell: (r) => <span className="num">{r.percent}</span>,
+      },
+      {
+        key: 'latency',
+        title: 'Round trip',
+        width: '128px',
+        align: 'right',
+        cell: (r) => {
+          const l = latency(r.e)
+          return l && <span className="num">{l}</span>
+        },
+      },
+      {
+        key: 'why',
+        title: 'Reason',
+        wrap: true,
+        width: 'minmax(90px, 1.4fr)',
+        cell: (r) => {
+          const w = reason(r.e)
+          return (
+            w && (
+              <Text span size="xs" c="dimmed">
+                {w}
+              </Text>
+            )
+          )
+        },
+      },
+      {
+        key: 'act',
+        title: '',
+        width: '236px',
+        align: 'right',
+        cell: (r) => (
+          <Group gap={6} justify="flex-end" wrap="nowrap">
+            <Go
+              to="/edit/$kind/$name"
+              params={{ kind: 'pool', name: r.e.pool }}
+              search={{ endpoint: bare(bare(r.e.endpoint)), service }}
+              size="xs"
+              aria-label={`Edit ${bare(r.e.endpoint)}`}
+            >
+              Edit
+            </Go>
+            <Change verb="Replace" addresses={r.addresses} service={service} />
+            <DrainOrLift target={r.e.endpoint} covering={r.e.controls} service={service} />
+            <Change verb="Remove" addresses={r.addresses} service={service} />
+          </Group>
+        ),
+      },
+    ],
+    [service],
+  )
+  return (
+    <DataTable
+      label="Servers"
+      rows={rows}
+      columns={withOwners(columns, rows, (r) => owned.get(r.e.endpoint))}
+      id={(r) => r.e.endpoint}
+      none="No servers to show."
+      height="460px"
+      {...(endpoints.length > 12 ? { filter: { value: q, set: setQ, placeholder: 'Name, address, region' } } : {})}
+    />
+  )
+}

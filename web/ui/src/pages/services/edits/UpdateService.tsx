@@ -1,0 +1,80 @@
+import { useQuery } from '@tanstack/react-query'
+import { useState } from 'react'
+
+import type { Schemas } from '../../../api/client'
+import { serviceName } from '../../../api/names'
+import { get } from '../../../api/queries'
+import { durationOf } from '../../../shared/controlPlan'
+import { parseDuration } from '../../../shared/Time'
+import { ttlText } from '../uses'
+import { EditBox, Field } from './EditBox'
+import { useEdit } from './useEdit'
+
+/** What a monitor checks, as a URL, or else its name. */
+function checkText({ name, http, https, tcp }: Schemas['Monitor']): string {
+  const web = https ?? http
+  if (!web) return tcp ? `tcp://:${tcp.port}` : `monitor ${name}`
+
+  const port = web.port && web.port !== (https ? 443 : 80) ? `:${web.port}` : ''
+  return `${https ? 'https' : 'http'}://${web.host?.replace(/:\d+$/, '') ?? ''}${port}${web.path ?? '/'}`
+}
+
+function secondsOf(text: string): number {
+  const duration = durationOf(text)
+  return duration ? parseDuration(duration) / 1000 : Number(text)
+}
+
+interface Props {
+  service: Schemas['Service']
+  monitors: string[]
+  close: () => void
+}
+
+/** Changes a service's health check and TTL. */
+export default function UpdateService({ service, monitors, close }: Props) {
+  const name = serviceName(service)
+  const checks =
+    useQuery(get('/monitors'))
+      .data?.body.items.filter((m) => monitors.includes(m.name))
+      .map(checkText) ?? []
+  const [check, setCheck] = useState('')
+  const [typed, setTyped] = useState('')
+
+  const ttl = typed.trim() ? secondsOf(typed) : undefined
+  const mistake = ttl !== undefined && ttl !== ttl >>> 0 && 'Enter a whole number of seconds, such as 20.'
+  const filled = !mistake && (check.trim() || ttl !== undefined)
+  const edit = useEdit(
+    filled ? { action: 'updateService', services: [name], check: check.trim(), ttl } : undefined,
+    close,
+  )
+
+  return (
+    <EditBox
+      edit={edit}
+      title={`Health check and TTL of ${name}`}
+      submit="Save changes"
+      fields={['/check', '/ttl']}
+      close={close}
+    >
+      <Field
+        label="URL to check"
+        data-autofocus
+        placeholder="Unchanged"
+        description={
+          checks.length > 0 ? `Now: ${checks.slice(0, 5).join(', ')}` : 'Such as https://www.example.com/healthz'
+        }
+        value={check}
+        set={setCheck}
+        error={edit.errorAt('/check')}
+      />
+      <Field
+        label="TTL"
+        placeholder="Unchanged"
+        description={`For how many seconds resolvers may keep an answer. Now: ${ttlText(service.ttl)}`}
+        value={typed}
+        set={setTyped}
+        error={mistake || edit.errorAt('/ttl')}
+      />
+    </EditBox>
+  )
+}
