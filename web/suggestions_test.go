@@ -42,9 +42,33 @@ func TestSuggestedPlaces(t *testing.T) {
 		"dc1=91.10.0.1":             "DE (from the address 91.10.0.1)",
 		"syd=91.10.0.1":             "check the region's place",
 		"virginia=10.0.0.1":         "has no place",
+		"pri=10.0.0.1":              "has no place",
+		"new=10.0.0.1":              "has no place",
+		"aaa=10.0.0.1":              "may mean something else",
+		"aaa=91.10.0.1":             "from the address",
 		"south=10.0.0.1":            "has no place",
 	} {
 		r.suggest("www.gtm.example.org", "tcp://:1", server).wantStatus(200).mentions(want)
+	}
+}
+
+func TestGivenPlaces(t *testing.T) {
+	r := newRig(t)
+	for _, c := range []struct{ place, address, want string }{
+		{"Virginia", "10.0.0.1", "known cities include"},
+		{"LA", "3.80.0.10", "not a known place"},
+		{"Ashburn, VA", "10.0.0.1", "Richmond, VA"},
+		{"Frankfurt, Germany", "10.0.0.1", "Frankfurt am Main, DE"},
+		{"Portland, OR", "10.0.0.1", "near Portland, US"},
+		{"London, CA", "10.0.0.1", "near London, CA"},
+		{"Zurich", "10.0.0.1", "may mean something else"},
+		{"Zurich", "91.10.0.1", "CH (from the city"},
+		{"PRI", "10.0.0.1", "airport code PRI"},
+		{"aws/us-east-1", "10.0.0.1", "cloud region aws/us-east-1"},
+		{"8.7,50.1", "91.10.0.1", "seems to be near"},
+	} {
+		const body = `{"name":"a.example.org","check":"tcp://:1","servers":[{"region":"dc","address":%q,"place":%q}]}`
+		r.send("POST", "/suggestions/service", fmt.Sprintf(body, c.address, c.place)).mentions(c.want)
 	}
 }
 

@@ -53,7 +53,8 @@ func (ed *editor) addSite(s *site) {
 	}
 
 	if len(growing) > 0 || s.givenPlace != "" || !ed.State.Regions.Has(s.region) {
-		ed.placeSite(s, byDistance)
+		regions := slices.Collect(kindOf("region").Keys(ed.State))
+		ed.placeSite(s, byDistance, "choose an existing region ("+brief(regions)+")")
 		for _, region := range ed.out.Document.Regions {
 			ed.put("region", &region)
 		}
