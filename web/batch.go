@@ -18,7 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
-	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
 // changesRequest is the body of POST /changes: an api.Changes decoded into policy types.
@@ -169,8 +168,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 		result.Warnings = append(result.Warnings, s.danglingWarnings(before)...)
 	}
 	if slices.ContainsFunc(in.Changes, changeItem.changesConfig) {
-		result.Warnings = append(result.Warnings, s.snapshotWarnings()...)
-		result.Warnings = append(result.Warnings, suggest.CertificateWarnings(before, s.cfg.Node.State())...)
+		result.Warnings = append(result.Warnings, s.changeWarnings(before)...)
 	}
 	s.writeJSON(c, http.StatusOK, result)
 }

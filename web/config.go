@@ -86,8 +86,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 
 	r := s.awaitPublication(c, out)
-	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
-	r.Warnings = append(r.Warnings, suggest.CertificateWarnings(before, s.cfg.Node.State())...)
+	r.Warnings = append(r.Warnings, s.changeWarnings(before, doc.Services...)...)
 	s.writeJSON(c, http.StatusOK, r)
 }
 
@@ -107,6 +106,14 @@ func (s *server) readDocument(c *gin.Context) (doc *policy.Config, data []byte, 
 	return doc, data, err
 }
 
+// changeWarnings returns the warnings after a change of the configuration. named holds the services of its document.
+func (s *server) changeWarnings(before *policy.State, named ...policy.Service) []string {
+	after := s.cfg.Node.State()
+	list := suggest.RelevantWarnings(s.snapshotWarnings(), before, after, named)
+	list = append(list, suggest.CertificateWarnings(before, after)...)
+	return append(list, suggest.LeftoverWarnings(before, after)...)
+}
+
 // snapshotWarnings returns the warnings of the snapshot that this node is serving.
 func (s *server) snapshotWarnings() []string {
 	snap, err := s.cfg.Node.Snapshot()
@@ -124,7 +131,7 @@ func (s *server) planConfig(c *gin.Context, ch change.Change, doc *policy.Config
 		s.writeError(c, locateProblems(err, data, doc, state, merge))
 		return
 	}
-	s.writePlan(c, state, next, out, state.ConfigRevision)
+	s.writePlan(c, state, next, out, state.ConfigRevision, doc.Services...)
 }
 
 // validateDocument finds errors before a document is proposed. It fully validates a complete document, with what it

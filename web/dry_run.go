@@ -85,8 +85,8 @@ func needsForceWarning(refusal *apierr.Error) message.Text {
 }
 
 // writePlan responds with the preview of a change that turns state into next. rev is the response's revision and ETag.
-func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64) {
-	r, err := s.buildPlan(c.Request.Context(), state, next, out, rev)
+func (s *server) writePlan(c *gin.Context, state, next *policy.State, out policy.Outcome, rev uint64, named ...policy.Service) {
+	r, err := s.buildPlan(c.Request.Context(), state, next, out, rev, named...)
 	if err != nil {
 		s.writeError(c, err)
 		return
@@ -125,12 +125,13 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 	p.capacity = s.changeForecast(p.Settled, next)
 	p.lost, p.dangling = change.LossWarnings(state, next)
 	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next),
-		suggest.CertificateWarnings(state, next), truncationWarnings(p.diff.more, p.More))
+		suggest.CertificateWarnings(state, next), suggest.LeftoverWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
 }
 
-// buildPlan returns the differences, effects on answers and warnings of a change that turns state into next.
-func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out policy.Outcome, rev uint64) (planResponse, error) {
+// buildPlan returns the differences, effects on answers and warnings of a change that turns state into next. The
+// named services get their warnings even if it leaves them alone.
+func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out policy.Outcome, rev uint64, named ...policy.Service) (planResponse, error) {
 	p, err := s.previewChange(ctx, state, next)
 	if err != nil {
 		return planResponse{}, err
@@ -139,10 +140,12 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 	for _, text := range p.dangling {
 		out.Warn(message.Coded(message.DanglingRecords, "%s", text))
 	}
+
+	standing := suggest.RelevantWarnings(p.after.Warnings(), state, next, named)
 	return planResponse{
 		ConfigResult: api.ConfigResult{
 			DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),
-			Warnings: append([]string{}, slices.Concat(out.Warnings, p.after.Warnings(), p.warnings)...), WarningCodes: warningCodes(out),
+			Warnings: append([]string{}, slices.Concat(out.Warnings, standing, p.warnings)...), WarningCodes: warningCodes(out),
 			More: p.diff.more, Records: p.diff.records, Ttls: p.TTLs, Rechecked: p.Rechecked, Deletes: &p.diff.deletes,
 		},
 		Changes: p.diff.edits, Effects: append([]snapshot.Effect{}, p.Effects...), Capacity: p.capacity,
