@@ -48,7 +48,7 @@ func TestGRPC(t *testing.T) {
 		{plain, monitor.GRPCCheck{Service: "no"}, `the server does not know the service "no"`},
 		{none, monitor.GRPCCheck{}, "the server has no health service (grpc.health.v1.Health)"},
 		{secure, monitor.GRPCCheck{TLS: true, SNI: "{service}"}, ""},
-		{secure, monitor.GRPCCheck{TLS: true, SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{secure, monitor.GRPCCheck{TLS: true, SNI: "other.test"}, "certificate is not valid for other.test; install one that is, or set sni if clients use another name"},
 		{closedAddr(t), monitor.GRPCCheck{}, "connection refused"},
 		{serveTCP(t, func(c net.Conn) {
 			_, _ = c.Write([]byte("SSH-2.0-hunter2\r\n"))

@@ -84,7 +84,7 @@ http {
 		{"h2 to who does not", "http", one, check{Version: "2"}, notHTTP2Text},
 		{"1.1 over TLS", "https", secure, check{SNI: "www.example.com"}, ""},
 		{"h2 over TLS", "https", secure, check{SNI: "www.example.com", Version: "2", Body: json("$.checks[0].state", "ok")}, ""},
-		{"h2, another name", "https", secure, check{SNI: "other.test", Version: "2"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{"h2, another name", "https", secure, check{SNI: "other.test", Version: "2"}, "certificate is not valid for other.test; install one that is, or set sni if clients use another name"},
 		{"head", "http", one, check{Method: "HEAD"}, ""},
 		{"options", "http", one, check{Method: "OPTIONS"}, ""},
 		{"post", "http", one, check{Path: "/echo", Method: "POST", RequestBody: "x", RequestHeaders: map[string]string{"X-Token": "t"}, Body: &monitor.BodyCheck{Matches: "^POST$"}}, ""},

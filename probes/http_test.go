@@ -267,7 +267,7 @@ func TestHTTPS(t *testing.T) {
 	wantOK(t, probe(monitor.HTTPCheck{Path: q("")}, roots)) // by address: no SNI (RFC 6066 section 3)
 	wantOK(t, probe(monitor.HTTPCheck{Path: q("www.example.com"), Host: "{service}"}, roots))
 	wantOK(t, probe(monitor.HTTPCheck{Path: q("example.com"), Host: "other.test:8443", SNI: "example.com"}, roots))
-	wantError(t, probe(monitor.HTTPCheck{Host: "other.test"}, roots), "certificate is not valid for other.test; set host to a name in the certificate")
+	wantError(t, probe(monitor.HTTPCheck{Host: "other.test"}, roots), "certificate is not valid for other.test; install one that is, or set host if clients use another name")
 	wantError(t, probe(monitor.HTTPCheck{}, x509.NewCertPool()), unknownAuthorityText)
 	wantOK(t, probe(monitor.HTTPCheck{Path: q("other.test"), Host: "other.test", Insecure: true}, x509.NewCertPool()))
 

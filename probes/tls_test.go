@@ -68,7 +68,7 @@ func TestTLS(t *testing.T) {
 		{"right", accept, roots, monitor.TLSCheck{SNI: "{service}", MinDaysLeft: 9}, ""},
 		{"soon over", accept, roots, monitor.TLSCheck{SNI: "{service}", MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
 		{"soon over, insecure", accept, x509.NewCertPool(), monitor.TLSCheck{Insecure: true, MinDaysLeft: 11}, "certificate expires in 10.0 days, expected 11 or more"},
-		{"wrong name", accept, roots, monitor.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; set sni to a name in the certificate"},
+		{"wrong name", accept, roots, monitor.TLSCheck{SNI: "other.test"}, "certificate is not valid for other.test; install one that is, or set sni if clients use another name"},
 		{"unknown", accept, x509.NewCertPool(), monitor.TLSCheck{SNI: "{service}"}, unknownAuthorityText},
 		{"expired", gone, goneRoots, monitor.TLSCheck{SNI: "{service}"}, "certificate expired on " + leaf.NotAfter.Format(time.DateOnly) + "; renew it at the server"},
 		{"expired, insecure", gone, x509.NewCertPool(), monitor.TLSCheck{Insecure: true}, ""},

@@ -147,7 +147,7 @@ func (t *Target) describeHostnameError(e x509.HostnameError) string {
 		if m.HTTPS != nil && m.HTTPS.SNI == m.HTTPS.Host { // sni defaults to host
 			key = "host"
 		}
-		return "certificate is not valid for " + e.Host + "; set " + key + " to a name in the certificate"
+		return "certificate is not valid for " + e.Host + "; install one that is, or set " + key + " if clients use another name"
 	case m.MySQL != nil || m.Postgres != nil:
 		return "certificate has only a common name, no subject alternative name; reissue it, pin it, or set legacyTLS: true"
 	}

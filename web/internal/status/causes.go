@@ -87,7 +87,7 @@ func (p *problem) addCause(cause monitor.Cause, text string, wrongName bool) {
 	switch {
 	case p.Kind != string(assess.Down):
 	case wrongName:
-		p.Next = "Set the monitor's host or sni to the name that clients use, which the certificate must list. To see the probes"
+		p.Next = "Give the server a certificate for the name that clients use, and set the monitor's host or sni to that name. To see the probes"
 		p.Manual = manualWrongName
 	case cause == monitor.CauseCertificate:
 		p.Next, p.Manual = "Renew or replace its certificate. To see the probes", manualCertificate
