@@ -14,7 +14,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // maxTTL is the longest TTL that a service can have.
@@ -144,8 +143,8 @@ func (ed *editor) describeDeparture(affected []string) (others []string, keepFor
 	}
 
 	ttl := ed.cacheTime(affected)
-	ed.note("Keep %s working for at least %s after the change, until cached answers expire. Open connections may last longer.",
-		hosts, units.Duration(ttl).Brief())
+	ed.note("Keep %s working for at least %d s after the change, until cached answers expire. Open connections may last longer.",
+		hosts, ttl/time.Second)
 	if slices.ContainsFunc(affected, ed.isTransferred) {
 		ed.warn("secondaries serve %s until their next transfer, and then for their own TTL; see meridian zone transfer status", hosts)
 	}

@@ -49,7 +49,7 @@ func (ed *editor) removeServer() string {
 	return "Remove server " + addressOf(&server)
 }
 
-// checkRemaining refuses to take the last server from a service's inside or outside, and warns if one is left.
+// checkRemaining refuses to take the last server from a service's inside or outside, and warns if too few are left.
 func (ed *editor) checkRemaining(server *policy.Endpoint) {
 	count := func(s *policy.State, svc *policy.Service) (n int) {
 		for _, name := range regularPools(s, svc) {
@@ -58,14 +58,25 @@ func (ed *editor) checkRemaining(server *policy.Endpoint) {
 		return n
 	}
 
-	var empty, single []string
+	controls := ed.next.ActiveControls("")
+	hasUsable := func(name string) bool {
+		pool := &ed.next.Pools.Ref(name).Spec
+		return slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
+			effect := controls.EffectOn(pool, &e)
+			return effect.Drained == "" && effect.Down == "" && ed.next.Health(pool, &e, nil).Status != policy.Down
+		})
+	}
+
+	var empty, unusable, single []string
 	for _, id := range ed.affectedServices() {
 		for side := range ed.service(id).Sides {
-			switch count(ed.next, side) {
-			case count(ed.State, side):
-			case 0:
+			switch n := count(ed.next, side); {
+			case n == count(ed.State, side):
+			case n == 0:
 				empty = append(empty, id)
-			case 1:
+			case !slices.ContainsFunc(regularPools(ed.next, side), hasUsable):
+				unusable = append(unusable, id)
+			case n == 1:
 				single = append(single, id)
 			}
 		}
@@ -74,6 +85,9 @@ func (ed *editor) checkRemaining(server *policy.Endpoint) {
 	if len(empty) > 0 {
 		ed.problems.Add("/address", "%s is the last server for clients of %s; replace it, add another first, or use meridian service delete",
 			addressOf(server), brief(distinct(empty)))
+	}
+	if len(unusable) > 0 {
+		ed.warn("every other server of %s is down or drained", brief(distinct(unusable)))
 	}
 	if len(single) > 0 {
 		ed.warn("with one server left, the clients of %s have nowhere to fail over to", brief(distinct(single)))

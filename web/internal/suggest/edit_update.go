@@ -46,7 +46,7 @@ func (ed *editor) updateTTL(svc *policy.Service, ttl units.Seconds) {
 	ed.note("The TTL of %s becomes %d s. Answers that are cached already keep theirs, of up to %d s.", svc.ID(), ttl, was.Max)
 }
 
-// updateChecks makes the regular pools of the services check the outline's URL.
+// updateChecks makes the pools of the services check the outline's URL.
 func (ed *editor) updateChecks() {
 	wanted, _, err := parseCheck(ed.outline.Check)
 	if err != nil {
@@ -68,6 +68,12 @@ func (ed *editor) updateChecks() {
 		}
 
 		name := cmp.Or(names...)
+		for pool := range ed.State.PoolsOf(ed.service(id)) { // a last resort follows if it is checked alike, and is not shared
+			if name != "" && len(ed.users[pool]) == 1 && slices.Equal(monitorsIn(ed.pool(pool)), names) {
+				pools = append(pools, pool)
+			}
+		}
+
 		poolsOf[name] = append(poolsOf[name], pools...)
 		serviceOf[name] = cmp.Or(serviceOf[name], id)
 	}
@@ -130,7 +136,7 @@ func (ed *editor) swapMonitor(pool *policy.Pool, from, to string) {
 			e.Monitor, e.Monitors = to, nil
 		}
 		if v, _ := ed.State.Verdicts.Get(policy.CheckID(pool, e, from)); v.Status == policy.Down {
-			ed.warn("%s is down, and returns as soon as it passes the new check; drain it to keep it out", addressOf(e))
+			ed.warn("%s is down, but may get clients until it fails the new check; drain it to keep it out", addressOf(e))
 		}
 	}
 }
