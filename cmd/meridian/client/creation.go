@@ -1,53 +1,38 @@
 package client
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"path"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A creation is the batch that a node has suggested for service create or zone create.
 type creation struct {
-	conn    *apiClient
-	subject string                     // such as "zone example.com"
-	fields  map[string]json.RawMessage // of the suggestion
-	batch   []byte
-	plan    api.ConfigResult
+	suggestedBatch
+	subject string // such as "zone example.com"
 }
 
-// planCreation checks that the cluster would accept a suggestion's changes. They are passed on undecoded, so that the
-// settings of a newer node survive.
+// planCreation checks that the cluster would accept a suggestion's changes.
 func planCreation(ctx context.Context, g *globalFlags, conn *apiClient, suggestion *apiResponse, subject string) (*creation, error) {
-	c := &creation{conn: conn, subject: subject}
-	err := json.Unmarshal(suggestion.body, &c.fields)
-	if err != nil {
-		return nil, err
-	}
-
-	c.batch, err = json.Marshal(map[string]any{"reason": cmp.Or(g.reason, "Create "+subject), "changes": c.fields["changes"]})
-	if err != nil {
+	c := &creation{suggestedBatch{conn: conn}, subject}
+	if err := c.load(suggestion, cmp.Or(g.reason, "Create "+subject)); err != nil {
 		return nil, err
 	}
 
 	conn.extendTimeout(ctx, time.Minute)
-	r, err := readResponse(conn.PlanChangesWithBody(ctx, nil, "application/json", bytes.NewReader(c.batch)))
-	if c.plan, _, err = decode[api.ConfigResult](r, err); err != nil {
-		return nil, withoutPositions(err)
+	if _, err := c.preview(ctx); err != nil {
+		return nil, err
 	}
 
 	if review := warningsWithCode(message.NeedsReview, c.plan); len(review) > 0 && !g.dryRun {
@@ -57,46 +42,14 @@ func planCreation(ctx context.Context, g *globalFlags, conn *apiClient, suggesti
 	return c, nil
 }
 
-// probe has the nodes try the new health checks, and fails unless they pass.
-func (c *creation) probe(ctx context.Context, w io.Writer) error {
-	r, err := readResponse(c.conn.ProbeChangesWithBody(ctx, nil, "application/json", bytes.NewReader(c.batch)))
-	trial, _, err := decode[api.Trial](r, withoutPositions(err))
-	if isErrorKind(err, "conflict") {
-		return fmt.Errorf("%w\nTo go on without probing the servers, pass --no-probe", err)
-	}
-	if err != nil {
-		return err
-	}
-
-	for i := range trial.Checks { // a mistyped further address would be served unchecked
-		if c := &trial.Checks[i]; c.Result == policy.TrialFailed && policy.IsAddressCheck(c.Check) {
-			c.Blocking, trial.Ok = true, false
-		}
-	}
-
-	printTrial(w, &trial)
-	if trial.Ok {
-		return nil
-	}
-
-	advice := "Correct --check or --server, or pass --no-probe if the server is not ready yet"
-	if slices.ContainsFunc(trial.Checks, func(c api.TrialCheck) bool { return c.Result == policy.TrialUnknown }) {
-		advice = "A server that cannot be probed never fails over. If its address is private, " +
-			"run sudo meridian init --allow NETWORK on each node, or set probing.allow"
-	}
-	return errors.New("nothing was created, because a server did not pass its health check\n" + advice)
-}
-
 // apply makes the change, and prints what it created and what to do next. The caller prints the plan's warnings.
 func (c *creation) apply(cmd *cobra.Command, g *globalFlags, steps []api.ProviderStep, next string) error {
-	r, err := readResponse(c.conn.PostChangesWithBody(cmd.Context(), nil, "application/json", bytes.NewReader(c.batch)))
-	result, r, err := decode[api.ChangesResult](r, withoutPositions(err))
+	result, err := c.commit(cmd.Context())
 	if err != nil {
 		return err
 	}
 
 	out := cmd.OutOrStdout()
-	c.fields["result"] = r.body
 	if done, err := g.printStructuredValue(out, c.fields); done || err != nil {
 		return err
 	}
@@ -110,8 +63,7 @@ func (c *creation) apply(cmd *cobra.Command, g *globalFlags, steps []api.Provide
 		}
 	}
 
-	unseen := slices.DeleteFunc(result.Warnings, func(w string) bool { return slices.Contains(c.plan.Warnings, w) })
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, unseen)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	printProviderSteps(out, steps)
 	fmt.Fprintf(out, "\n%s\n", next)
 	printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
@@ -144,10 +96,13 @@ var outlineFlags = map[string]string{
 }
 
 // withFlagNames replaces the JSON pointers in an outline's problems with flags.
-func withFlagNames(err error) error {
+func withFlagNames(err error) error { return withFlags(err, outlineFlags) }
+
+// withFlags is like withFlagNames, with the given flag for each field.
+func withFlags(err error, flags map[string]string) error {
 	if r, ok := errors.AsType[*apiError](err); ok {
 		for i, p := range r.Problems {
-			r.Problems[i].Pointer = outlineFlags[path.Base(strings.TrimRight(p.Pointer, "0123456789"))]
+			r.Problems[i].Pointer = flags[path.Base(strings.TrimRight(p.Pointer, "0123456789"))]
 		}
 	}
 	return withoutLineNumbers(err)

@@ -36,6 +36,7 @@ func deleteCommand(g *globalFlags) *cobra.Command {
 change and asks you to confirm. If other objects still use one, it names them and fails.
 Identify a place by its network or AS number, and one endpoint as endpoint/POOL/NAME.
 Deleting a pool that holds the endpoints of other owners needs --force.
+To delete a service with its pools and monitor, use meridian service delete.
 
 ` + strings.Join(wrapText("KIND is one of "+strings.Join(kinds, ", "), 90), "\n") + `.
 
@@ -75,6 +76,10 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 
 	var cfg policy.Config
 	if err := json.Unmarshal(r.body, &cfg); err != nil {
+		return err
+	}
+
+	if err := checkLastEndpoints(&cfg, objects); err != nil {
 		return err
 	}
 

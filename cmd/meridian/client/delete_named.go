@@ -48,6 +48,18 @@ func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
 	return notes
 }
 
+// checkLastEndpoints refuses to empty a pool that has no owner. The API's refusal is written for tools that manage pools.
+func checkLastEndpoints(cfg *policy.Config, objects []string) error {
+	for _, pool := range cfg.Pools {
+		stays := func(e policy.Endpoint) bool { return !slices.Contains(objects, policy.EndpointID(pool.Name, e.Name)) }
+		if pool.Owner == nil && len(pool.Endpoints) > 0 && !slices.ContainsFunc(pool.Endpoints, stays) {
+			return fmt.Errorf("cannot delete the last endpoint of pool %s; add another server first, or use "+
+				"meridian server remove ADDRESS --service NAME, which also deletes the pool and takes it out of the service", pool.Name)
+		}
+	}
+	return nil
+}
+
 // deletionBatch returns the changes that delete objects and endpoints. Each change must leave a valid configuration, so
 // kinds that refer to others go first, and endpoints go just before pools.
 func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {

@@ -133,7 +133,7 @@ meridian cluster check uses monitoring plugin codes instead.`,
 
 	add(groupRun, "Run:", append(own, externalDNSCommand(g), observeCommand(g))...)
 	add("see", "Inspect:", statusCommand(g), incidentsCommand(g), availabilityCommand(g), getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g), debugCommand(g))
-	add("change", "Change:", serviceCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), sourceCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
+	add("change", "Change:", serviceCommand(g), serverCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), sourceCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
 	add("rehearse", "Review and rehearse:", draftCommand(g), drillCommand(g))
 	add("history", "History and backups:", historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g), backupCommand(g), restoreCommand(g))
 	add("access", "Access:", tokenCommand(g), tsigCommand(g), userCommand(g), oidcCommand(g), contextCommand(g))

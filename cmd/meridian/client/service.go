@@ -14,19 +14,24 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+const (
+	checkUsage = "https://, http:// or tcp:// `URL` that a healthy server answers"
+	placeUsage = "a region's airport code, cloud region, city (\"Portland, OR\") or LAT,LON, as `REGION=PLACE`"
+)
+
 func serviceCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "service",
-		Short: "Create a name that fails over between your servers",
+		Short: "Create, list, update and delete names that fail over between servers",
 		Long: `A service is a DNS name that Meridian answers with your healthy servers.
 
-To list, inspect, edit or remove services, use meridian get services, describe, apply and
-delete.`,
+To add, replace or remove its servers, use meridian server. To see all its settings, use
+meridian describe service/NAME, and to edit those, meridian get config and apply.`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(serviceCreateCommand(g))
+	c.AddCommand(serviceCreateCommand(g), serviceListCommand(g), serviceUpdateCommand(g), serviceDeleteCommand(g))
 	return c
 }
 
@@ -73,10 +78,10 @@ is a cloud region, an airport code or a city, or else from its server's address.
 	}
 
 	f := c.Flags()
-	f.StringVar(&o.outline.Check, "check", "", "https://, http:// or tcp:// `URL` that a healthy server answers")
+	f.StringVar(&o.outline.Check, "check", "", checkUsage)
 	f.StringArrayVar(&o.servers, "server", nil, "a server's region and its IP address, IPV4+IPV6 or hostname, as `REGION=ADDRESS`; repeatable")
 	f.BoolVar(&o.outline.Failover, "failover", false, "use the regions in the order given, instead of the nearest")
-	f.StringArrayVar(&o.places, "place", nil, "a region's airport code, cloud region, city or LAT,LON, as `REGION=PLACE`")
+	f.StringArrayVar(&o.places, "place", nil, placeUsage)
 	f.StringVar(&o.outline.Zone, "zone", "", "zone to create if none contains the name (default: the name's parent)")
 	f.BoolVar(&o.outline.ReplaceRecords, "replace-records", false, "take the place of the zone's records at this name")
 	f.BoolVar(&o.noProbe, "no-probe", false, "create the service without probing its servers first")
@@ -88,38 +93,44 @@ is a cloud region, an airport code or a city, or else from its server's address.
 }
 
 // parseFlags adds --server and --place to the outline.
-func (o *serviceOptions) parseFlags() error {
+func (o *serviceOptions) parseFlags() (err error) {
 	if o.outline.Check == "" || len(o.servers) == 0 {
 		return errors.New("a service needs a health check and servers, as in: " +
 			"--check https://www.example.com/healthz --server us-east=192.0.2.10 --server eu-central=198.51.100.10")
 	}
 
-	for _, text := range o.servers {
+	o.outline.Servers, err = parseServers("--server", o.servers, o.places)
+	return err
+}
+
+// parseServers parses lists of REGION=ADDRESS, which errors call what, and the values of --place.
+func parseServers(what string, texts, places []string) (servers []api.ServerOutline, _ error) {
+	for _, text := range texts {
 		region := ""
 		for address := range strings.SplitSeq(text, ",") {
 			if before, after, ok := strings.Cut(address, "="); ok {
 				region, address = strings.TrimSpace(before), after
 			}
 			if region == "" {
-				return fmt.Errorf("--server %q has no region; write REGION=ADDRESS, as in us-east=192.0.2.10", text)
+				return nil, fmt.Errorf("%s %q has no region; write REGION=ADDRESS, as in us-east=192.0.2.10", what, text)
 			}
-			o.outline.Servers = append(o.outline.Servers, api.ServerOutline{Region: region, Address: address})
+			servers = append(servers, api.ServerOutline{Region: region, Address: address})
 		}
 	}
 
-	for _, text := range o.places {
+	for _, text := range places {
 		region, place, _ := strings.Cut(text, "=")
-		i := slices.IndexFunc(o.outline.Servers, func(s api.ServerOutline) bool { return strings.EqualFold(s.Region, region) })
+		i := slices.IndexFunc(servers, func(s api.ServerOutline) bool { return strings.EqualFold(s.Region, region) })
 		switch {
 		case i < 0 || place == "":
-			return fmt.Errorf("--place %q must name the region of a --server and its place, as in %s=FRA",
-				text, o.outline.Servers[0].Region)
-		case o.outline.Servers[i].Place != "":
-			return fmt.Errorf("--place is given twice for region %s", region)
+			return nil, fmt.Errorf("--place %q must name the region of a %s and its place, as in %s=FRA",
+				text, what, servers[0].Region)
+		case servers[i].Place != "":
+			return nil, fmt.Errorf("--place is given twice for region %s", region)
 		}
-		o.outline.Servers[i].Place = place
+		servers[i].Place = place
 	}
-	return nil
+	return servers, nil
 }
 
 // create has the node build the objects, probes the servers, and applies the change.
@@ -150,15 +161,11 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *globalFlags) error {
 		return printServiceDocument(out, g, s, c.fields["document"])
 	}
 
-	progress := out
-	if g.output != "table" {
-		progress = cmd.ErrOrStderr()
-	}
-
+	progress := progressOutput(cmd, g)
 	fmt.Fprintln(progress, strings.Join(s.Notes, "\n"))
 	printWarnings(progress, warnings)
 	if !o.noProbe {
-		if err := c.probe(ctx, progress); err != nil {
+		if err := c.probe(ctx, progress, "created", "--check or --server"); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,164 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func serverCommand(g *globalFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "server",
+		Short: "List, add, replace and remove the servers behind your services",
+		Long: `A server is a machine or load balancer that your services send clients to. These commands
+find it by its address, and edit the pools for you, in one change that meridian undo reverses.
+
+To take a server out for a while, use meridian drain ADDRESS. For Meridian's own nodes, see
+meridian cluster and meridian serve.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+
+	c.AddCommand(serverListCommand(g), serverAddCommand(g), serverReplaceCommand(g), serverRemoveCommand(g))
+	return c
+}
+
+func serverListCommand(g *globalFlags) *cobra.Command {
+	var filter api.ListServersParams
+	c := &cobra.Command{
+		Use:   "list [ADDRESS]",
+		Short: "List servers with their region, health and services",
+		Long: `List each server once, with the services that use its address. HEALTH is degraded if the
+services disagree about it; --service shows what one of them sees.`,
+		Example: "  meridian server list\n  meridian server list --service www.gtm.example.com\n  meridian server list 192.0.2.10 -o json",
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, serverAddresses),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			filter.Address = cmp.Or(args...)
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				return conn.ListServers(ctx, &filter)
+			}, printServers)
+		},
+	}
+
+	c.Flags().StringVar(&filter.Service, "service", "", "list only the servers of the service with this `NAME`")
+	_ = c.RegisterFlagCompletionFunc("service", completeEach(g, kindNames("services")))
+	return c
+}
+
+func printServers(w io.Writer, list api.ServerList) {
+	var rows [][]string
+	var owners []string
+	for _, s := range list.Items {
+		rows = append(rows, []string{s.Address, orDash(s.Region), string(s.State), orDash(shortList(s.Services)), orDash(s.Why)})
+		owners = append(owners, strings.Join(s.Owners, ", "))
+	}
+	printTable(w, addOwnerColumn([]string{"SERVER", "REGION", "HEALTH", "SERVICES", "WHY"}, rows, owners), rows)
+}
+
+// serverAddresses lists the servers, for completion.
+func serverAddresses(ctx context.Context, conn *apiClient) (addresses []string) {
+	list, _, _ := decode[api.ServerList](readResponse(conn.ListServers(ctx, nil)))
+	for _, s := range list.Items {
+		addresses = append(addresses, s.Address)
+	}
+	return addresses
+}
+
+func serverAddCommand(g *globalFlags) *cobra.Command {
+	e := &serviceEdit{outline: api.EditOutline{Action: "addServer"}}
+	var places []string
+	c := &cobra.Command{
+		Use:   "add REGION=ADDRESS... --service NAME",
+		Short: "Add a server to services, in a new or existing region",
+		Long: `Add a server to one or more services. The nodes first probe it with each service's check.
+
+ADDRESS is an IP address or a hostname. Join the addresses of one server with "+". If the
+service has one of them already, that server gains the others, which is how to add IPv6.
+
+A region is your name for a location; meridian server list shows those in use. One that is
+new to the service gets a pool with the service's monitor. It takes the clients nearest to
+it, or comes last if the service fails over in order. Its place comes from --place, from
+its name, or else from the address.`,
+		Example: `  meridian server add us-west=203.0.113.10 --service www.gtm.example.com
+  meridian server add us-east=192.0.2.10+2001:db8::10 --service www.gtm.example.com
+  meridian server add dc2=198.51.100.20 --place dc2=FRA \
+      --service www.gtm.example.com --service api.gtm.example.com`,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(cmd *cobra.Command, args []string) (err error) {
+			if len(args) == 0 {
+				return errors.New("name the server and its service, as in: us-west=203.0.113.10 --service www.gtm.example.com")
+			}
+			if e.outline.Servers, err = parseServers("server", args, places); err != nil {
+				return err
+			}
+			return e.run(cmd, g)
+		},
+	}
+
+	c.Flags().StringArrayVar(&places, "place", nil, placeUsage)
+	c.Flags().StringVar(&e.outline.Pool, "pool", "", "the pool to add it to, if the service has several in the region")
+	c.Flags().BoolVar(&e.outline.Failover, "failover", false, "make a service's second region a standby, instead of using the nearest")
+	e.addServiceFlag(c, g, "the `NAME` of a service to add it to; repeatable")
+	e.addFlags(c, g)
+	return c
+}
+
+func serverReplaceCommand(g *globalFlags) *cobra.Command {
+	e := &serviceEdit{outline: api.EditOutline{Action: "replaceServer"}}
+	c := &cobra.Command{
+		Use:   "replace OLD NEW",
+		Short: "Change a server's address in every service",
+		Long: `Replace a server's IP address or hostname in every service that has it. The nodes first
+probe the new one. The server keeps its region, weight and other settings, and any address
+that OLD does not name; join several with "+".
+
+Resolvers cache answers, so the command says how long the old address must keep working.
+A drain of the old address does not cover the new one; the command warns of that.`,
+		Example: `  meridian server replace 192.0.2.10 192.0.2.20
+  meridian server replace 192.0.2.10 192.0.2.20 --service www.gtm.example.com --dry-run
+  meridian server replace 192.0.2.10+2001:db8::10 192.0.2.20+2001:db8::20`,
+		ValidArgsFunction: completeArgs(g, serverAddresses),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if len(args) != 2 {
+				return errors.New("give the old and the new address, as in: meridian server replace 192.0.2.10 192.0.2.20")
+			}
+
+			e.outline.Address, e.outline.NewAddress = args[0], args[1]
+			return e.run(cmd, g)
+		},
+	}
+
+	e.addServiceFlag(c, g, "replace it only in the service with this `NAME`; repeatable")
+	e.addFlags(c, g)
+	return c
+}
+
+func serverRemoveCommand(g *globalFlags) *cobra.Command {
+	e := &serviceEdit{outline: api.EditOutline{Action: "removeServer"}, deletes: true}
+	c := &cobra.Command{
+		Use:   "remove ADDRESS",
+		Short: "Remove a server from every service",
+		Long: `Remove a server, with all its addresses, from every service that has it. The command shows
+which clients move, asks you to confirm, and says how long the server must keep working.
+
+The last server of a region takes its pool along. That of a service cannot be removed; use
+meridian service delete. To take a server out only for a while, use meridian drain ADDRESS.`,
+		Example: "  meridian server remove 192.0.2.11\n  meridian server remove 192.0.2.11 --service www.gtm.example.com --yes",
+		Args:    exactlyOneArg("ADDRESS", "from meridian server list"), ValidArgsFunction: completeArgs(g, serverAddresses),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			e.outline.Address = args[0]
+			return e.run(cmd, g)
+		},
+	}
+
+	e.addServiceFlag(c, g, "remove it only from the service with this `NAME`; repeatable")
+	e.addFlags(c, g)
+	return c
+}

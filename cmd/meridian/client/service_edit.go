@@ -1,0 +1,167 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"reflect"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// A serviceEdit is one run of a command that edits servers or services. A node builds its change.
+type serviceEdit struct {
+	outline             api.EditOutline
+	deletes             bool // it needs confirmation, and no probes
+	noProbe, yes, draft bool
+
+	suggestedBatch
+	shown *api.EditSuggestion // without its changes
+}
+
+func (e *serviceEdit) addFlags(c *cobra.Command, g *globalFlags) {
+	f := c.Flags()
+	if !e.deletes {
+		f.BoolVar(&e.noProbe, "no-probe", false, "make the change without probing the servers first")
+	}
+
+	f.Bool("dry-run", false, "show the change and which clients would move, without probing or changing anything")
+	f.BoolVar(&e.outline.Force, "force", false, "go ahead even if another tool manages an object, or a refusal asks for it")
+	f.BoolVar(&e.draft, "draft", false, "propose the change as a draft for review, instead of making it")
+	addYesFlag(c, &e.yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
+}
+
+func (e *serviceEdit) addServiceFlag(c *cobra.Command, g *globalFlags, usage string) {
+	c.Flags().StringSliceVar(&e.outline.Services, "service", nil, usage)
+	_ = c.RegisterFlagCompletionFunc("service", completeEach(g, kindNames("services")))
+}
+
+// run previews the edit, probes its servers, and makes or proposes the change.
+func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
+	if cmd.Flags().Changed("service") && len(e.outline.Services) == 0 { // an unset variable must not mean every service
+		return errors.New("--service is empty; give a service's name")
+	}
+	if e.conn, err = g.connect(); err != nil {
+		return err
+	}
+
+	ctx, out, progress := cmd.Context(), cmd.OutOrStdout(), progressOutput(cmd, g)
+	e.conn.extendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
+	e.rebuild = func() error { return e.build(ctx, g) }
+	if err := e.rebuild(); err != nil {
+		return err
+	}
+
+	if e.isEmpty() {
+		e.describe(progress)
+		return e.finish(out, g, "No changes.")
+	}
+
+	if e.fields["plan"], err = e.preview(ctx); err != nil {
+		return err
+	}
+
+	review := warningsWithCode(message.NeedsReview, e.plan)
+	if len(review) > 0 && !e.draft && !g.dryRun {
+		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
+	}
+
+	printChangesAndEffects(progress, e.plan)
+	e.describe(progress)
+	if g.dryRun {
+		return e.finish(out, g, "Dry run: nothing was changed.")
+	}
+
+	switch {
+	case e.deletes || e.noProbe || (e.outline.Ttl != nil && e.outline.Check == ""):
+	case len(review) > 0:
+		fmt.Fprintln(progress, "The servers were not probed, because the change needs a review first.")
+	default:
+		if err := e.probe(ctx, progress, "changed", "the address or the check"); err != nil {
+			return err
+		}
+	}
+
+	if !e.draft && (e.deletes || (len(e.shown.Warnings) > 0 && isTerminal(cmd.InOrStdin()))) {
+		if err := Confirm(cmd, e.yes, "The change: "+e.shown.Summary+"."); err != nil {
+			return err
+		}
+	}
+
+	// The batch's conditions do not notice that another service has begun to share an object, or a new drain.
+	if err := e.rebuild(); err != nil {
+		return err
+	}
+	if e.draft {
+		return sendDraft(cmd, g, &dryRunner{}, "", map[string]any{"title": cmp.Or(g.reason, e.shown.Summary), "changes": e.fields["changes"]})
+	}
+	return e.apply(ctx, out, g)
+}
+
+// build asks the node for the change. After the first time, it fails unless the node describes it as it did then.
+func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
+	s, r, err := decode[api.EditSuggestion](readResponse(e.conn.SuggestEdit(ctx, e.outline)))
+	if err != nil {
+		flags := map[string]string{"check": "--check", "place": outlineFlags["place"], "pool": "--pool", "failover": "--failover"}
+		if len(e.outline.Services) == 0 {
+			flags["services"] = "--service"
+		}
+		return withFlags(err, flags)
+	}
+
+	s.Changes = nil
+	if e.shown != nil && !reflect.DeepEqual(e.shown, &s) {
+		return errors.New("nothing was changed, because somebody else has changed these services since the preview; run the command again")
+	}
+
+	e.shown = &s
+	return e.load(r, cmp.Or(g.reason, s.Summary))
+}
+
+func (e *serviceEdit) isEmpty() bool { return string(e.fields["changes"]) == "[]" }
+
+// describe prints the notes and warnings of the edit and of its plan.
+func (e *serviceEdit) describe(w io.Writer) {
+	for _, note := range e.shown.Notes {
+		fmt.Fprintln(w, note)
+	}
+
+	owners := warningsWithCode(message.OwnedChanged, e.plan) // the edit has named them
+	planned := slices.DeleteFunc(slices.Clone(e.plan.Warnings), func(w string) bool { return slices.Contains(owners, w) })
+	printWarnings(w, slices.Concat(e.shown.Warnings, planned))
+}
+
+// finish prints the outcome of a run that changes nothing.
+func (e *serviceEdit) finish(w io.Writer, g *globalFlags, text string) error {
+	done, err := g.printStructuredValue(w, e.fields)
+	if !done && err == nil {
+		fmt.Fprintln(w, text)
+	}
+	return err
+}
+
+// apply makes the change, and prints its result.
+func (e *serviceEdit) apply(ctx context.Context, w io.Writer, g *globalFlags) error {
+	result, err := e.commit(ctx)
+	if err != nil {
+		return err
+	}
+	if done, err := g.printStructuredValue(w, e.fields); done || err != nil {
+		return err
+	}
+
+	fmt.Fprintf(w, "Applied %s as revision %d.\n", changeCountText(e.plan), result.Revision)
+	g.printWriteStatus(w, result.Nodes, result.Unpublished, result.Warnings)
+	printUndo(w, "undo", strconv.FormatUint(result.Revision, 10))
+	return nil
+}

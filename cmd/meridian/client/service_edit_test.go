@@ -1,0 +1,52 @@
+package client
+
+import (
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// TestEditAfterAnotherWrite lets another command finish just before an edit's own write.
+func TestEditAfterAnotherWrite(t *testing.T) {
+	for other, want := range map[string]string{
+		"server add us-east=192.0.2.50 --service www.example.com":            "Applied 1 change",
+		"server add us-east=192.0.2.12+192.0.2.50 --service www.example.com": "since the preview",
+	} {
+		handler := web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)})
+		direct := httptest.NewServer(handler)
+		t.Cleanup(direct.Close)
+
+		interfere := sync.OnceFunc(func() {
+			if out, code := runLine(t, direct.URL, other+" --no-probe", ""); code != 0 {
+				t.Error(out)
+			}
+		})
+		raced := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path == "/api/v1/changes" {
+				interfere()
+			}
+			handler.ServeHTTP(w, r)
+		}))
+		t.Cleanup(raced.Close)
+
+		if out, _ := runLine(t, raced.URL, "server replace 192.0.2.12 192.0.2.20 --no-probe", ""); !strings.Contains(out, want) {
+			t.Errorf("after %s: got %s, want %q", other, out, want)
+		}
+	}
+}
+
+func TestNoRouteIsNotMendedByAllow(t *testing.T) {
+	for detail, want := range map[string]bool{"this node has no IPv6 route": false, "add it to probing.allow": true} {
+		advice := trialAdvice([]api.TrialCheck{{Result: policy.TrialUnknown, Blocking: true, Detail: detail}}, "it")
+		if strings.Contains(advice, "--allow") != want {
+			t.Errorf("%s: got %q", detail, advice)
+		}
+	}
+}

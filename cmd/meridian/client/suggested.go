@@ -1,0 +1,130 @@
+package client
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// maxRebuilds limits how often a batch is built again because somebody else has written to its objects.
+const maxRebuilds = 10
+
+// A suggestedBatch holds the changes that a node has suggested. They are passed on undecoded, so that the settings of a
+// newer node survive.
+type suggestedBatch struct {
+	conn    *apiClient
+	fields  map[string]json.RawMessage // of the suggestion
+	body    []byte
+	plan    api.ConfigResult
+	rebuild func() error // optional: loads the suggestion anew
+}
+
+// load takes the changes from a suggestion.
+func (b *suggestedBatch) load(suggestion *apiResponse, reason string) error {
+	err := json.Unmarshal(suggestion.body, &b.fields)
+	if err == nil {
+		b.body, err = json.Marshal(map[string]any{"reason": reason, "changes": b.fields["changes"]})
+	}
+	return err
+}
+
+// send passes the batch to call. If it is stale, as after another server has registered in a pool, it rebuilds it.
+func (b *suggestedBatch) send(call func(body io.Reader) (*http.Response, error)) (*apiResponse, error) {
+	for n := 0; ; n++ {
+		r, err := readResponse(call(bytes.NewReader(b.body)))
+		if !isErrorKind(err, string(apierr.Stale)) || b.rebuild == nil || n == maxRebuilds {
+			return r, withoutPositions(err)
+		}
+		if err := b.rebuild(); err != nil {
+			return nil, err
+		}
+	}
+}
+
+// preview checks that the cluster would accept the batch. It stores the plan, and returns it undecoded.
+func (b *suggestedBatch) preview(ctx context.Context) (json.RawMessage, error) {
+	plan, r, err := decode[api.ConfigResult](b.send(func(body io.Reader) (*http.Response, error) {
+		return b.conn.PlanChangesWithBody(ctx, nil, "application/json", body)
+	}))
+	if err != nil {
+		return nil, err
+	}
+
+	b.plan = plan
+	return r.body, nil
+}
+
+// probe has the nodes try the new health checks. Unless they pass, it fails with "nothing was", the participle, and the
+// advice to correct the inputs.
+func (b *suggestedBatch) probe(ctx context.Context, w io.Writer, participle, inputs string) error {
+	trial, _, err := decode[api.Trial](b.send(func(body io.Reader) (*http.Response, error) {
+		return b.conn.ProbeChangesWithBody(ctx, nil, "application/json", body)
+	}))
+	if isErrorKind(err, "conflict") {
+		return fmt.Errorf("%w\nTo go on without probing the servers, pass --no-probe", err)
+	}
+	if err != nil {
+		return err
+	}
+
+	for i := range trial.Checks { // a mistyped further address would be served unchecked
+		if c := &trial.Checks[i]; c.Result == policy.TrialFailed && policy.IsAddressCheck(c.Check) {
+			c.Blocking, trial.Ok = true, false
+		}
+	}
+
+	printTrial(w, &trial)
+	if trial.Ok {
+		return nil
+	}
+	return fmt.Errorf("nothing was %s, because a server did not pass its health check\n%s", participle, trialAdvice(trial.Checks, inputs))
+}
+
+// trialAdvice says what to do about the checks that block a change.
+func trialAdvice(checks []api.TrialCheck, inputs string) string {
+	const unprobed = "A server that cannot be probed never fails over. "
+	advice := "Correct " + inputs + ", or pass --no-probe if the server is not ready yet"
+	for _, c := range checks {
+		switch {
+		case !c.Blocking || c.Result != policy.TrialUnknown:
+		case strings.Contains(c.Detail, "probing.allow"):
+			return unprobed + "If its address is private, run sudo meridian init --allow NETWORK on each node, or set probing.allow"
+		default:
+			advice = unprobed + "Mend what the nodes report above, or give an address that they can reach"
+		}
+	}
+	return advice
+}
+
+// commit makes the change. The result has only the warnings that the plan lacked.
+func (b *suggestedBatch) commit(ctx context.Context) (api.ChangesResult, error) {
+	result, r, err := decode[api.ChangesResult](b.send(func(body io.Reader) (*http.Response, error) {
+		return b.conn.PostChangesWithBody(ctx, nil, "application/json", body)
+	}))
+	if err != nil {
+		return result, err
+	}
+
+	b.fields["result"] = r.body
+	result.Warnings = slices.DeleteFunc(result.Warnings, func(w string) bool { return slices.Contains(b.plan.Warnings, w) })
+	return result, nil
+}
+
+// progressOutput returns where to print for people: standard error if the output is for programs.
+func progressOutput(cmd *cobra.Command, g *globalFlags) io.Writer {
+	if g.output != "table" {
+		return cmd.ErrOrStderr()
+	}
+	return cmd.OutOrStdout()
+}
