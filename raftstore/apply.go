@@ -26,12 +26,13 @@ func (e *applyPanic) Error() string {
 
 // applyTimed applies an entry to the state of f, and records meanwhile when it began, so that a hang can be noticed.
 func (f *fsm) applyTimed(l *raft.Log) (Commit, error) {
-	began := time.Now()
+	began, cpu := time.Now(), cpuClock()
 	f.applying.Store(&began)
 	defer f.applying.Store(nil)
 
 	next, outcome, err := applyEntry(f.validated, f.state, l)
-	return Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome, Took: time.Since(began)}, err
+	took := min(time.Since(began), cpuClock()-cpu) // a starved process must not save its state more often
+	return Commit{Index: l.Index, Data: l.Data, State: next, Outcome: outcome, Took: took}, err
 }
 
 // workPerByte makes about five seconds of applying weigh as much as the default of Config.SnapshotBytes.

@@ -39,3 +39,10 @@ func wallClockUnsynced() bool {
 	_, err := unix.Adjtimex(&t)
 	return err == nil && t.Status&unix.STA_UNSYNC != 0
 }
+
+// cpuClock reads a clock that runs while this process uses a CPU.
+func cpuClock() time.Duration {
+	var t unix.Timespec
+	_ = unix.ClockGettime(unix.CLOCK_PROCESS_CPUTIME_ID, &t) // every Linux has this clock
+	return time.Duration(t.Nano())
+}

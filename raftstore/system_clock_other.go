@@ -15,3 +15,8 @@ func canCallAdjtimex() bool { return false }
 
 // wallClockUnsynced returns false, because the clock's synchronization is unknown on this platform.
 func wallClockUnsynced() bool { return false }
+
+var processStart = time.Now()
+
+// cpuClock reads a clock that always runs, because the process's CPU time is not read on this platform.
+func cpuClock() time.Duration { return time.Since(processStart) }

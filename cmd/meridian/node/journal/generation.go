@@ -23,16 +23,24 @@ const (
 	minLogBytes = 1 << 20
 	maxLogBytes = 64 << 20
 
-	minLogWork  = 250 * time.Millisecond
-	workPerByte = 16 * time.Nanosecond // of the base: a second for 60 MiB
+	minLogWork = 250 * time.Millisecond
+
+	// For each byte of the base. Audit entries are stored as they are, and so are cheaper to write than the rest.
+	workPerByte      = 48 * time.Nanosecond
+	workPerAuditByte = 12 * time.Nanosecond
 )
 
-// logLimit returns the cost at which a new generation starts, given the size of the base and the time to encode it. The
-// limit grows with both, so that a large state is rewritten seldom, and a start stays in proportion to the state.
-func logLimit(size int64, encoding time.Duration) cost {
+// logLimit returns the cost at which a new generation starts, given the state in the base and its size. The limit grows
+// with that, so that a large state is rewritten seldom, and a start stays in proportion to the state.
+func logLimit(s *policy.State, size int64) cost {
+	var audit int64
+	if s.AuditHead != nil {
+		audit = int64(s.AuditHead.Size)
+	}
+
 	return cost{
 		bytes: min(max(size/2, minLogBytes), maxLogBytes),
-		work:  max(minLogWork, time.Duration(size)*workPerByte, 3*encoding),
+		work:  max(minLogWork, time.Duration(size-audit)*workPerByte+time.Duration(audit)*workPerAuditByte),
 	}
 }
 
@@ -114,29 +122,12 @@ func (j *Journal) startGeneration(s *policy.State) error {
 
 // writeBase writes s to a file and syncs it. It returns the limit of the log that follows.
 func (j *Journal) writeBase(base *os.File, s *policy.State) (cost, error) {
-	began := time.Now()
-	out := &timedWriter{Writer: base}
-	if err := j.encode(out, s); err != nil {
+	if err := errors.Join(j.encode(base, s), base.Sync()); err != nil {
 		return cost{}, err
 	}
 
-	limit := logLimit(out.size, time.Since(began)-out.waited)
-	return limit, base.Sync()
-}
-
-// timedWriter counts the bytes and the time of its writes, so that a stalled disk is not taken for a large state.
-type timedWriter struct {
-	io.Writer
-	size   int64
-	waited time.Duration
-}
-
-func (w *timedWriter) Write(b []byte) (int, error) {
-	began := time.Now()
-	n, err := w.Writer.Write(b)
-	w.size += int64(n)
-	w.waited += time.Since(began)
-	return n, err
+	size, err := base.Seek(0, io.SeekCurrent)
+	return logLimit(s, size), err
 }
 
 // appendDuring calls task, and meanwhile writes queued changes to the open log, if there is one. It returns those.
