@@ -249,6 +249,23 @@ func TestColumnsAreReused(t *testing.T) {
 	}
 }
 
+func TestReplacedChecksTakeBoundedSpace(t *testing.T) {
+	s := Open(t.TempDir(), discardLogger())
+	defer s.close()
+
+	ids := make([]string, 200)
+	for day := range 15 {
+		for i := range ids {
+			ids[i] = fmt.Sprintf("p/%d@m", 100*day+i)
+		}
+
+		s.SetChecks(ids)
+		if left := s.unplacedChecks(); len(left) > 0 || len(s.pages)*columns > len(ids)+spareColumns {
+			t.Fatalf("day %d: %d pages, and %d checks without a history", day, len(s.pages), len(left))
+		}
+	}
+}
+
 // TestVerdictLog checks that verdict changes can be read back after a torn line and after rotation.
 func TestVerdictLog(t *testing.T) {
 	dir := t.TempDir()

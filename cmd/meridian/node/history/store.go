@@ -25,6 +25,10 @@ const (
 	MaxPoints = 1000
 )
 
+// spareColumns is how many removed checks new pages are added for. An autoscaler removes checks every day, and would
+// otherwise fill the disk with the history of MaxChecks servers that never return.
+const spareColumns = 1024
+
 // Store holds a node's health history on disk. It is safe for concurrent use.
 type Store struct {
 	dir string
@@ -34,6 +38,7 @@ type Store struct {
 	pages      []*page
 	locations  map[string]location
 	checks     []string
+	reusing    int  // the page whose removed checks give way next
 	failed     bool // a write failure has been logged
 	full       bool // there are too many checks, which has been logged
 	lastMinute int64
@@ -124,7 +129,8 @@ func (s *Store) placeChecks() {
 	}
 
 	unplaced := s.unplacedChecks()
-	for i := 0; len(unplaced) > 0 && (i < len(s.pages) || (i+1)*columns <= MaxChecks); i++ {
+	limit := min(len(s.checks)+spareColumns, MaxChecks)
+	for i := 0; len(unplaced) > 0 && (i < len(s.pages) || (i+1)*columns <= limit); i++ {
 		if i == len(s.pages) {
 			if !s.openNextPage() {
 				break
@@ -135,7 +141,10 @@ func (s *Store) placeChecks() {
 	}
 
 	for i := 0; len(unplaced) > 0 && i < len(s.pages); i++ {
-		unplaced = s.placeInPage(i, func(name string) bool { return !wanted[name] }, unplaced)
+		unplaced = s.placeInPage(s.reusing, func(name string) bool { return !wanted[name] }, unplaced)
+		if len(unplaced) > 0 { // in turn, so that the checks that were removed last tend to stay
+			s.reusing = (s.reusing + 1) % len(s.pages)
+		}
 	}
 
 	if len(unplaced) > 0 && len(s.pages) == MaxChecks/columns && !s.full {
