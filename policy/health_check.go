@@ -112,9 +112,9 @@ func (s *State) Checks() []Check {
 		}
 	}
 
-	monitors := map[string]monitor.Monitor{} // their checks share the settings that these point to
+	monitors := map[string]*preparedMonitor{} // their checks share the settings that these point to
 	for name, o := range s.Monitors.Refs {
-		monitors[name] = o.Spec.WithDefaults()
+		monitors[name] = prepareMonitor(o.Spec)
 	}
 
 	list := slices.Grow([]Check(nil), len(pools))
@@ -160,11 +160,33 @@ func (e *Endpoint) otherFamilyHost() string {
 	return ""
 }
 
+// preparedMonitor is a monitor with its defaults and its fingerprint, which are too slow to compute for each endpoint.
+type preparedMonitor struct {
+	monitor.Monitor
+	fingerprint string
+}
+
+func prepareMonitor(m monitor.Monitor) *preparedMonitor {
+	m = m.WithDefaults()
+	return &preparedMonitor{m, m.Fingerprint()}
+}
+
+// preparedMonitors holds a document's monitors by their index.
+type preparedMonitors map[int]*preparedMonitor
+
+// get returns a monitor of c, and prepares it on its first use.
+func (p preparedMonitors) get(c *Config, at int) *preparedMonitor {
+	if p[at] == nil {
+		p[at] = prepareMonitor(c.Monitors[at])
+	}
+	return p[at]
+}
+
 // newCheck applies a monitor to an endpoint.
-func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check {
+func newCheck(pool *Pool, e *Endpoint, m *preparedMonitor, service string) Check {
 	c := Check{
 		ID: CheckID(pool, e, m.Name), Endpoint: EndpointID(pool.Name, e.Name), Region: e.RegionOr(pool), Service: service,
-		Host: e.ProbeHost(&m), OtherHost: e.otherFamilyHost(), Monitor: m,
+		Host: e.ProbeHost(&m.Monitor), OtherHost: e.otherFamilyHost(), Monitor: m.Monitor,
 	}
 
 	for _, t := range []*monitor.ProbeTarget{e.Probe, m.Target} {
@@ -176,7 +198,7 @@ func newCheck(pool *Pool, e *Endpoint, m monitor.Monitor, service string) Check 
 		}
 	}
 
-	c.Revision = c.revision()
+	c.Revision = c.revisionWith(m.fingerprint)
 	c.Key = CheckKey(c.ID, c.Revision)
 	return c
 }
@@ -199,11 +221,12 @@ type hostProbe struct {
 
 // probesOf returns the probes that a pool contributes to validateProbeRates.
 func (c *Config) probesOf(pool *Pool, monitors map[string]int) (list []hostProbe) {
+	prepared := preparedMonitors{}
 	for i := range pool.Endpoints {
 		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
 		for _, name := range names {
 			if at, ok := monitors[name]; ok {
-				m := c.Monitors[at].WithDefaults()
+				m := prepared.get(c, at)
 				check := newCheck(pool, &pool.Endpoints[i], m, "")
 				for _, host := range check.publicHosts() {
 					list = append(list, hostProbe{probeKey{check.Revision, m.Sharing()}, host})
@@ -226,7 +249,7 @@ func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 
 	all := false // a monitor itself names one of the hosts
 	for _, m := range s.Monitors.Refs {
-		check := newCheck(new(Pool), new(Endpoint), m.Spec.WithDefaults(), "")
+		check := newCheck(new(Pool), new(Endpoint), prepareMonitor(m.Spec), "")
 		all = all || slices.ContainsFunc(check.publicHosts(), func(host string) bool { return hosts[host] })
 	}
 
@@ -247,6 +270,7 @@ func (s *State) poolsProbing(hosts map[string]bool) (pools []Pool) {
 // validateProbeRates rejects a document that would probe any host faster than MaxTargetRate.
 func (c *Config) validateProbeRates(monitors map[string]int, p *apierr.Problems) {
 	seen := map[probeKey]bool{} // identical checks of one target share their probes
+	prepared := preparedMonitors{}
 	rates, reported := map[string]float64{}, map[string]bool{}
 	for i := range c.Pools {
 		pool := &c.Pools[i]
@@ -259,7 +283,7 @@ func (c *Config) validateProbeRates(monitors map[string]int, p *apierr.Problems)
 					continue
 				}
 
-				m := c.Monitors[at].WithDefaults()
+				m := prepared.get(c, at)
 				check := newCheck(pool, e, m, "")
 				key := probeKey{check.Revision, m.Sharing()}
 				if m.Signal != nil || m.Exec != nil || m.Interval <= 0 || seen[key] {

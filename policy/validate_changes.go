@@ -97,10 +97,13 @@ func (v *treeValidator) poolTraits(pool *Pool) (bits uint64) {
 // keepsTargetsOf reports whether every endpoint of an earlier version of the pool is still in all the targets that it
 // was in.
 func (o *Pool) keepsTargetsOf(was *Pool) bool {
+	byName := make(map[string]*Endpoint, len(o.Endpoints))
+	for i := range o.Endpoints {
+		byName[o.Endpoints[i].Name] = &o.Endpoints[i]
+	}
+
 	for _, old := range was.Endpoints {
-		if !slices.ContainsFunc(o.Endpoints, func(e Endpoint) bool {
-			return e.Name == old.Name && e.RegionOr(o) == old.RegionOr(was) && e.AZ == old.AZ && maps.Equal(e.Labels, old.Labels)
-		}) {
+		if e := byName[old.Name]; e == nil || e.RegionOr(o) != old.RegionOr(was) || e.AZ != old.AZ || !maps.Equal(e.Labels, old.Labels) {
 			return false
 		}
 	}

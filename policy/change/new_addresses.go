@@ -28,16 +28,17 @@ func (tx *txn) resetNewAddresses(before *policy.State) {
 		}
 
 		rate := tx.inheritedRate(before, &was.Spec)
+		old := endpointsByName(&was.Spec)
 		for i := range is.Spec.Endpoints {
-			tx.resetEndpoint(&was.Spec, &is.Spec, &is.Spec.Endpoints[i], replaces && used[name], rate)
+			e := &is.Spec.Endpoints[i]
+			tx.resetEndpoint(&is.Spec, old[e.Name], e, replaces && used[name], rate)
 		}
 	}
 }
 
-// resetEndpoint resets the verdicts on those checks of an endpoint of the pool is that probe another host than in was.
-// Provisional ones start with the given failure rate, which may be nil.
-func (tx *txn) resetEndpoint(was, is *policy.Pool, e *policy.Endpoint, provisional bool, rate *policy.FailureVerdict) {
-	old := endpointNamed(was, e.Name)
+// resetEndpoint resets the verdicts on those checks of an endpoint of the pool is that probe another host than old did.
+// Provisional ones start with the given failure rate. old and rate may be nil.
+func (tx *txn) resetEndpoint(is *policy.Pool, old, e *policy.Endpoint, provisional bool, rate *policy.FailureVerdict) {
 	primary, _ := tx.Primaries.Get(is.Name)
 	if primary.Endpoint == e.Name || (old == nil && !provisional) { // writers keep their primary until another is promoted
 		return
@@ -98,9 +99,10 @@ func (tx *txn) inheritedRate(before *policy.State, pool *policy.Pool) (rate *pol
 
 // losesWorkingAddress reports whether an endpoint that worked in the pool was is gone from is, or is probed elsewhere.
 func losesWorkingAddress(before *policy.State, was, is *policy.Pool) bool {
+	kept := endpointsByName(is)
 	for i := range was.Endpoints {
 		old := &was.Endpoints[i]
-		if e := endpointNamed(is, old.Name); e != nil && e.ProbeHost(nil) == old.ProbeHost(nil) {
+		if e := kept[old.Name]; e != nil && e.ProbeHost(nil) == old.ProbeHost(nil) {
 			continue
 		}
 		if h := before.Health(was, old, nil); h.Status == policy.Up || h.Provisional {
@@ -117,6 +119,15 @@ func endpointNamed(pool *policy.Pool, name string) *policy.Endpoint {
 		return nil
 	}
 	return &pool.Endpoints[i]
+}
+
+// endpointsByName indexes a pool's endpoints, for callers that look up many.
+func endpointsByName(pool *policy.Pool) map[string]*policy.Endpoint {
+	byName := make(map[string]*policy.Endpoint, len(pool.Endpoints))
+	for i := range pool.Endpoints {
+		byName[pool.Endpoints[i].Name] = &pool.Endpoints[i]
+	}
+	return byName
 }
 
 // poolsInUse returns the names of the pools that some service uses.

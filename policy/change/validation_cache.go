@@ -69,8 +69,9 @@ func (tx *txn) validateIncrementally(before *policy.State) (part *policy.Config,
 func removedEndpoints(before *policy.State, part *policy.Config) (ids []string) {
 	for _, pool := range part.Pools {
 		was, _ := before.Pools.Get(pool.Name)
+		kept := endpointsByName(&pool)
 		for _, old := range was.Spec.Endpoints {
-			if !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool { return e.Name == old.Name }) {
+			if kept[old.Name] == nil {
 				ids = append(ids, policy.EndpointID(pool.Name, old.Name))
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"hash/maphash"
+	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -117,10 +118,16 @@ func newIndex(s *policy.State) *index {
 func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (sh shape, text []byte) {
 	sh.fences = svc.Inside != nil || s.HasFence(&svc.Steer)
 	text = fmt.Append(text, sh.fences, svc.Inside != nil)
+
+	var labels map[string]string // the last that were quoted, which the next endpoint usually has too
+	var quoted string
 	for pool, e := range endpointsOf(s, svc) {
 		key := [3]string{e.RegionOr(pool), e.AZ}
 		if len(e.Labels) > 0 {
-			key[2] = fmt.Sprintf("%q", e.Labels)
+			if !maps.Equal(e.Labels, labels) {
+				labels, quoted = e.Labels, fmt.Sprintf("%q", e.Labels)
+			}
+			key[2] = quoted
 		}
 
 		site, ok := sites[key]
