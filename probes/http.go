@@ -115,6 +115,11 @@ func (t *Target) roundTrip(ctx context.Context, h hop, c *monitor.HTTPCheck, rea
 			return err
 		}
 
+		if h.origin && len(c.SecretHeaders) > 0 {
+			if err := t.requireVerifiedServer("secretHeaders", "install a valid certificate, or remove secretHeaders"); err != nil {
+				return err
+			}
+		}
 		if req.Header.Get("Authorization") != "" {
 			if err := t.requireVerifiedServer("authorization", "install a valid certificate, or remove authorization"); err != nil {
 				return err
@@ -193,6 +198,14 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 	}
 
 	for name, value := range c.RequestHeaders {
+		req.Header.Set(name, value)
+	}
+
+	for name, ref := range c.SecretHeaders {
+		value, err := t.openSecret(&ref)
+		if err != nil {
+			return nil, err
+		}
 		req.Header.Set(name, value)
 	}
 

@@ -66,6 +66,8 @@ const (
 	Timeline   = 15 // the reports of single servers evict no others
 	Endpoints  = 15 // the audit log stores single endpoints, and registrations and their drains can end
 	Nodes      = 15 // root on any node is an admin, former addresses are remembered, and expired tokens make room
+
+	SecretHeaders = 15 // HTTP monitors take request headers from secrets
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -2,6 +2,7 @@ package impact
 
 import (
 	"cmp"
+	"maps"
 	"net"
 	"net/netip"
 	"net/url"
@@ -120,6 +121,8 @@ func OIDCSecret(s *policy.State) string {
 // purposeOf classifies a secret by its JSON pointer.
 func purposeOf(pointer string) string {
 	switch {
+	case strings.Contains(pointer, "/secretHeaders/"): // whatever the header's name
+		return Probe
 	case strings.HasSuffix(pointer, "/ca/secret"), strings.HasSuffix(pointer, "/pin/secret"):
 		return CA
 	case strings.HasSuffix(pointer, "/clientCertificate/secret"):
@@ -287,6 +290,9 @@ func (c *useCollector) addPatroni(object string, e *policy.Endpoint, m *monitor.
 	for _, host := range hosts {
 		if ref := cmp.Or(p.Authorization, check.Authorization); ref != nil {
 			c.addHost(Use{Secret: ref.Secret, Object: object, Purpose: Switchover}, host, cmp.Or(p.Port, port))
+		}
+		for _, name := range slices.Sorted(maps.Keys(check.SecretHeaders)) {
+			c.addHost(Use{Secret: check.SecretHeaders[name].Secret, Object: object, Purpose: Switchover}, host, cmp.Or(p.Port, port))
 		}
 		if ref := check.ClientCertificate; ref != nil {
 			c.addHost(Use{Secret: ref.Secret, Object: object, Purpose: Certificate, body: Switchover}, host, cmp.Or(p.Port, port))

@@ -3,6 +3,7 @@ package monitor
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -33,6 +34,8 @@ type HTTPCheck struct {
 	MaxLatency      units.Duration    `json:"maxLatency,omitempty"`      // until the last byte that is read of the response; default the timeout
 	FollowRedirects int               `json:"followRedirects,omitempty"` // maximum number, 0 (default) to MaxRedirects
 	Roles           *HTTPRoles        `json:"roles,omitempty"`           // paths that reveal a database server's role; replaces Path
+	// SecretHeaders is like RequestHeaders, with values from secrets. It needs feature.SecretHeaders.
+	SecretHeaders map[string]secrets.Ref `json:"secretHeaders,omitempty"`
 	TLSTrust
 	TLSCompat
 }
@@ -120,6 +123,8 @@ func (r *StatusRange) UnmarshalJSON(b []byte) error {
 // feature returns the feature level that the check's settings need.
 func (c *HTTPCheck) feature() int {
 	switch {
+	case len(c.SecretHeaders) > 0:
+		return feature.SecretHeaders
 	case c.Roles != nil || !c.TLSTrust.IsZero():
 		return feature.Roles
 	case c.Version != "" || c.Method != "" || c.RequestBody != "" || c.RequestHeaders != nil || c.Headers != nil ||
@@ -162,5 +167,9 @@ func (c *HTTPCheck) summary() string {
 
 // secretFields returns the settings that can refer to a secret.
 func (c *HTTPCheck) secretFields() []secretField {
-	return append(c.TLSTrust.secretFields(), secretField{"authorization", c.Authorization})
+	fields := append(c.TLSTrust.secretFields(), secretField{"authorization", c.Authorization})
+	for _, name := range slices.Sorted(maps.Keys(c.SecretHeaders)) {
+		fields = append(fields, secretField{"secretHeaders/" + escapePointer(name), new(c.SecretHeaders[name])})
+	}
+	return fields
 }

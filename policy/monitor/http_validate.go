@@ -141,28 +141,40 @@ func (c *HTTPCheck) validateRequest(at string, p *apierr.Problems) {
 	if n := len(c.RequestBody); n > MaxRequestBody {
 		p.Add(at+"/requestBody", "the body has %d bytes; the limit is %d", n, MaxRequestBody)
 	}
-	if n := len(c.RequestHeaders); n > MaxRequestHeaders {
+	if n := len(c.RequestHeaders) + len(c.SecretHeaders); n > MaxRequestHeaders {
 		p.Add(at+"/requestHeaders", "there are %d headers; the limit is %d", n, MaxRequestHeaders)
 	}
 
 	seen := map[string]string{}
 	for _, name := range slices.Sorted(maps.Keys(c.RequestHeaders)) {
-		at, lower := at+"/requestHeaders/"+escapePointer(name), strings.ToLower(name)
-		if !headerName.MatchString(name) {
-			p.Add(at, "%q is not a valid header name", name)
-		}
-		if other, ok := seen[lower]; ok {
-			p.Add(at, "%s and %s are the same header", name, other)
-		}
-
-		seen[lower] = name
-		for _, h := range forbiddenHeaders {
-			if lower == h.name || (strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name)) {
-				p.Add(at, "%s cannot be set: %s", name, message.Constant(h.why))
-				break
-			}
-		}
+		at := at + "/requestHeaders/" + escapePointer(name)
+		validateHeaderName(at, name, seen, p)
 		validate.Line(p, at, "the header", c.RequestHeaders[name], 1024)
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(c.SecretHeaders)) {
+		if !strings.EqualFold(name, "cookie") { // forbidden only because its value is a credential
+			validateHeaderName(at+"/secretHeaders/"+escapePointer(name), name, seen, p)
+		}
+	}
+}
+
+// validateHeaderName checks the name of a request header, and adds it to seen under its lowercase form.
+func validateHeaderName(at, name string, seen map[string]string, p *apierr.Problems) {
+	lower := strings.ToLower(name)
+	if !headerName.MatchString(name) {
+		p.Add(at, "%q is not a valid header name", name)
+	}
+	if other, ok := seen[lower]; ok {
+		p.Add(at, "%s and %s are the same header", name, other)
+	}
+
+	seen[lower] = name
+	for _, h := range forbiddenHeaders {
+		if lower == h.name || (strings.HasSuffix(h.name, "-") && strings.HasPrefix(lower, h.name)) {
+			p.Add(at, "%s cannot be set: %s", name, message.Constant(h.why))
+			break
+		}
 	}
 }
 

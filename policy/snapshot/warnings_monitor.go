@@ -92,6 +92,8 @@ func (s *Snapshot) credentialWarnings() (list []string) {
 		switch {
 		case m.HTTPS != nil && m.HTTPS.Insecure && m.HTTPS.Authorization != nil:
 			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with insecure, because the probe would expose its authorization header", m.Name))
+		case m.HTTPS != nil && m.HTTPS.Insecure && len(m.HTTPS.SecretHeaders) > 0:
+			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with insecure, because the probe would expose its secretHeaders", m.Name))
 		case m.Redis != nil && m.Redis.TLS == monitor.TLSRequire && m.Redis.Password != nil:
 			list = append(list, fmt.Sprintf("monitor %s: servers with an invalid certificate are not probed, even with tls: require, because the probe would expose its password", m.Name))
 		}
