@@ -69,6 +69,8 @@ type Endpoint struct {
 	Probe     *monitor.ProbeTarget `json:"probe,omitempty"`
 	Monitor   string               `json:"monitor,omitempty"`  // replaces the pool's
 	Monitors  *monitor.Set         `json:"monitors,omitempty"` // several, replacing the pool's
+	// RemoveAfter is how long the endpoint may be down before the leader deletes it. It needs feature.Endpoints.
+	RemoveAfter units.Duration `json:"removeAfter,omitempty"`
 }
 
 // Addrs returns the endpoint's addresses in configuration order.
@@ -281,6 +283,7 @@ func (o *Pool) validate(at string, regions, monitors map[string]int, list []Regi
 
 		names[e.Name] = true
 		e.validate(at, o, regions, list, p)
+		o.validateRemoveAfter(at, e, monitors, all, p)
 		for _, a := range e.Addrs() {
 			if other, ok := addrs[a]; ok {
 				p.Add(at, "address %s is already used by endpoint %q", a, other)

@@ -72,6 +72,9 @@ func (c *Config) Feature() int {
 	if slices.ContainsFunc(c.Services, func(s Service) bool { return s.Inside != nil }) {
 		level = max(level, feature.Inside)
 	}
+	if slices.ContainsFunc(c.Pools, func(o Pool) bool { return o.usesRemoveAfter() }) {
+		level = max(level, feature.Endpoints)
+	}
 	if c.usesResponsive() {
 		level = max(level, feature.Responsive)
 	}

@@ -136,6 +136,10 @@ type State struct {
 	Sources     *cowtree.Tree[feed.Source]     // by ID: the access logs that have reported, and the loads that have expired
 	Retractions *cowtree.Tree[feed.Retraction] // by target and revision
 
+	// These are empty below feature.Endpoints.
+	Registrants   *cowtree.Tree[string]       // by endpoint ID: the actor who registered an endpoint with removeAfter
+	EmptiedDrains *cowtree.Tree[EmptiedDrain] // by control ID
+
 	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
 	Undrains   *cowtree.Tree[int64]    // by target: the state clock at which a drain has just ended; empty below feature.Undrains
 

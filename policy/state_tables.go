@@ -80,6 +80,8 @@ var Tables = func() (list []Table) {
 		table[NameLoss]{'0', 64, func(s *State) **cowtree.Tree[NameLoss] { return &s.NameLosses }},
 		table[int64]{'^', 65, func(s *State) **cowtree.Tree[int64] { return &s.Undrains }},
 		table[FormerAddress]{'@', 66, func(s *State) **cowtree.Tree[FormerAddress] { return &s.FormerAddresses }},
+		table[string]{'+', 67, func(s *State) **cowtree.Tree[string] { return &s.Registrants }},
+		table[EmptiedDrain]{'-', 68, func(s *State) **cowtree.Tree[EmptiedDrain] { return &s.EmptiedDrains }},
 	)
 }()
 

@@ -8,6 +8,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
@@ -82,6 +83,25 @@ type Edit struct {
 	Zone   string          `json:"zone,omitempty"`   // only for an RRset
 	Before json.RawMessage `json:"before,omitempty"` // absent if the object was created
 	After  string          `json:"after,omitempty"`  // Sum of the new value; absent if the object was deleted
+	// Position is the index in its pool from which an endpoint was deleted.
+	Position int `json:"position,omitempty"`
+}
+
+// Endpoint returns the pool and name of the edited object if it is a single endpoint, such as "endpoint/web/a".
+func (e Edit) Endpoint() (pool, name string, ok bool) {
+	rest, ok := strings.CutPrefix(e.Object, "endpoint/")
+	if !ok {
+		return "", "", false
+	}
+	return strings.Cut(rest, "/")
+}
+
+// Whole returns the ID of the edited object, or for a single endpoint that of its pool.
+func (e Edit) Whole() string {
+	if pool, _, ok := e.Endpoint(); ok {
+		return "pool/" + pool
+	}
+	return e.Object
 }
 
 // ID returns a key that is unique among an entry's edits. It includes the zone, because a name can have records in two

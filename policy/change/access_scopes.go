@@ -86,6 +86,7 @@ var scopeRules = map[string]scopeRule{
 	"cluster.init": unscopedOnly, "cluster.recover": unscopedOnly, "feature.raise": unscopedOnly, "member.put": unscopedOnly, "member.delete": unscopedOnly,
 	"control.expire": unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,
 	"shedding.step": unscopedOnly, "beacons.record": unscopedOnly, "token.touch": unscopedOnly, "address.keep": unscopedOnly,
+	"endpoint.expire": unscopedOnly, "control.end": unscopedOnly,
 	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
 	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
 	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
@@ -150,7 +151,7 @@ func typedScopeRule[T any](rule func(*policy.State, *T) []string) scopeRule {
 // applyScoped applies a body, and rejects it if it changes objects outside the caller's scopes.
 func (tx *txn) applyScoped(b Body) error {
 	scopes := tx.change.Scopes
-	if len(scopes) == 0 {
+	if len(scopes) == 0 || tx.liftsOwnEmptyControl(b) {
 		return tx.applyBody(b)
 	}
 

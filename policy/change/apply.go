@@ -46,6 +46,10 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	body := c.Body
 	tx := &txn{State: next, base: s, change: &c, outcome: &outcome, effectiveBody: &body, usedOverrides: map[string]bool{}, validated: cache}
 	tx.forecasts.Known = tx.proposerLoads()
+	if s.Feature >= feature.Endpoints {
+		tx.byEndpoint = map[string]bool{}
+	}
+
 	err := tx.applyChecked(c.Body)
 	if err == nil && !tx.skipReview {
 		err = tx.checkReviewed()
@@ -77,7 +81,7 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	if outcome.Refused == nil && tx.auditBase != nil {
 		was = tx.auditBase
 	}
-	if omitted := recordAudit(was, next, &c, body, outcome.Stored(s.Feature).Refused); omitted > 0 {
+	if omitted := recordAudit(was, next, &c, body, tx.byEndpoint, outcome.Stored(s.Feature).Refused); omitted > 0 {
 		outcome.Warn(message.Coded(message.NoRollback, "you cannot undo this change or roll back past it, because it changed %d objects, which is too much for the history's limit of %d MiB per change: no rollback reaches beyond revision %d", omitted, auditlog.MaxEditsSize>>20, next.Revision))
 	}
 
@@ -177,6 +181,8 @@ func (tx *txn) applyChecked(b Body) error {
 	tx.resetNewAddresses(before)
 	tx.keepDeadAddresses(before)
 	tx.dropFormerAddresses(before)
+	tx.dropOrphanRegistrants(before)
+	tx.followServerControls(before)
 	if tx.Feature >= feature.Codes { // below it, warnings are hashed
 		for _, text := range ProbeNameWarnings(before, tx.State) {
 			tx.warnLimited(text)

@@ -28,7 +28,7 @@ var auditOnly = map[string]bool{"dnssec.export": true, "backup.create": true, "c
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it
 // returns their number.
-func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Error) (omitted int) {
+func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[string]bool, refused *apierr.Error) (omitted int) {
 	kind := KindOf(body)
 	if was.Feature < feature.Review || unaudited[kind] {
 		return 0
@@ -46,7 +46,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, refused *apierr.Er
 
 	switch {
 	case refused == nil:
-		e.Edits, e.Omitted = auditEdits(was, is)
+		e.Edits, e.Omitted = auditEdits(was, is, byEndpoint)
 	case was.Feature < feature.Codes:
 		e.Refused = refused.Error()
 	default:
@@ -173,17 +173,21 @@ func NonConfigEdits(was, is *policy.State) (list []auditlog.Edit) {
 const maxNewOwners = 10_000
 
 // auditEdits returns the differences between two states. If they exceed auditlog.MaxEditsSize bytes, it returns only
-// their number.
-func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
+// their number. The pools in byEndpoint get an edit for each changed endpoint, if nothing else in them differs.
+func auditEdits(was, is *policy.State, byEndpoint map[string]bool) (list []auditlog.Edit, omitted int) {
 	size, n := 0, 0
-	note := func(object, zone string, before, after json.RawMessage) {
-		if bytes.Equal(before, after) {
-			return
+	add := func(edits ...auditlog.Edit) {
+		for _, edit := range edits {
+			n++
+			size += len(edit.Object) + len(edit.Zone) + len(edit.Before) + 64
+			if size <= auditlog.MaxEditsSize {
+				list = append(list, edit)
+			}
 		}
-		n++
-		size += len(object) + len(zone) + len(before) + 64
-		if size <= auditlog.MaxEditsSize {
-			list = append(list, auditlog.Edit{Object: object, Zone: zone, Before: before, After: auditlog.Sum(after)})
+	}
+	note := func(object, zone string, before, after json.RawMessage) {
+		if !bytes.Equal(before, after) {
+			add(auditlog.Edit{Object: object, Zone: zone, Before: before, After: auditlog.Sum(after)})
 		}
 	}
 
@@ -191,6 +195,12 @@ func auditEdits(was, is *policy.State) (list []auditlog.Edit, omitted int) {
 		keys := t.touched(was, is)
 		list = slices.Grow(list, len(keys))
 		for _, key := range keys {
+			if byEndpoint[t.prefix+key] {
+				if edits, ok := endpointEdits(was.Pools.Ref(key), is.Pools.Ref(key)); ok {
+					add(edits...)
+					continue
+				}
+			}
 			note(t.prefix+key, "", t.value(was, key), t.value(is, key))
 		}
 	}
@@ -294,6 +304,11 @@ func AuditedValue(s *policy.State, edit auditlog.Edit) json.RawMessage {
 		return rrsetValue(z.Owner(name).Find(typ))
 	}
 
+	if pool, name, ok := edit.Endpoint(); ok {
+		o, _ := s.Pools.Get(pool)
+		return endpointValue(findEndpoint(&o.Spec, name))
+	}
+
 	for _, t := range auditTables {
 		if key, ok := strings.CutPrefix(edit.Object, t.prefix); ok {
 			return t.value(s, key)
@@ -315,22 +330,27 @@ func zoneNamed(s *policy.State, text string) *dnszone.Zone {
 // Audit calls yield for each audit entry, newest first, until yield returns false. after holds the values of the
 // entry's objects after the change, keyed by auditlog.Edit.ID.
 func Audit(s *policy.State, yield func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool) error {
-	later := map[string]json.RawMessage{} // each object's value before the entries visited so far
+	past := newRewinder(s)
 	return walkAuditBackward(s, func(r auditlog.Record, e auditlog.Entry) (bool, error) {
 		after := make(map[string]json.RawMessage, len(e.Edits))
-		for _, edit := range e.Edits {
-			id := edit.ID()
-			v, seen := later[id]
-			if !seen {
-				v = AuditedValue(s, edit)
+		for _, edit := range slices.Backward(e.Edits) {
+			if v := past.value(edit); v != nil && auditlog.Sum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
+				after[edit.ID()] = v
 			}
-			if v != nil && auditlog.Sum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
-				after[id] = v
-			}
-			later[id] = edit.Before
+			_ = past.undo(edit) // the checksums reveal the values that a failure leaves wrong
 		}
 
 		return yield(r, e, after), nil
+	})
+}
+
+// walkRevisionsAfter calls visit for the audit entry of each later revision, newest first, until visit returns an error.
+func walkRevisionsAfter(s *policy.State, revision uint64, visit func(auditlog.Entry) error) error {
+	return walkAuditBackward(s, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
+		if e.Revision <= revision {
+			return e.Revision == 0, nil
+		}
+		return true, visit(e)
 	})
 }
 

@@ -44,7 +44,8 @@ func (b Batch) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Invalid, "there are %d changes; the limit is %d per request", n, MaxParts)
 	}
 
-	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
+	isUndo := tx.change.Undoes != 0
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil && (!isUndo || !onlyServersSince(tx.base, *tx.change.IfMatch)) {
 		return err
 	}
 
@@ -52,6 +53,10 @@ func (b Batch) apply(tx *txn) error {
 	before, drained := tx.Clone(), len(b.Parts)-1
 	var made []string
 	for i, p := range b.Parts {
+		if isUndo {
+			p = rebaseUndo(tx.base, p)
+		}
+
 		c := *tx.change
 		c.IfMatch, c.Body = p.IfMatch, p.Body
 		if p.Reason != "" {

@@ -14,7 +14,7 @@ func ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
 
 // ApplyDraft is like [ApplyDraft], but uses and updates the cache.
 func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
-	body, err := decodeDraft(v.Body)
+	body, err := draftChange(s, v)
 	if err != nil {
 		return nil, err
 	}

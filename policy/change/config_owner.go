@@ -82,6 +82,43 @@ func (tx *txn) warnOfKept(what string, kept map[string][]string) {
 	}
 }
 
+// warnOfOwnedEndpoints lists, by owner, the endpoints that a rollback deletes, brings back or changes.
+func (tx *txn) warnOfOwnedEndpoints(before *policy.State) {
+	deleted, restored, changed := map[string][]string{}, map[string][]string{}, map[string][]string{}
+	for _, name := range tx.Pools.Touched(before.Pools) {
+		was, _ := before.Pools.Get(name)
+		is, _ := tx.Pools.Get(name)
+		note := func(byOwner map[string][]string, e policy.Endpoint) {
+			if e.Owner != nil {
+				byOwner[*e.Owner] = append(byOwner[*e.Owner], name+"/"+e.Name)
+			}
+		}
+
+		for _, e := range was.Spec.Endpoints {
+			if next := findEndpoint(&is.Spec, e.Name); next == nil {
+				note(deleted, e)
+			} else if !sameEndpoint(&e, next) {
+				note(changed, e)
+			}
+		}
+
+		for _, e := range is.Spec.Endpoints {
+			if was.Spec.EndpointIndex(e.Name) < 0 {
+				note(restored, e)
+			}
+		}
+	}
+
+	warn := func(verb string, byOwner map[string][]string) {
+		for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
+			tx.warnCoded(message.OwnedChanged, "the rollback %s endpoints that %s manages: %s; meridian undo reverts one revision and leaves them alone", verb, owner, listNames(byOwner[owner]))
+		}
+	}
+	warn("deletes", deleted)
+	warn("brings back", restored)
+	warn("changes", changed)
+}
+
 // listNames joins the first few names and counts the rest.
 func listNames(names []string) string {
 	const most = 10

@@ -379,6 +379,11 @@ func (b DeleteControl) apply(tx *txn) error {
 	}
 
 	c, ok := tx.Controls.Get(b.ID)
+	if d, ended := tx.EmptiedDrains.Get(b.ID); !ok && ended {
+		tx.outcome.Revision = tx.Revision
+		tx.warnf("the drain of %s had already ended, after its last endpoint was deleted", d.Target)
+		return nil
+	}
 	if !ok {
 		return apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", b.ID)
 	}

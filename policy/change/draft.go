@@ -240,7 +240,7 @@ func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *po
 		err = apierr.Errorf(apierr.Conflict, "%s rejected draft %s; update it, or ask them to approve it", strings.Join(reject, ", "), v.ID)
 		return
 	}
-	if body, err = decodeDraft(v.Body); err != nil {
+	if body, err = draftChange(tx.base, v); err != nil {
 		return
 	}
 
@@ -270,7 +270,7 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 	}
 
 	changedByDraft := map[string]bool{}
-	list, omitted := auditEdits(tx.base, after)
+	list, omitted := auditEdits(tx.base, after, nil)
 	if omitted > 0 {
 		return apierr.Errorf(apierr.Stale, "draft %[1]s is based on revision %[3]d, but the configuration is now at revision %[4]d, and the draft changes too many objects (%[2]d) to check for conflicts; submit its content again", v.ID, omitted, v.Base, tx.base.Revision)
 	}
@@ -283,16 +283,14 @@ func (tx *txn) checkDraftConflicts(v policy.Draft, after *policy.State) error {
 		return apierr.Errorf(apierr.Stale, "draft %s is based on revision %d, which is no longer in the history; submit its content again", v.ID, v.Base)
 	}
 
-	return walkAuditBackward(tx.base, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
-		if e.Revision == 0 || e.Revision <= v.Base {
-			return e.Revision == 0, nil
-		}
+	return walkRevisionsAfter(tx.base, v.Base, func(e auditlog.Entry) error {
 		for _, edit := range e.Edits {
-			if changedByDraft[edit.ID()] {
-				return false, apierr.Errorf(apierr.Stale, "%s was changed in revision %d by %s, after draft %s was created (revision %d); review that change, then submit the draft's content again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
+			_, _, isEndpoint := edit.Endpoint()
+			if changedByDraft[edit.ID()] || (isEndpoint && changedSince(tx.base, after, edit)) {
+				return apierr.Errorf(apierr.Stale, "%s was changed in revision %d by %s, after draft %s was created (revision %d); review that change, then submit the draft's content again", edit.Object, e.Revision, e.Actor, v.ID, v.Base)
 			}
 		}
-		return true, nil
+		return nil
 	})
 }
 

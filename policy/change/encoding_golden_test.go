@@ -195,6 +195,8 @@ func sampleChanges(t testingT) []Change {
 		with(&RecordWeights{[]policy.ClientWeights{{Key: "layout/1f", Layout: "1f", Source: "population", Volume: 1, Classes: []policy.ClassWeight{{Orders: [][]uint8{{1, 0}}, Share: 1}}}}, []string{"service/www.example.com"}}),
 		with(&PutEndpoint{Pool: "us", Endpoint: policy.Endpoint{Name: "c", Owner: ptr("terraform:us"), Address: netip.MustParseAddr("192.0.2.3")}, ReplaceRecords: true}),
 		with(&DeleteEndpoint{Pool: "us", Name: "a"}),
+		with(&ExpireEndpoint{Pool: "us", Name: "a", Down: 600e9}),
+		with(&EndDrains{Drains: map[string]uint64{"c17": 20}}),
 		with(&StepPrimaries{[]string{"db"}, "node/ns1/17"}),
 		with(&FailSwitchover{"db", "node/ns1/17", "the webhook answers 503"}),
 		with(&Batch{[]Part{{ptr(uint64(3)), "part", &DeleteZone{name("example.org")}}, {nil, "", &PutControl{Target: "region/us", Action: policy.Drain}}}}),
@@ -391,11 +393,20 @@ func weightsState() *policy.State {
 	return s
 }
 
+// registrationsState returns a state with a row in each table of feature.Endpoints.
+func registrationsState() *policy.State {
+	s := policy.NewState()
+	s.Registrants.Set("endpoint/us/a", "0a1b2c3d")
+	s.EmptiedDrains.Set("c17", policy.EmptiedDrain{Target: "address/192.0.2.1", Index: 20, Endpoints: []string{"endpoint/us/b"}})
+	return s
+}
+
 // TestStateGolden pins the bytes and the hash of a whole state. Nodes compare hashes with nodes of the previous version
 // (I-15), and start from its journals.
 func TestStateGolden(t *testing.T) {
 	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState(), "state-weights": weightsState()}
 	states["state-sources"] = sourcesState()
+	states["state-registrations"] = registrationsState()
 	states["state-losses"] = lossesState()
 	states["state-undrains"] = policy.NewState()
 	states["state-undrains"].Undrains.Set("region/us", 1)

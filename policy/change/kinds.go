@@ -132,6 +132,8 @@ var kinds = []kind{
 	{"drill.judge", 1, func() Body { return new(JudgeDrill) }},               // likewise
 	{"token.touch", 1, func() Body { return new(TouchToken) }},               // from feature.Nodes
 	{"address.keep", 1, func() Body { return new(KeepAddress) }},             // likewise
+	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints
+	{"control.end", 1, func() Body { return new(EndDrains) }},                // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }

@@ -19,6 +19,8 @@ func objectLevel(s *policy.State, b Body) (level int) {
 		return b.Config.Feature()
 	case PutControl:
 		return b.requiredLevel()
+	case PutEndpoint:
+		return b.level()
 	case Batch:
 		for _, part := range b.Parts {
 			level = max(level, objectLevel(s, part.Body))

@@ -28,7 +28,12 @@ type DeleteEndpoint struct {
 }
 
 // level returns the feature level that the change needs.
-func (PutEndpoint) level() int { return feature.Owners }
+func (b PutEndpoint) level() int {
+	if b.Endpoint.RemoveAfter != 0 {
+		return feature.Endpoints
+	}
+	return feature.Owners
+}
 
 // level returns the feature level that the change needs.
 func (DeleteEndpoint) level() int { return feature.Owners }
@@ -51,21 +56,30 @@ func (b PutEndpoint) apply(tx *txn) error {
 		return err
 	}
 
-	next := stored.Spec.WithEndpoint(b.Endpoint)
-	changed := !sameJSON(&stored.Spec, next)
+	changed := b.changes(&stored.Spec)
 	if i := stored.Spec.EndpointIndex(b.Endpoint.Name); i >= 0 {
 		tx.warnOfOwner("endpoint "+b.Pool+"/"+b.Endpoint.Name, stored.Spec.Endpoints[i].Owner, b.Endpoint.Owner, changed)
 	}
 	if !changed {
+		for _, c := range tx.ActiveControls("").Removing(&stored.Spec, &b.Endpoint) {
+			tx.warnOfDrain(policy.EndpointID(b.Pool, b.Endpoint.Name), c)
+		}
 		tx.outcome.Revision = stored.Rev
 		return nil
 	}
 
+	next := stored.Spec.WithEndpoint(b.Endpoint)
+	tx.noteRegistrant(next, &b.Endpoint)
 	i := next.EndpointIndex(b.Endpoint.Name)
 	if next.Owner != nil && next.Endpoints[i].Owner == nil {
 		tx.warnOfOwner("pool "+b.Pool, next.Owner, nil, true)
 	}
 	return tx.replacePool(next, fmt.Sprintf("/endpoints/%d", i))
+}
+
+// changes reports whether the write makes a difference to a pool.
+func (b PutEndpoint) changes(pool *policy.Pool) bool {
+	return !sameEndpoint(findEndpoint(pool, b.Endpoint.Name), findEndpoint(pool.WithEndpoint(b.Endpoint), b.Endpoint.Name))
 }
 
 func (b DeleteEndpoint) apply(tx *txn) error {
@@ -115,11 +129,14 @@ func (tx *txn) poolOfEndpoint(b Body, pool, endpoint string) (stored policy.Obje
 // replacePool stores a changed pool and validates the configuration. The pointers in a rejection are relative to at,
 // which points to an endpoint within the pool. If at is empty, there are none.
 func (tx *txn) replacePool(pool *policy.Pool, at string) error {
-	kind, _ := policy.FindObjectKind("pool")
-	before := tx.Clone()
-	kind.Set(tx.State, pool.Name, pool, tx.nextRevision())
+	if tx.byEndpoint != nil {
+		tx.byEndpoint["pool/"+pool.Name] = true
+	}
 
-	err := tx.relativizeProblems(kind, pool.Name, tx.finishConfig(before, 1, false))
+	before := tx.Clone()
+	poolKind.Set(tx.State, pool.Name, pool, tx.nextRevision())
+
+	err := tx.relativizeProblems(poolKind, pool.Name, tx.finishConfig(before, 1, false))
 	if refusal, ok := errors.AsType[*apierr.Error](err); ok { // relativizeProblems has copied it
 		for i := range refusal.Problems {
 			p := &refusal.Problems[i]

@@ -335,9 +335,10 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.Sheds, zones.Weights = sheddingState().Sheds, weightsState().Weights
 	zones.Sources, zones.Retractions = sourcesState().Sources, sourcesState().Retractions
 	zones.NameLosses = lossesState().NameLosses
+	zones.Registrants, zones.EmptiedDrains = registrationsState().Registrants, registrationsState().EmptiedDrains
 	zones.Undrains.Set("region/us", 1)
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})
-	leave := strings.Fields(`IDs Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
+	leave := strings.Fields(`IDs Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {

@@ -83,7 +83,7 @@ type reviewSummary struct {
 
 // summarizeForReview summarizes the differences between the transaction's base and after.
 func (tx *txn) summarizeForReview(after *policy.State) reviewSummary {
-	edits, omitted := auditEdits(tx.base, after)
+	edits, omitted := auditEdits(tx.base, after, nil)
 	changed := reviewSummary{firstOfKind: map[string]string{}, reviewRules: map[string]bool{}, omitted: omitted}
 	note := func(kind, object string) {
 		changed.firstOfKind[kind] = cmp.Or(changed.firstOfKind[kind], object)

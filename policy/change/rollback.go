@@ -33,25 +33,24 @@ func AtRevision(s *policy.State, revision uint64) (*policy.State, error) {
 	}
 
 	at, fetched := s.Clone(), transferredZones{}
-	err := walkAuditBackward(s, func(_ auditlog.Record, e auditlog.Entry) (bool, error) {
-		if e.Revision == 0 || e.Revision <= revision {
-			return e.Revision == 0, nil
-		}
-
+	past := newRewinder(s)
+	err := walkRevisionsAfter(s, revision, func(e auditlog.Entry) error {
 		for _, edit := range slices.Backward(e.Edits) {
 			if fetched.covers(s, edit) {
 				continue
 			}
-			if err := undoEdit(at, edit, revision); err != nil {
-				return false, apierr.Errorf(apierr.Conflict, "cannot reconstruct the earlier revision: the change to %s in revision %d cannot be undone: %v", edit.Object, e.Revision, err)
+			if err := past.undoIn(at, edit, revision); err != nil {
+				return apierr.Errorf(apierr.Conflict, "cannot reconstruct the earlier revision: the change to %s in revision %d cannot be undone: %v", edit.Object, e.Revision, err)
 			}
 		}
-		return true, nil
+		return nil
 	})
+
+	past.storePools(at, revision)
 	return at, err
 }
 
-// undoEdit sets an object back to its value before an audit edit.
+// undoEdit sets an object back to its value before an audit edit. It leaves single endpoints to a [rewinder].
 func undoEdit(s *policy.State, edit auditlog.Edit, rev uint64) error {
 	if text, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
 		name, err := dnszone.ParseName(text)
@@ -129,6 +128,7 @@ func (b Rollback) apply(tx *txn) error {
 	}
 
 	tx.bumpRevision()
+	tx.warnOfOwnedEndpoints(before)
 	return tx.validateConfig(before, configured, b.Force)
 }
 

@@ -28,6 +28,7 @@ func (tx *txn) checkSafety(before *policy.State) error {
 	}
 
 	by := safety.Options{Actor: tx.change.Actor, Override: slices.Clone(over), Spent: tx.usedOverrides, Forecasts: &tx.forecasts, Served: tx.emptyChecked == emptyCheckKey(before, tx.State)}
+	by.Automatic = tx.automatic
 	for _, rule := range slices.Sorted(maps.Keys(tx.usedOverrides)) {
 		if !slices.Contains(over, rule) { // an override that a planned control carried
 			by.Override = append(by.Override, rule)

@@ -22,6 +22,10 @@ type txn struct {
 	isRestore       bool // a restore cannot be a draft, so an admin may also override review rules
 	isTransfer      bool // the change records zone transfers, the only way to modify a fetched zone
 	namesJudged     bool // the maxRemoved rules have been checked
+	automatic       bool // the leader changes the configuration by itself
+	// byEndpoint collects the IDs of the pools whose endpoints the change writes one at a time. It is nil if the change
+	// is not audited that way.
+	byEndpoint map[string]bool
 	// auditBase is the state that the audit log continues from if the change brings its own history. If it is nil, the
 	// log continues from base.
 	auditBase *policy.State

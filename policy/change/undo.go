@@ -2,6 +2,7 @@ package change
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"slices"
 	"strings"
@@ -16,7 +17,7 @@ import (
 
 // Undoable reports whether an edit is to the configuration document or a zone.
 func Undoable(edit auditlog.Edit) bool {
-	kind, _, _ := strings.Cut(edit.Object, "/")
+	kind, _, _ := strings.Cut(edit.Whole(), "/")
 	_, ok := policy.FindObjectKind(kind)
 	return ok || kind == "zone" || kind == "rrset"
 }
@@ -97,23 +98,68 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 	edits = slices.DeleteFunc(edits, func(e auditlog.Edit) bool { // a later serial stays
 		return onlySerial(e, AuditedValue(after, e)) && changedSince(after, s, e)
 	})
+
+	conflicts := map[string]auditlog.Edit{} // by the ID of an edit: the object that a later revision changed too
+	for i := range edits {
+		if changed, ok := keepLaterChanges(after, s, &edits[i]); !ok {
+			conflicts[edits[i].ID()] = changed
+		}
+	}
 	if !slices.ContainsFunc(edits, func(e auditlog.Edit) bool { return !bytes.Equal(AuditedValue(s, e), e.Before) }) {
 		return nil, apierr.Errorf(apierr.Conflict, "revision %d is already undone", revision)
 	}
 
 	target := s.Clone()
+	past := newRewinder(s)
 	for _, edit := range slices.Backward(edits) {
-		if changedSince(after, s, edit) {
-			later := lastChange[edit.ID()]
+		if changed, ok := conflicts[edit.ID()]; ok {
+			later := max(lastChange[changed.ID()], lastChange[changed.Whole()])
 			return nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: revision %d also changed %s; undo revision %d first, or make the change by hand",
-				revision, later, editedObject(edit), later)
+				revision, later, editedObject(changed), later)
 		}
-		if err := undoEdit(target, edit, revision); err != nil {
+		if err := past.undoIn(target, edit, revision); err != nil {
 			return nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: %v", revision, err)
 		}
 	}
 
+	past.storePools(target, revision)
 	return target, nil
+}
+
+// keepLaterChanges prepares an edit to be undone now, given the state just after it. If the edit is to a pool, the later
+// changes of other endpoints are added to its earlier value. If the edit cannot be undone without losing a later change,
+// ok is false and conflict names the changed object.
+func keepLaterChanges(then, now *policy.State, edit *auditlog.Edit) (conflict auditlog.Edit, ok bool) {
+	if !changedSince(then, now, *edit) {
+		return conflict, true
+	}
+
+	name, isPool := strings.CutPrefix(edit.Object, "pool/")
+	base, current := then.Pools.Ref(name), now.Pools.Ref(name)
+	if !isPool || base == nil || current == nil {
+		return *edit, false
+	}
+
+	var earlier policy.Pool // without endpoints if the edit created the pool
+	if edit.Before != nil && json.Unmarshal(edit.Before, &earlier) != nil {
+		return *edit, false
+	}
+
+	merged := earlier
+	endpoint := mergeEndpoints(&merged, &earlier, &base.Spec, &current.Spec)
+	if edit.Before != nil {
+		edit.Before = mustJSON(merged)
+	} else if len(merged.Endpoints) > 0 {
+		endpoint = merged.Endpoints[len(merged.Endpoints)-1].Name
+	}
+
+	switch {
+	case !sameSettings(base.Spec, current.Spec):
+		return *edit, false
+	case endpoint != "":
+		return auditlog.Edit{Object: policy.EndpointID(name, endpoint)}, false
+	}
+	return conflict, true
 }
 
 // editsOfRevision returns the undoable edits of a revision, and the latest revision to change each object after it.
@@ -185,6 +231,9 @@ func onlySerial(edit auditlog.Edit, after []byte) bool {
 func editedObject(edit auditlog.Edit) string {
 	if name, typ, ok := ParseRRsetID(edit.Object); ok {
 		return "the " + zonefile.TypeString(typ) + " records of " + name.String()
+	}
+	if _, name, ok := edit.Endpoint(); ok {
+		return edit.Whole() + " (its endpoint " + name + ")"
 	}
 	return edit.Object
 }

@@ -18,8 +18,12 @@ const (
 	OwnerChanged   = "owner-changed"   // a write took an object or endpoint from its owner
 	OwnedChanged   = "owned-changed"   // a write that names no owner changed something that has one
 	OwnedKept      = "owned-kept"      // objects or endpoints that a write omits were kept, because they have an owner
-	ServiceEmpty   = "service-empty"   // a service has no endpoint for some or all of its clients
-	SignedImport   = "signed-import"   // a zone's own signatures are not served
+
+	EndpointDrained = "endpoint-drained" // a control on its name or address keeps clients from an endpoint that was written
+	ControlStays    = "control-stays"    // a control has lost its last endpoint, and does not end by itself
+
+	ServiceEmpty = "service-empty" // a service has no endpoint for some or all of its clients
+	SignedImport = "signed-import" // a zone's own signatures are not served
 
 	NamesLost           = "names-lost"           // names stop resolving; on a problem, a maxRemoved rule is broken
 	NameserversReplaced = "nameservers-replaced" // a zone keeps none of its NS records

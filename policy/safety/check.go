@@ -34,6 +34,8 @@ type Options struct {
 	// Alone skips gates, minBetween, freezes and maxLoad, as for a node that is cut off. Only what remains in service
 	// counts.
 	Alone bool
+	// Automatic marks a change to the configuration by the cluster itself. The rules for automation apply to it too.
+	Automatic bool
 	// Forecasts, if not nil, spares a change that is checked twice a second forecast.
 	Forecasts *ForecastCache
 }
@@ -87,6 +89,10 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 	}
 
 	actors := ck.controls.actorKinds(configChanged(before, after))
+	if by.Automatic {
+		actors = append(actors, policy.ForAutomation)
+	}
+
 	for name, o := range after.SafetyRules.All {
 		rule := &o.Spec
 		var texts []message.Text

@@ -43,7 +43,7 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 	}
 
 	for id, c := range before.Controls.All {
-		if _, is := in(after, id); !is && c.Active() {
+		if _, is := in(after, id); !is && c.Active() && !after.EmptiedDrains.Has(id) { // an emptied drain ends by itself
 			m.lifted = append(m.lifted, c)
 		}
 	}

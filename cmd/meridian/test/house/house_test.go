@@ -111,7 +111,7 @@ var allowedImports = map[string][]string{
 	"policy/backup":             {"policy", "policy/dnskey"},
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
-	"policy/change":             {"policy", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
+	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
 	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
 	"policy/shed":               {"policy", "policy/change", "policy/snapshot"},

@@ -1,0 +1,141 @@
+package change
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/wording"
+)
+
+// maxEndedDrains is how many emptied drains are remembered after their end.
+const maxEndedDrains = 1000
+
+// EndDrains lifts emptied drains, whose TTL windows the leader has seen close. They cover nothing, so no safety rule
+// applies.
+type EndDrains struct {
+	// Drains holds policy.EmptiedDrain.Index by control ID. A drain that has had an endpoint since then stays.
+	Drains map[string]uint64 `json:"drains"`
+}
+
+// level returns the feature level that the change needs.
+func (EndDrains) level() int { return feature.Endpoints }
+
+func (b EndDrains) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+
+	for id, index := range b.Drains {
+		if d, ok := tx.EmptiedDrains.Get(id); ok && d.Index == index && tx.Controls.Has(id) {
+			tx.Controls.Delete(id)
+			tx.bumpRevision()
+		}
+	}
+	return nil
+}
+
+// followServerControls compares what the controls on single servers cover before and after a change. It notes the drains
+// that must end, and warns of controls that stay behind or catch a new endpoint.
+func (tx *txn) followServerControls(before *policy.State) {
+	if tx.Feature < feature.Endpoints || tx.Controls.Len() == 0 || before.Pools.Sum() == tx.Pools.Sum() {
+		return
+	}
+
+	pools := tx.Pools.Touched(before.Pools)
+	was, is := serverTargets(before, pools), serverTargets(tx.State, pools)
+	for id, c := range tx.Controls.Refs {
+		had, has := was[c.Target], is[c.Target]
+		for _, endpoint := range has {
+			if !slices.Contains(had, endpoint) && before.Controls.Has(id) {
+				tx.EmptiedDrains.Delete(id)
+				tx.warnOfDrain(endpoint, c)
+			}
+		}
+
+		if len(had) == 0 || len(has) > 0 || !coversNothing(tx.State, c) {
+			continue
+		}
+
+		moved := slices.ContainsFunc(had, func(endpoint string) bool { return is[endpoint] != nil })
+		if !moved && c.Action == policy.Drain && c.Source == policy.ByOperator && (tx.automatic || c.Actor == tx.change.Actor) {
+			tx.EmptiedDrains.Set(id, policy.EmptiedDrain{Target: c.Target, Index: tx.Index, Endpoints: had})
+			continue
+		}
+		tx.warnCoded(message.ControlStays, "the %s of %s by %s now covers nothing, but stays, and will apply to the next server there; to end it, run meridian lift %s",
+			c.Action, c.Target, wording.Actor(tx.State, c.Actor), id)
+	}
+
+	tx.forgetEndedDrains()
+}
+
+// serverTargets returns the IDs of the endpoints in some pools, by each target that selects them as a single server.
+func serverTargets(s *policy.State, pools []string) map[string][]string {
+	byTarget := map[string][]string{}
+	for _, name := range pools {
+		pool, _ := s.Pools.Get(name)
+		for _, e := range pool.Spec.Endpoints {
+			id := policy.EndpointID(name, e.Name)
+			byTarget[id] = []string{id}
+			for _, a := range e.Addrs() {
+				target := "address/" + a.String()
+				byTarget[target] = append(byTarget[target], id)
+			}
+		}
+	}
+	return byTarget
+}
+
+// coversNothing reports whether a control's target has no endpoint.
+func coversNothing(s *policy.State, c *policy.Control) bool {
+	t, _ := policy.ParseTarget(c.Target)
+	for range s.CoveredEndpoints(t) {
+		return false
+	}
+	return true
+}
+
+// warnOfDrain warns that a control on a single server keeps clients from an endpoint, if it does.
+func (tx *txn) warnOfDrain(endpoint string, c *policy.Control) {
+	if c.Active() && c.Removes() && c.TargetsServer() {
+		tx.warnCoded(message.EndpointDrained, "%s gets no clients, because of the %s of %s by %s (%q); if that is over, run meridian lift %s",
+			endpoint, c.Action, c.Target, wording.Actor(tx.State, c.Actor), c.Reason, c.ID)
+	}
+}
+
+// forgetEndedDrains deletes the oldest records of ended drains beyond maxEndedDrains.
+func (tx *txn) forgetEndedDrains() {
+	if tx.EmptiedDrains.Len() <= max(maxEndedDrains, tx.base.EmptiedDrains.Len()) {
+		return
+	}
+
+	type ended struct {
+		id    string
+		index uint64
+	}
+	var list []ended
+	for id, d := range tx.EmptiedDrains.Refs {
+		if !tx.Controls.Has(id) {
+			list = append(list, ended{id, d.Index})
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b ended) int { return cmp.Compare(a.index, b.index) })
+	for _, d := range list[:max(0, len(list)-maxEndedDrains)] {
+		tx.EmptiedDrains.Delete(d.id)
+	}
+}
+
+// liftsOwnEmptyControl reports whether b lifts a control that the caller created and that covers nothing. No scope
+// includes such a control.
+func (tx *txn) liftsOwnEmptyControl(b Body) bool {
+	lift, ok := bodyValue(b).(DeleteControl)
+	if !ok || tx.Feature < feature.Endpoints {
+		return false
+	}
+
+	c := tx.Controls.Ref(lift.ID)
+	return c != nil && c.Actor == tx.change.Actor && coversNothing(tx.State, c)
+}

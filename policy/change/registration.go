@@ -1,0 +1,104 @@
+package change
+
+import (
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// ExpireEndpoint deletes an endpoint that has been down for its removeAfter. The leader counts that time. Safety rules
+// apply, but review rules do not: they covered the write that set the key.
+type ExpireEndpoint struct {
+	Pool string         `json:"pool"`
+	Name string         `json:"name"`
+	Down units.Duration `json:"down"` // the time counted
+}
+
+// level returns the feature level that the change needs.
+func (ExpireEndpoint) level() int { return feature.Endpoints }
+
+// subject returns the ID of the object that the change is about.
+func (b ExpireEndpoint) subject() string { return "pool/" + b.Pool }
+
+func (b ExpireEndpoint) apply(tx *txn) error {
+	stored, err := tx.poolOfEndpoint(b, b.Pool, b.Name)
+	if err != nil {
+		return err
+	}
+
+	e := findEndpoint(&stored.Spec, b.Name)
+	if e == nil || b.Down < e.RemoveAfter || !health.Vanished(tx.State, &stored.Spec)[b.Name] {
+		return apierr.Errorf(apierr.Stale, "endpoint %q of pool %q is no longer due for removal", b.Name, b.Pool)
+	}
+
+	tx.automatic, tx.skipReview = true, true
+	if err := (DeleteEndpoint{Pool: b.Pool, Name: b.Name}).apply(tx); err != nil {
+		return err
+	}
+	return tx.checkEmptied(tx.base, false)
+}
+
+// Repeats reports whether an entry only writes an endpoint as s already has it, and if so returns its outcome. Such an
+// entry need not enter the log, provided that s is the newest state.
+func (e Entry) Repeats(s *policy.State) (policy.Outcome, bool) {
+	if e.head.Kind != "endpoint.put" || s.Requests.Has(e.Request()) {
+		return policy.Outcome{}, false
+	}
+
+	c, err := e.decode(nil)
+	if err != nil {
+		return policy.Outcome{}, false
+	}
+
+	b := c.Body.(*PutEndpoint)
+	if pool := s.Pools.Ref(b.Pool); pool == nil || b.changes(&pool.Spec) {
+		return policy.Outcome{}, false
+	}
+
+	_, out, err := Preview(s, c) // checks scopes and preconditions
+	out.Request, out.Index = c.Request, s.Index
+	return out, err == nil
+}
+
+// noteRegistrant records the caller as the one who registered an endpoint with removeAfter, unless somebody else did.
+func (tx *txn) noteRegistrant(pool *policy.Pool, e *policy.Endpoint) {
+	if e.RemoveAfter == 0 {
+		return
+	}
+
+	id := policy.EndpointID(pool.Name, e.Name)
+	if !tx.Registrants.Has(id) {
+		tx.Registrants.Set(id, tx.change.Actor)
+	}
+	if pool.MonitorsOf(e) == nil {
+		tx.warnf("removeAfter has no effect until pool %s has a monitor, because nothing finds %s down", pool.Name, e.Name)
+	}
+}
+
+// dropOrphanRegistrants forgets who registered the endpoints that are gone, or no longer have removeAfter.
+func (tx *txn) dropOrphanRegistrants(before *policy.State) {
+	if tx.Registrants.Len() == 0 || before.Pools.Sum() == tx.Pools.Sum() {
+		return
+	}
+
+	var gone []string
+	for _, name := range tx.Pools.Touched(before.Pools) {
+		pool, _ := tx.Pools.Get(name)
+		prefix := policy.EndpointID(name, "")
+		tx.Registrants.Ascend(prefix, func(id, _ string) bool {
+			endpoint, ok := strings.CutPrefix(id, prefix)
+			if e := findEndpoint(&pool.Spec, endpoint); ok && (e == nil || e.RemoveAfter == 0) {
+				gone = append(gone, id)
+			}
+			return ok
+		})
+	}
+
+	for _, id := range gone {
+		tx.Registrants.Delete(id)
+	}
+}
