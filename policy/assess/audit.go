@@ -17,7 +17,13 @@ import (
 type revision struct {
 	auditlog.Entry
 	before map[string]json.RawMessage // see earlierValues
+
+	writesEndpoints *bool // it has edits of single endpoints; nil until that is needed
+	routine         bool  // it only added or deleted one endpoint; set by poolWithout
 }
+
+// editStart begins the JSON of each edit in an audit entry.
+const editStart = `{"object":"`
 
 // find returns the audit entry of a revision, or another if the log does not have it.
 func (x *Suspects) find(number uint64) *revision {
@@ -55,17 +61,15 @@ func withoutEdits(record auditlog.Record) auditlog.Entry {
 // earlierValues returns, by object, the values that a record's edits replaced, and nil for each RRset that they created.
 // It skips other new objects without decoding them, because every status may read a first import of thousands.
 func earlierValues(record auditlog.Record) map[string]json.RawMessage {
-	const start = `{"object":"`
-
 	values := map[string]json.RawMessage{}
 	for rest := record.Entry; ; {
-		at := bytes.Index(rest, []byte(start))
+		at := bytes.Index(rest, []byte(editStart))
 		if at < 0 {
 			return values
 		}
 
 		// The order of the fields is fixed, because entries are hashed. An RRset has its zone here, and so is decoded.
-		if _, after, _ := bytes.Cut(rest[at+len(start):], []byte(`"`)); bytes.HasPrefix(after, []byte(`,"after":`)) {
+		if _, after, _ := bytes.Cut(rest[at+len(editStart):], []byte(`"`)); bytes.HasPrefix(after, []byte(`,"after":`)) {
 			rest = after
 			continue
 		}

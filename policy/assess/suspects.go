@@ -14,12 +14,13 @@ import (
 type Suspects struct {
 	state     *policy.State
 	revisions map[uint64]*revision // those read from the audit log so far
-	pools     map[string]poolEdit
+	pools     map[poolRevision]*poolEdit
+	writes    map[string]*poolWrites // by pool; nil until they are needed
 }
 
 // SuspectsIn returns the Suspects of a state.
 func SuspectsIn(s *policy.State) *Suspects {
-	return &Suspects{state: s, revisions: map[uint64]*revision{}, pools: map[string]poolEdit{}}
+	return &Suspects{state: s, revisions: map[uint64]*revision{}, pools: map[poolRevision]*poolEdit{}}
 }
 
 // Before returns the latest revision that changed a target shortly before its trouble began, and a sentence that names
@@ -30,15 +31,17 @@ func (x *Suspects) Before(began time.Time, target string, services []string) (re
 	if target == "" || strings.HasPrefix(target, "service/") {
 		for _, id := range services {
 			for _, pool := range x.reachedPools(id) {
-				if r, t := x.beforeFailure(began, pool, services); r > revision && !x.isRepair(r) {
+				if r, t := x.beforeFailure(began, pool, services); x.compareSuspects(r, revision) > 0 && !x.isRepair(r) {
 					revision, text = r, t
 				}
 			}
 		}
 	}
 
-	if revision == 0 {
-		revision, text = x.latest(began, target, services)
+	if revision == 0 || x.find(revision).routine {
+		if r, t := x.latest(began, target, services); revision == 0 || (r != 0 && !x.find(r).routine) {
+			revision, text = r, t
+		}
 	}
 	if revision == 0 || x.isRepair(revision) {
 		return 0, ""
@@ -87,8 +90,9 @@ func (x *Suspects) beforeFailure(began time.Time, pool string, services []string
 	return revision, text
 }
 
-// isRepair reports whether a revision is an undo or a rollback. The audit log marks an undo only by its reason.
+// isRepair reports whether a revision is an undo, a rollback or the removal of a dead endpoint. The audit log marks an
+// undo only by its reason.
 func (x *Suspects) isRepair(revision uint64) bool {
 	r := x.find(revision)
-	return r.Kind == "revision.rollback" || strings.HasPrefix(r.Reason, "undo revision ")
+	return r.Kind == "revision.rollback" || r.Kind == "endpoint.expire" || strings.HasPrefix(r.Reason, "undo revision ")
 }

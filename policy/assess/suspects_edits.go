@@ -39,7 +39,7 @@ func timedOut(v *policy.Verdict) bool {
 
 // serverOf returns the settings of an endpoint that decide what is probed, and how much load it gets.
 func serverOf(pool *policy.Pool, e policy.Endpoint) any {
-	e.Owner, e.Labels = nil, nil
+	e.Owner, e.Labels, e.RemoveAfter = nil, nil, 0
 	return []any{e, e.RegionOr(pool), pool.MonitorsOf(&e)}
 }
 
@@ -55,27 +55,32 @@ func encode(v any) string {
 	return string(text)
 }
 
-// A poolEdit tells what the latest change of a pool did.
+// A poolEdit tells what a change did to a pool.
 type poolEdit struct {
 	whole     bool            // it changed the pool's limits, or at least half of its endpoints
 	endpoints map[string]bool // those that are new or changed
 }
 
-// editOf compares a pool with its value before its latest change.
-func (x *Suspects) editOf(pool *policy.Pool, before json.RawMessage) poolEdit {
-	edit, known := x.pools[pool.Name]
-	var old policy.Pool
-	if known || json.Unmarshal(before, &old) != nil {
+// editOf returns what a revision did to a pool, or nil if it created it. before holds the revision's earlier values.
+func (x *Suspects) editOf(pool *policy.Pool, number uint64, before map[string]json.RawMessage) *poolEdit {
+	key := poolRevision{pool.Name, number}
+	if edit, known := x.pools[key]; known {
 		return edit
+	}
+
+	x.pools[key] = nil
+	old := x.poolWithout(pool, number, before)
+	if old == nil {
+		return nil
 	}
 
 	had := map[string]bool{}
 	for _, e := range old.Endpoints {
-		had[encode(serverOf(&old, e))] = true
+		had[encode(serverOf(old, e))] = true
 	}
 
 	someWork := false
-	edit.endpoints = map[string]bool{}
+	edit := &poolEdit{endpoints: map[string]bool{}}
 	for _, e := range pool.Endpoints {
 		someWork = someWork || x.state.Health(pool, &e, nil).Status != policy.Down
 		if !had[encode(serverOf(pool, e))] {
@@ -84,8 +89,8 @@ func (x *Suspects) editOf(pool *policy.Pool, before json.RawMessage) poolEdit {
 	}
 
 	kept := len(pool.Endpoints) - len(edit.endpoints)
-	newLimits := encode(limitsOf(old)) != encode(limitsOf(*pool))
+	newLimits := encode(limitsOf(*old)) != encode(limitsOf(*pool))
 	edit.whole = (newLimits && someWork) || 2*kept <= max(len(had), len(pool.Endpoints))
-	x.pools[pool.Name] = edit
+	x.pools[key] = edit
 	return edit
 }

@@ -44,7 +44,7 @@ func (x *Suspects) latest(began time.Time, target string, services []string) (nu
 	if len(q.found) == 0 {
 		return 0, ""
 	}
-	number = slices.Max(slices.Collect(maps.Keys(q.found)))
+	number = slices.MaxFunc(slices.Collect(maps.Keys(q.found)), x.compareSuspects)
 	return number, fmt.Sprintf("It began soon after %s changed %s in revision %d", wording.Actor(x.state, x.find(number).Actor), q.found[number], number)
 }
 
@@ -83,14 +83,19 @@ func (q search) addPool(name, endpoint string) {
 		return
 	}
 
-	edits := q.edits(o.Rev)
-	concerned := slices.ContainsFunc(q.services, func(id string) bool { return edits["service/"+id] != nil })
-	if before := edits["pool/"+name]; before != nil {
-		edit := q.editOf(&o.Spec, before)
-		concerned = edit.endpoints[endpoint] || (edit.whole && endpoint == "")
-	}
-	if concerned {
-		q.found[o.Rev] = "pool " + name
+	for _, number := range q.revisionsOf(o, endpoint) {
+		edits := q.edits(number)
+		if edits == nil {
+			continue
+		}
+
+		concerned := slices.ContainsFunc(q.services, func(id string) bool { return edits["service/"+id] != nil })
+		if edit := q.editOf(&o.Spec, number, edits); edit != nil {
+			concerned = edit.endpoints[endpoint] || (edit.whole && endpoint == "")
+		}
+		if concerned {
+			q.found[number] = "pool " + name
+		}
 	}
 
 	for i := range o.Spec.Endpoints {
