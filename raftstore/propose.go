@@ -205,12 +205,25 @@ func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Out
 
 	select {
 	case <-lt.ready:
+		if o, ok := e.Repeats(s.State()); ok && !s.Held() && inst.fsm.stopped.Load() == nil {
+			return confirmLead(ctx, inst, o)
+		}
 		return s.commit(ctx, inst, lt, e)
 	case <-lt.ctx.Done():
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this node is no longer the leader")
 	case <-ctx.Done():
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this leader was not ready in time to accept changes; try again")
 	}
+}
+
+// confirmLead returns the outcome of a write that changes nothing, once a majority has confirmed that this node still
+// leads. The state that the outcome is from then had every acknowledged write.
+func confirmLead(ctx context.Context, inst *instance, o policy.Outcome) (policy.Outcome, error) {
+	o, err := await(ctx, inst, func() (policy.Outcome, error) { return o, inst.raft.VerifyLeader().Error() })
+	if err != nil {
+		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "%v", err)
+	}
+	return o, nil
 }
 
 // commit stamps an entry with the State clock, appends it to the log and waits for its outcome.
