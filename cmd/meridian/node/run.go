@@ -247,6 +247,6 @@ func (n *Node) newDuties(term *leader.Term) *leader.Duties {
 	return &leader.Duties{
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
 		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated, Published: n.publisher.Snapshot, Adoptable: n.island.Adoptable,
-		ReplaceFailing: n.hostnames.ReplaceFailing,
+		ReplaceFailing: n.hostnames.ReplaceFailing, Windows: n.Windows,
 	}
 }

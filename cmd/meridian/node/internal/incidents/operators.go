@@ -42,7 +42,8 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 	concerns, controls := a.scope(s), controlsIn(s, entries)
 	for _, entry := range entries {
 		named := slices.ContainsFunc(changes, func(c revision) bool { return c.Number != 0 && c.Number == entry.Revision })
-		if named || entry.Clock < from || entry.Clock > a.To || entry.Refused != "" || strings.HasPrefix(entry.Actor, "node/") {
+		routine := strings.HasPrefix(entry.Actor, "node/") && entry.Kind != "endpoint.expire"
+		if named || routine || entry.Clock < from || entry.Clock > a.To || entry.Refused != "" {
 			continue
 		}
 
@@ -99,9 +100,11 @@ func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb strin
 	var control policy.Control
 	for _, edit := range e.Edits {
 		if c, ok := controls[edit.Object]; ok {
-			control, edit.Object = c, c.Target
+			control = c
+			objects = append(objects, c.Target)
+		} else {
+			objects = append(objects, edit.Whole())
 		}
-		objects = append(objects, edit.Object)
 	}
 
 	action := cmp.Or(string(control.Action), "control")
@@ -110,6 +113,8 @@ func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb strin
 		return "put a " + action + " on", []string{e.Object}
 	case "control.delete", "drill.abort":
 		return "lifted the " + action + " on", sortedSet(objects)
+	case "endpoint.expire":
+		return "deleted an endpoint of", sortedSet(objects)
 	case "verdict.resume":
 		return "resumed", []string{e.Object}
 	case "revision.rollback":

@@ -37,6 +37,8 @@ type Duties struct {
 	Adoptable func(s *policy.State, clock int64) map[string]policy.VerdictChange
 	// ReplaceFailing commits new addresses for hostnames whose stored ones fail, and reports whether it did. It may be nil.
 	ReplaceFailing func(context.Context, *Term, *vantage.CheckList, []health.VantageReport) bool
+	// Windows asks the nodes for TTL windows. It may be nil.
+	Windows func(context.Context, []policy.WindowQuery) []policy.Window
 
 	startClock    int64 // the state's clock at the start of the term
 	startTime     time.Time
@@ -46,6 +48,7 @@ type Duties struct {
 	lastRampCheck int64                           // the state's clock when gradual controls were last checked
 	recovered     atomic.Pointer[map[string]bool] // see findRecovered
 	recoveredAt   policy.Position                 // of the snapshot that it is from
+	down          downtimes                       // see RemoveVanished
 }
 
 // Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
@@ -57,6 +60,8 @@ func (d *Duties) Steps() []timing.Step {
 		{Interval: SlowTick, Do: d.maintainMembers},
 		{Interval: SlowTick, Do: d.maintainState},
 		{Interval: SlowTick, Do: d.findRecovered},
+		{Interval: SlowTick, Do: d.RemoveVanished},
+		{Interval: SlowTick, Do: d.EndEmptiedDrains},
 	}
 }
 

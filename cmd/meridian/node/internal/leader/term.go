@@ -27,8 +27,13 @@ func (t *Term) TryCommit(ctx context.Context, b change.Body) {
 
 // Commit proposes a change with a timeout of five seconds. A rejection is returned as an error.
 func (t *Term) Commit(ctx context.Context, b change.Body) error {
+	return t.commitChange(ctx, change.Change{Actor: t.Actor, Body: b})
+}
+
+// commitChange is like Commit for a change with its envelope.
+func (t *Term) commitChange(ctx context.Context, c change.Change) error {
 	limit, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
-	_, err := t.Propose(limit, change.Change{Actor: t.Actor, Body: b})
+	_, err := t.Propose(limit, c)
 	return err
 }
