@@ -59,6 +59,10 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 		default:
 			page.Items = append(page.Items, s.renderAuditEntry(state, r, e, after))
 		}
+
+		if at := clockTime(e.Clock); e.Seq == page.First && e.Seq > 1 && params.Since.Before(at) {
+			page.BeginsAt = at
+		}
 		return true
 	})
 	if err != nil {
@@ -82,13 +86,13 @@ func (s *server) auditFilter(p api.ListAuditParams) func(auditlog.Entry) bool {
 }
 
 // entryAffects reports whether e concerns object, which is an object ID or a kind prefix such as "pool/". An edit to a
-// record concerns its zone.
+// record concerns its zone, and one to an endpoint its pool.
 func entryAffects(e auditlog.Entry, object string) bool {
 	after := func(id string) bool {
 		return id == object || (strings.HasSuffix(object, "/") && strings.HasPrefix(id, object))
 	}
 	return after(e.Object) || slices.ContainsFunc(e.Edits, func(edit auditlog.Edit) bool {
-		return after(edit.Object) || (edit.Zone != "" && after("zone/"+edit.Zone))
+		return after(edit.Object) || after(edit.Whole()) || (edit.Zone != "" && after("zone/"+edit.Zone))
 	})
 }
 
@@ -124,6 +128,7 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(au
 
 // renderAuditEntry converts an audit entry to its API form. after holds the new values of the edited objects.
 func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) api.AuditEntry {
+	e, after = withPoolEdits(e, after)
 	request, _, _ := strings.Cut(e.Request, "#")
 	summary := s.summarizeEntry(state, e, after)
 	entry := api.AuditEntry{

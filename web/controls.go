@@ -172,6 +172,20 @@ func (s *server) ListControls(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, list)
 }
 
+// ListEndedDrains responds with the drains that ended after their last endpoint was deleted.
+func (s *server) ListEndedDrains(c *gin.Context) {
+	state := s.cfg.Node.State()
+	list := api.EndedDrainList{Items: []api.EndedDrain{}}
+	for id, d := range state.EmptiedDrains.Refs {
+		if !state.Controls.Has(id) {
+			list.Items = append(list.Items, api.EndedDrain{Id: id, Target: d.Target})
+		}
+	}
+
+	setVersionHeaders(c, state, state.Revision)
+	s.writeJSON(c, http.StatusOK, list)
+}
+
 // GetControl responds with a control and its TTL window, for which it asks every node.
 func (s *server) GetControl(c *gin.Context, _ string) {
 	id := c.Param("id")

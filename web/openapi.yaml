@@ -2152,6 +2152,20 @@ paths:
             X-Index: {$ref: '#/components/headers/X-Index'}
           content: {application/json: {schema: {$ref: '#/components/schemas/ControlCreated'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /ended-drains:
+    get:
+      operationId: listEndedDrains
+      tags: [controls]
+      summary: List the drains that ended with their endpoints
+      description: |
+        A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
+        The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+      responses:
+        '200':
+          description: The drains.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/EndedDrainList'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /controls/{id}:
     parameters:
       - {name: id, in: path, required: true, description: The control's ID., schema: {type: string}, example: c17}
@@ -4331,6 +4345,7 @@ components:
         method: {type: string, enum: [GET, HEAD, POST, OPTIONS], x-default: GET, description: 'The method of the request.'}
         requestBody: {type: string, maxLength: 4096, description: 'The request body, for POST.'}
         requestHeaders: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 1024}, description: Request headers. They are not sent to redirect targets.}
+        secretHeaders: {type: object, maxProperties: 32, additionalProperties: {$ref: '#/components/schemas/SecretRef'}, description: 'Request headers whose values are secrets, such as an API key. They are not sent to redirect targets.'}
         headers: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 512}, description: Regular expressions that response headers must match.}
         body: {$ref: '#/components/schemas/BodyCheck'}
         maxLatency: {$ref: '#/components/schemas/Duration', description: The maximum time for the full response. Cannot exceed the timeout.}
@@ -4637,6 +4652,7 @@ components:
         probe: {$ref: '#/components/schemas/ProbeTarget'}
         monitor: {type: string, description: A monitor to use instead of the pool's.}
         monitors: {$ref: '#/components/schemas/MonitorSet', description: Several monitors to use instead of the pool's.}
+        removeAfter: {$ref: '#/components/schemas/Duration', description: 'Delete the endpoint once it has been down for this long, from 1s to 720h. Only time counts in which another endpoint of the pool is up and nobody else drains this one. Not for databases.'}
       examples: [{"name": "a", "address": "192.0.2.1", "az": "a"}]
     ProbeTarget:
       type: object
@@ -6446,6 +6462,21 @@ components:
         reason: {type: string, maxLength: 1000, description: 'The reason, for the next person on call.', examples: [CHG-4711]}
       examples: [{"on": true, "reason": "CHG-4711"}]
     ControlList: {description: 'Active, planned and rejected controls.', type: object, required: [items], properties: {items: {type: array, description: 'Oldest first.', items: {$ref: '#/components/schemas/Control'}}}, examples: [{"items": [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]}]}
+    EndedDrain:
+      description: A drain that ended after its last endpoint was deleted.
+      type: object
+      required: [id, target]
+      properties:
+        id: {type: string, description: The ID that the control had.}
+        target: {type: string, description: The endpoint or address.}
+      examples: [{"id": "c17", "target": "endpoint/web/i-1"}]
+    EndedDrainList:
+      description: The drains that ended with their endpoints.
+      type: object
+      required: [items]
+      properties:
+        items: {type: array, description: The drains., items: {$ref: '#/components/schemas/EndedDrain'}}
+      examples: [{"items": [{"id": "c17", "target": "endpoint/web/i-1"}]}]
     SecretWrite:
       description: A secret to store.
       type: object
@@ -6587,6 +6618,7 @@ components:
         items: {type: array, description: The entries., items: {$ref: '#/components/schemas/AuditEntry'}}
         head: {$ref: '#/components/schemas/AuditHead'}
         first: {type: integer, format: uint64, description: The oldest entry that is kept.}
+        beginsAt: {type: string, format: date-time, description: 'The time of the oldest entry that is kept. Present only if the search reached back beyond it, to entries that have been dropped.'}
         base: {type: string, description: The hash of the entry before the first; absent when there was none.}
         next: {type: integer, format: uint64, description: 'Pass this as `before` to get the next page. Absent on the last page.'}
     AuditHead:

@@ -54,6 +54,7 @@ func oldestRevision(state *policy.State) uint64 {
 
 // renderRevision converts the audit entry that created a revision to its API form.
 func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) api.Revision {
+	e, after = withPoolEdits(e, after)
 	summary := s.summarizeEntry(state, e, after)
 	return api.Revision{
 		Revision: e.Revision, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), Kind: e.Kind, Object: e.Object,

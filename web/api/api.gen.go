@@ -857,6 +857,9 @@ type AuditPage struct {
 	// Base The hash of the entry before the first; absent when there was none.
 	Base string `json:"base,omitempty,omitzero"`
 
+	// BeginsAt The time of the oldest entry that is kept. Present only if the search reached back beyond it, to entries that have been dropped.
+	BeginsAt time.Time `json:"beginsAt,omitempty,omitzero"`
+
 	// First The oldest entry that is kept.
 	First uint64 `json:"first"`
 
@@ -3432,6 +3435,25 @@ type Effect struct {
 	Type string `json:"type"`
 }
 
+// EndedDrain A drain that ended after its last endpoint was deleted.
+//
+// Examples: {"id":"c17","target":"endpoint/web/i-1"}
+type EndedDrain struct {
+	// Id The ID that the control had.
+	Id string `json:"id"`
+
+	// Target The endpoint or address.
+	Target string `json:"target"`
+}
+
+// EndedDrainList The drains that ended with their endpoints.
+//
+// Examples: {"items":[{"id":"c17","target":"endpoint/web/i-1"}]}
+type EndedDrainList struct {
+	// Items The drains.
+	Items []EndedDrain `json:"items"`
+}
+
 // Endpoint A server, given as IP addresses or as a host name returned in a CNAME.
 //
 // Examples: {"address":"192.0.2.1","az":"a","name":"a"}
@@ -3491,6 +3513,11 @@ type Endpoint struct {
 
 	// Region The region. Defaults to the pool's.
 	Region string `json:"region,omitempty,omitzero"`
+
+	// RemoveAfter A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	//
+	// Examples: 30s
+	RemoveAfter Duration `json:"removeAfter,omitempty,omitzero"`
 
 	// Resolve With flatten, return the host name's addresses instead of a CNAME. They come from Meridian's zones, or else the vantages resolve them.
 	Resolve string `json:"resolve,omitempty,omitzero"`
@@ -4258,6 +4285,9 @@ type HTTPCheck struct {
 		// Examples: /replica?lag=16MB
 		Replica string `json:"replica"`
 	} `json:"roles,omitempty,omitzero"`
+
+	// SecretHeaders Request headers whose values are secrets, such as an API key. They are not sent to redirect targets.
+	SecretHeaders map[string]SecretRef `json:"secretHeaders,omitempty,omitzero"`
 
 	// Sni For https: the server name to send and verify. Defaults to the host.
 	Sni string `json:"sni,omitempty,omitzero"`
@@ -12917,6 +12947,14 @@ type ClientInterface interface {
 	// Corresponds with POST /drills/{id}/approve (the `ApproveDrill` operationId).
 	ApproveDrill(ctx context.Context, id DrillPath, params *ApproveDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// ListEndedDrains List the drains that ended with their endpoints
+	//
+	// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
+	// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+	//
+	// Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
+	ListEndedDrains(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// StreamEvents Stream events
 	//
 	// Sends server-sent events: `event` is the type and `data` is an Event in JSON.
@@ -15959,6 +15997,24 @@ func (c *Client) AbortDrill(ctx context.Context, id DrillPath, params *AbortDril
 // Corresponds with POST /drills/{id}/approve (the `ApproveDrill` operationId).
 func (c *Client) ApproveDrill(ctx context.Context, id DrillPath, params *ApproveDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewApproveDrillRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListEndedDrains List the drains that ended with their endpoints
+//
+// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
+// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+//
+// Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
+func (c *Client) ListEndedDrains(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListEndedDrainsRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -22820,6 +22876,33 @@ func NewApproveDrillRequest(server string, id DrillPath, params *ApproveDrillPar
 
 		setOptionalHeader(req, "X-Reason", headerParam1)
 
+	}
+
+	return req, nil
+}
+
+// NewListEndedDrainsRequest constructs an http.Request for the ListEndedDrains method
+func NewListEndedDrainsRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/ended-drains")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil

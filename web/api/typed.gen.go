@@ -1835,6 +1835,16 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /drills/{id}/approve (the `ApproveDrill` operationId).
 	ApproveDrillWithResponse(ctx context.Context, id DrillPath, params *ApproveDrillParams, reqEditors ...RequestEditorFn) (*ApproveDrillResponse, error)
 
+	// ListEndedDrainsWithResponse List the drains that ended with their endpoints
+	//
+	// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
+	// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
+	ListEndedDrainsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListEndedDrainsResponse, error)
+
 	// StreamEventsWithResponse Stream events
 	//
 	// Sends server-sent events: `event` is the type and `data` is an Event in JSON.
@@ -6583,6 +6593,62 @@ func (r ApproveDrillResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ApproveDrillResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ListEndedDrainsResponse200Headers the declared response headers of an HTTP 200 response for ListEndedDrains
+type ListEndedDrainsResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type ListEndedDrainsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *EndedDrainList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ListEndedDrainsResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListEndedDrainsResponse) GetJSON200() *EndedDrainList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListEndedDrainsResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListEndedDrainsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListEndedDrainsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListEndedDrainsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListEndedDrainsResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16521,6 +16587,22 @@ func (c *ClientWithResponses) ApproveDrillWithResponse(ctx context.Context, id D
 	return ParseApproveDrillResponse(rsp)
 }
 
+// ListEndedDrainsWithResponse List the drains that ended with their endpoints
+//
+// A drain of an endpoint or address ends once its creator, or `removeAfter`, has deleted its last endpoint and its TTL window has closed.
+// The last 1,000 such drains are remembered, and lifting one of them still succeeds.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /ended-drains (the `ListEndedDrains` operationId).
+func (c *ClientWithResponses) ListEndedDrainsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListEndedDrainsResponse, error) {
+	rsp, err := c.ListEndedDrains(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListEndedDrainsResponse(rsp)
+}
+
 // StreamEventsWithResponse Stream events
 //
 // Sends server-sent events: `event` is the type and `data` is an Event in JSON.
@@ -22139,6 +22221,59 @@ func ParseApproveDrillResponse(rsp *http.Response) (*ApproveDrillResponse, error
 	switch {
 	case rsp.StatusCode == 200:
 		var headers ApproveDrillResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListEndedDrainsResponse parses an HTTP response from a ListEndedDrainsWithResponse call
+func ParseListEndedDrainsResponse(rsp *http.Response) (*ListEndedDrainsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListEndedDrainsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest EndedDrainList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ListEndedDrainsResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -155,6 +155,9 @@ type ServerInterface interface {
 	// ApproveDrill Approve a waiting drill
 	// (POST /drills/{id}/approve)
 	ApproveDrill(c *gin.Context, id DrillPath, params ApproveDrillParams)
+	// ListEndedDrains List the drains that ended with their endpoints
+	// (GET /ended-drains)
+	ListEndedDrains(c *gin.Context)
 	// StreamEvents Stream events
 	// (GET /events)
 	StreamEvents(c *gin.Context, params StreamEventsParams)
@@ -2394,6 +2397,19 @@ func (siw *ServerInterfaceWrapper) ApproveDrill(c *gin.Context) {
 	}
 
 	siw.Handler.ApproveDrill(c, id, params)
+}
+
+// ListEndedDrains operation middleware
+func (siw *ServerInterfaceWrapper) ListEndedDrains(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ListEndedDrains(c)
 }
 
 // StreamEvents operation middleware
@@ -6817,6 +6833,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/drills/:id", wrapper.GetDrill)
 	router.POST(options.BaseURL+"/drills/:id/abort", wrapper.AbortDrill)
 	router.POST(options.BaseURL+"/drills/:id/approve", wrapper.ApproveDrill)
+	router.GET(options.BaseURL+"/ended-drains", wrapper.ListEndedDrains)
 	router.GET(options.BaseURL+"/events", wrapper.StreamEvents)
 	router.GET(options.BaseURL+"/explain", wrapper.Explain)
 	router.POST(options.BaseURL+"/explain", wrapper.ExplainDraft)

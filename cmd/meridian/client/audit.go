@@ -63,6 +63,9 @@ node.`,
 			if len(page.Items) == 0 {
 				fmt.Fprintln(out, "No entries.")
 			}
+			if !page.BeginsAt.IsZero() {
+				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries have been dropped, and are only in earlier exports.\n", page.First, formatTime(page.BeginsAt))
+			}
 			if page.Next != 0 {
 				fmt.Fprintf(out, "More: meridian audit --before %d\n", page.Next)
 			}

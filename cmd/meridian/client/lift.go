@@ -94,6 +94,15 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 			if cluster, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context()))); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
+			if ended, ok := findEndedDrain(cmd, conn, args[0]); ok {
+				if done, err := g.printStructured(cmd.OutOrStdout(), []byte("[]\n")); !done && err == nil {
+					fmt.Fprintf(cmd.OutOrStdout(), "The drain of %s has already ended, after its last endpoint was deleted.\n", ended.Target)
+				}
+				if !wait.enabled || dryRun.enabled {
+					return nil
+				}
+				return wait.await(cmd, g, conn, []api.Control{ended})
+			}
 			if len(others) == 0 {
 				return fmt.Errorf("%s is not %s; there are no controls (drains or other traffic overrides) to lift", args[0], word)
 			}
@@ -121,6 +130,22 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
 	return c
+}
+
+// findEndedDrain returns the drain with the ID or target in text, if it ended by itself when its endpoint was deleted.
+func findEndedDrain(cmd *cobra.Command, conn *apiClient, text string) (api.Control, bool) {
+	list, _, err := decode[api.EndedDrainList](readResponse(conn.ListEndedDrains(cmd.Context())))
+	if err != nil { // an earlier release, which ends none
+		return api.Control{}, false
+	}
+
+	for _, d := range list.Items {
+		drain := api.Control{Id: d.Id, Target: d.Target, Action: "drain"}
+		if target, _ := controlTarget(text, "", []api.Control{drain}); d.Id == text || d.Target == target {
+			return drain, true
+		}
+	}
+	return api.Control{}, false
 }
 
 // warnOfOwners warns of each control that a drill or somebody other than the caller made.

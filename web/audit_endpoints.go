@@ -1,0 +1,43 @@
+package web
+
+import (
+	"encoding/json"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+)
+
+// withPoolEdits returns an audit entry and its new values as the API shows them. The edits of single endpoints become
+// one edit for each pool, as if it had no other endpoints.
+func withPoolEdits(e auditlog.Entry, after map[string]json.RawMessage) (auditlog.Entry, map[string]json.RawMessage) {
+	rest := e.Edits
+	e.Edits, after = nil, maps.Clone(after)
+	for len(rest) > 0 {
+		if _, _, ok := rest[0].Endpoint(); !ok {
+			e.Edits, rest = append(e.Edits, rest[0]), rest[1:]
+			continue
+		}
+
+		pool := rest[0].Whole()
+		var was, is []json.RawMessage
+		for ; len(rest) > 0 && rest[0].Whole() == pool; rest = rest[1:] {
+			was, is = append(was, rest[0].Before), append(is, after[rest[0].ID()])
+			if rest[0].After != "" && is[len(is)-1] == nil { // the value is lost, but the endpoint was not deleted
+				_, name, _ := rest[0].Endpoint()
+				is[len(is)-1], _ = json.Marshal(map[string]string{"name": name})
+			}
+		}
+
+		after[pool] = poolOfEndpoints(is)
+		e.Edits = append(e.Edits, auditlog.Edit{Object: pool, Before: poolOfEndpoints(was), After: auditlog.Sum(after[pool])})
+	}
+	return e, after
+}
+
+// poolOfEndpoints returns the JSON of a pool that has only the endpoints in list which are not nil.
+func poolOfEndpoints(list []json.RawMessage) json.RawMessage {
+	list = slices.DeleteFunc(list, func(v json.RawMessage) bool { return v == nil })
+	pool, _ := json.Marshal(map[string]any{"endpoints": list}) // the values are valid JSON
+	return pool
+}
