@@ -45,7 +45,7 @@ func FuzzReadState(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, before []byte, tag byte, key string, value []byte) {
 		in := bytes.Join([][]byte{[]byte(stateMagic), before, frame(tag, key, value), frame('E', "end", []byte("0"))}, nil)
-		s, err := readState(bytes.NewReader(in), false)
+		s, err := readState(bytes.NewReader(in), checks{audit: true})
 		if err != nil {
 			return
 		}
@@ -57,7 +57,7 @@ func FuzzReadState(f *testing.F) {
 		}
 
 		// A frame can omit a name, which is then written as empty and refused.
-		if back, err := readState(&b, false); err == nil && back.Hash() != s.Hash() {
+		if back, err := readState(&b, checks{audit: true}); err == nil && back.Hash() != s.Hash() {
 			t.Fatalf("the hash was %x and is %x after writing and reading", s.Hash(), back.Hash())
 		}
 	})

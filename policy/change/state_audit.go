@@ -23,7 +23,8 @@ func appendRecordStart(b []byte, r auditlog.Record) []byte {
 	return fmt.Appendf(b, `{"seq":%d,"hash":"%s","entry":`, r.Seq, r.Hash)
 }
 
-// parsePlainRecord decodes the JSON of a plain record, and retains value. ok is false for any other input.
+// parsePlainRecord decodes the JSON of a plain record, and retains value. ok is false for any other record. It does not
+// look into the entry.
 func parsePlainRecord(value []byte) (r auditlog.Record, ok bool) {
 	seq, rest, _ := bytes.Cut(bytes.TrimPrefix(value, []byte(`{"seq":`)), []byte(`,"hash":"`))
 	hash, _, _ := bytes.Cut(rest, []byte(`"`))
@@ -32,7 +33,7 @@ func parsePlainRecord(value []byte) (r auditlog.Record, ok bool) {
 
 	rest, started := bytes.CutPrefix(value, appendRecordStart(nil, r))
 	r.Entry, ok = bytes.CutSuffix(rest, []byte("}"))
-	return r, started && ok && isPlainRecord(r) && isCanonical(r.Entry)
+	return r, started && ok && isPlainRecord(r) && bytes.HasSuffix(r.Entry, []byte("}")) // a note ends with a quote
 }
 
 // isCanonical reports whether an entry is valid JSON that encoding leaves as it is. Its bytes are hashed.

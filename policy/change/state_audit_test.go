@@ -22,6 +22,11 @@ func FuzzPlainRecord(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, value []byte) {
 		r, ok := parsePlainRecord(value)
+		if ok && bytes.HasSuffix(value, []byte(`"}`)) {
+			t.Errorf("%s has a note", value)
+		}
+
+		ok = ok && isCanonical(r.Entry)
 		written, _ := json.Marshal(r)
 		if (ok && !bytes.Equal(written, value)) || (!ok && string(value) == usual) {
 			t.Errorf("%s gives %s, %v", value, written, ok)

@@ -60,12 +60,12 @@ var tables = func() []policy.Table {
 }()
 
 // readRow decodes one row of a table into s.
-func readRow(s *policy.State, t policy.Table, key string, value []byte) error {
+func readRow(s *policy.State, t policy.Table, key string, value []byte, verify checks) error {
 	if t.Tag() == arrivalTag && string(bytes.TrimSpace(value)) == "null" {
 		return errors.New("the saved cluster state is damaged: its record of an incoming zone transfer has no zone")
 	}
 	if t.Tag() == auditTag {
-		if r, ok := parsePlainRecord(value); ok {
+		if r, ok := parsePlainRecord(value); ok && (!verify.audit || isCanonical(r.Entry)) {
 			s.Audit.Set(key, r)
 			return nil
 		}
@@ -176,10 +176,22 @@ func (w *frameWriter) json(tag byte, key string, v any) {
 }
 
 // ReadState decodes the output of WriteState, up to its last frame, and verifies the state hash.
-func ReadState(in io.Reader) (*policy.State, error) { return readState(in, true) }
+func ReadState(in io.Reader) (*policy.State, error) {
+	return readState(in, checks{sums: true, audit: true})
+}
 
-// readState implements ReadState. Only a fuzzer, which cannot forge the hash and the checksum, should turn off verify.
-func readState(in io.Reader, verify bool) (*policy.State, error) {
+// ReadOwnState is like ReadState, for data that this node wrote itself. It detects damage just as well, but does not look
+// for forged audit entries, which takes most of the time if there are many.
+func ReadOwnState(in io.Reader) (*policy.State, error) { return readState(in, checks{sums: true}) }
+
+// checks selects what readState verifies.
+type checks struct {
+	sums  bool // the hash and the checksum; only a fuzzer, which cannot forge them, should go without
+	audit bool // the JSON of audit entries
+}
+
+// readState implements ReadState.
+func readState(in io.Reader, verify checks) (*policy.State, error) {
 	r := bufio.NewReaderSize(in, 1<<16)
 	magic := make([]byte, len(stateMagic))
 	if _, err := io.ReadFull(r, magic); err != nil || string(magic) != stateMagic {
@@ -236,10 +248,10 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 		case 'E':
 			closeZone()
 			var hash uint64
-			if err := json.Unmarshal(value, &hash); err != nil || (verify && hash != s.Hash()) {
+			if err := json.Unmarshal(value, &hash); err != nil || (verify.sums && hash != s.Hash()) {
 				return nil, fmt.Errorf("the state is damaged: its hash is %x, not %x", s.Hash(), hash)
 			}
-			if verify && !summed && s.Feature >= feature.Codes {
+			if verify.sums && !summed && s.Feature >= feature.Codes {
 				return nil, errors.New("the saved cluster state is damaged: its checksum does not match its content")
 			}
 			return s, nil
@@ -248,7 +260,7 @@ func readState(in io.Reader, verify bool) (*policy.State, error) {
 			if i < 0 {
 				return nil, apierr.Errorf(apierr.Unsupported, "the saved cluster state has a table %q that this version does not know; upgrade this node", tag)
 			}
-			err = readRow(s, tables[i], key, value)
+			err = readRow(s, tables[i], key, value, verify)
 		}
 
 		if err != nil {

@@ -102,7 +102,7 @@ func (j *Journal) readBase(index uint64) (*policy.State, error) {
 	if err != nil {
 		return nil, err
 	}
-	return change.ReadState(&countingReader{Reader: f, note: func(done int64) { j.noteProgress(f.Name(), done, info.Size()) }})
+	return change.ReadOwnState(&countingReader{Reader: f, note: func(done int64) { j.noteProgress(f.Name(), done, info.Size()) }})
 }
 
 // readState reads a file that holds a full state.
@@ -112,7 +112,7 @@ func readState(path string) (*policy.State, error) {
 		return nil, err
 	}
 	defer f.Close()
-	return change.ReadState(f)
+	return change.ReadOwnState(f)
 }
 
 // readLog applies a log's changes to s. At a bad entry, such as one torn by a crash, it returns the state so far with
