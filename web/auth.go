@@ -30,7 +30,7 @@ var publicRoutes = map[string]bool{
 }
 
 // tokenHint is the advice in the response to a request without a valid token.
-const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; the first admin token is in dataDir/admin.token on the node that bootstrapped the cluster"
+const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; root on any node needs none, and can create one with sudo meridian token create"
 
 // authenticate is middleware that identifies the caller by session cookie or bearer token and checks its role. It
 // rejects requests without valid credentials, unless the route is public.
@@ -68,6 +68,8 @@ func (s *server) authenticate(c *gin.Context) {
 
 	token, ok := findToken(state, presented)
 	switch {
+	case s.isLocalAdmin(c, presented):
+		s.authorize(c, s.localAdmin(c))
 	case !ok:
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "unknown token: %s", tokenHint))
 	case token.Expired(s.stateClock()):
@@ -100,7 +102,7 @@ func (s *server) authorize(c *gin.Context, who caller) {
 
 // credentialValid reports whether the caller's token or session is still valid.
 func (s *server) credentialValid(who caller) bool {
-	if who.breakGlass {
+	if who.breakGlass || who.actor == policy.LocalActor {
 		return true
 	}
 	if who.session != "" {

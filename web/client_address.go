@@ -82,8 +82,7 @@ func isLocalRequest(r *http.Request) bool {
 		}
 	}
 
-	to, _ := r.Context().Value(http.LocalAddrContextKey).(net.Addr)
-	if _, ok := to.(*net.UnixAddr); ok {
+	if isSocketRequest(r) {
 		return true
 	}
 
@@ -94,12 +93,18 @@ func isLocalRequest(r *http.Request) bool {
 	if !r.ProtoAtLeast(1, 1) && strings.EqualFold(r.Header.Get("Connection"), "close") {
 		return false // redundant in HTTP/1.0, but nginx sends it
 	}
-	if to, ok := to.(*net.TCPAddr); ok && !hostMatchesPort(r, to.Port) {
+	if to, ok := r.Context().Value(http.LocalAddrContextKey).(*net.TCPAddr); ok && !hostMatchesPort(r, to.Port) {
 		return false
 	}
 
 	account, ok := r.Context().Value(ownerKey).(func() string)
 	return !ok || !slices.Contains(proxyAccounts, account())
+}
+
+// isSocketRequest reports whether a request came through the node's Unix socket.
+func isSocketRequest(r *http.Request) bool {
+	_, ok := r.Context().Value(http.LocalAddrContextKey).(*net.UnixAddr)
+	return ok
 }
 
 // hostMatchesPort reports whether a request's Host header fits a direct connection to port: it names that port, or any

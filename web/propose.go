@@ -37,7 +37,7 @@ var idempotencyKeyPattern = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 // secret must not be stored in the state.
 func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) (change.Change, error) {
 	reason, err := singleHeader(c, "X-Reason")
-	ch := change.Change{Actor: c.GetString(actorKey), From: clientAddress(c.Request), Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason)}
+	ch := change.Change{Actor: c.GetString(actorKey), From: cmp.Or(callerOf(c).from, clientAddress(c.Request)), Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason)}
 	if err != nil {
 		return ch, err
 	}
@@ -105,6 +105,10 @@ func parseRevision(tag string) (uint64, error) {
 // change yet, if it is behind.
 func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, error) {
 	if err := budgetError(c); err != nil { // the change may be incomplete
+		return policy.Outcome{}, err
+	}
+
+	if err := checkLocalAdmin(s.cfg.Node.State(), ch); err != nil {
 		return policy.Outcome{}, err
 	}
 

@@ -39,6 +39,8 @@ type Config struct {
 	Version  string               // the program's version, recorded in backups
 	Memory   int64                // bytes that the process may use; 0: unknown
 
+	LocalToken string // makes its holder an admin, but only on a Unix socket; may be empty
+
 	Manual http.Handler // serves /docs and the paths below it; may be nil
 
 	MetricsNeedToken bool             // require a token for /metrics even from this machine
