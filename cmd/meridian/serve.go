@@ -122,6 +122,10 @@ binary and configuration file, and takes over once it is serving.`,
 
 // uiAddress returns the URL at which a browser on this machine reaches the web UI.
 func uiAddress(cfg *node.Config) string {
+	if cfg.API.Loopback != "" {
+		return "http://" + cfg.API.Loopback
+	}
+
 	addr := cfg.API.Listen
 	if host, port, err := net.SplitHostPort(addr); err == nil && (host == "" || net.ParseIP(host).IsUnspecified()) {
 		addr = net.JoinHostPort("localhost", port)

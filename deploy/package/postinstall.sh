@@ -19,7 +19,7 @@ create_files() {
 	fi
 	if [ ! -e /etc/meridian/node.yaml ]; then
 		install -m 0640 -g meridian /usr/share/meridian/node.yaml /etc/meridian/node.yaml
-		echo 'Meridian is installed. Run "sudo meridian init --region REGION" on the first machine.'
+		echo 'Meridian is installed. Run "sudo meridian init --region REGION" on one machine.'
 		echo 'On the others, run "sudo meridian join --region REGION".'
 	fi
 	# After a manual install, only root may be able to read these.

@@ -79,12 +79,13 @@ func (g *globalFlags) connect() (*apiClient, error) {
 	}
 
 	transport := &failoverTransport{token: s.token, dryRun: g.dryRun, reason: g.reason, override: strings.Join(g.override, ","), headerTimeout: defaultHeaderTimeout, textOutput: g.output == "table"}
+	transport.local = s.local
 	transport.requestID = g.requestID
 	transport.notices = g.notices
 	transport.warnings = g.warnings
 	if transport.token == "" {
 		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
-			"\nThe first admin token is in admin.token in the first node's data directory. meridian demo prints its token at startup")
+			"\nOn a node, sudo meridian needs no token, unless you give it a network address. meridian demo prints its token at startup")
 	}
 	if strings.ContainsFunc(transport.token, unicode.IsControl) {
 		return nil, errors.New("the API token contains a line break or another control character; check MERIDIAN_TOKEN, --token or the context")

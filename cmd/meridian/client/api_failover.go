@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 )
 
 // failoverTransport sends a request to the first address that can serve it, starting with the one that served the
@@ -23,6 +25,7 @@ import (
 type failoverTransport struct {
 	bases         []*url.URL
 	token         string
+	local         bool   // token is a node's local token
 	reason        string // sent with every write
 	override      string // safety rules to override, sent with every write
 	roots         *x509.CertPool
@@ -192,6 +195,9 @@ func (f *failoverTransport) makeClients() {
 func (f *failoverTransport) setHeaders(req *http.Request) {
 	req.Header.Set("Authorization", "Bearer "+f.token)
 	req.Header.Set("User-Agent", "meridian")
+	if f.local {
+		localadmin.ClaimUser(req.Header)
+	}
 	if req.Method != http.MethodGet {
 		req.Header.Set("Idempotency-Key", f.nextRequestID(req))
 		if f.reason != "" {
@@ -233,7 +239,7 @@ func unreachableError(base *url.URL, err error) error {
 	}
 
 	switch {
-	case errors.Is(err, syscall.ECONNREFUSED):
+	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT):
 		return fmt.Errorf("nothing is listening at %s: start a node (meridian serve or meridian demo), or set --addr or MERIDIAN_ADDR", base)
 	case errors.Is(err, context.Canceled):
 		return err

@@ -16,6 +16,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // apiContext is a saved context: a cluster's API addresses, its CA and the source of its token.
@@ -145,10 +147,30 @@ func (v apiContext) hasAddresses(addr string) bool {
 type connectionSettings struct {
 	addr, token, ca string
 	tokenHint       string // why the context's token was not used, for errors
+	local           bool   // token is the local token of the node at addr
+}
+
+// useLocalNode makes the caller an admin if it can read a node's data directory. addr is the address that was asked
+// for: a socket, or none for this machine's node. A network address may lead to any cluster, even on loopback.
+func (s *connectionSettings) useLocalNode(addr string) {
+	if addr == "" {
+		socket := filepath.Join(localadmin.DataDir(localadmin.DefaultConfig), policy.SocketName)
+		addr = (&url.URL{Scheme: "unix", Path: socket, OmitHost: true}).String()
+	}
+
+	list, err := parseAPIAddresses(addr)
+	if err != nil || len(list) != 1 || list[0].Scheme != "unix" {
+		return
+	}
+
+	if token, err := localadmin.Token(filepath.Dir(list[0].Path)); err == nil {
+		s.addr, s.token, s.local = addr, token, true
+	}
 }
 
 // resolveSettings takes each setting from its flag, the environment, the context or the default, in that order. A
 // context named by --context outranks the environment. A context's token is used only for its own addresses.
+// Without any source of a token, it tries the local node.
 func (g *globalFlags) resolveSettings() (s connectionSettings, err error) {
 	p, file, err := readContexts()
 	if file == "" && g.context == "" && os.Getenv("MERIDIAN_CONTEXT") == "" { // work without a home directory, as in an emergency shell
@@ -171,15 +193,16 @@ func (g *globalFlags) resolveSettings() (s connectionSettings, err error) {
 		env = func(string) string { return "" }
 	}
 
-	s.addr = cmp.Or(g.addr, env("MERIDIAN_ADDR"), v.Addr, defaultAddr)
+	addr := cmp.Or(g.addr, env("MERIDIAN_ADDR"), v.Addr)
+	s.addr = cmp.Or(addr, defaultAddr)
 	s.token = cmp.Or(g.token, env("MERIDIAN_TOKEN"))
 	s.ca = cmp.Or(g.ca, env("MERIDIAN_CA"))
-	if name == "" {
-		return s, nil
-	}
-	if !v.hasAddresses(s.addr) {
+	if name != "" && !v.hasAddresses(s.addr) {
 		s.tokenHint = fmt.Sprintf(" Context %s only sends its token to %s", name, v.Addr)
-		return s, nil
+		v = apiContext{}
+	}
+	if cmp.Or(s.token, v.Token, v.TokenFile, v.TokenEnv) == "" && !g.breakGlass {
+		s.useLocalNode(addr)
 	}
 
 	s.ca = cmp.Or(s.ca, v.CA)

@@ -77,8 +77,8 @@ watch its clients move with meridian status.
 
 Most commands call a node's API, for which init saves a context. Elsewhere, set
 MERIDIAN_ADDR and MERIDIAN_TOKEN, pass --addr and --token, or use meridian context. Flags
-override the environment, which overrides the context. The first admin token is in
-admin.token in the first node's data directory.
+override the environment, which overrides the context. On any node, sudo meridian needs
+no token, and is an admin.
 
 List several addresses, separated by commas, to fail over when a node is down. A retried
 write is never applied twice.

@@ -20,6 +20,11 @@ import (
 // openSocket opens the API's Unix socket, which only the node's user and root can reach. It returns nil on failure,
 // such as a path that is too long, since loopback can usually serve instead.
 func (n *Node) openSocket() net.Listener {
+	var err error
+	if n.localToken, err = n.dir.LocalToken(); err != nil {
+		n.log.Error("could not save the local token, so root needs an API token until the next start", "error", err)
+	}
+
 	path := n.dir.Path(policy.SocketName)
 	_ = os.Remove(path) // left by a killed process; this one holds the API port, so it is not in use
 	l, err := net.Listen("unix", path)
@@ -30,7 +35,7 @@ func (n *Node) openSocket() net.Listener {
 		l.Close()
 	}
 
-	n.log.Warn("the API has no Unix socket; the break-glass token is accepted only over loopback", "socket", path, "error", err)
+	n.log.Warn("the API has no Unix socket; root needs an API token, and the break-glass token is accepted only over loopback", "socket", path, "error", err)
 	return nil
 }
 
@@ -40,7 +45,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
 		Validated: &n.validated, Manual: n.opts.Manual, Yield: n.yield, Behind: n.freshness.Behind,
-		Incidents: n.incidents, Tracer: &n.incidents.Tracer,
+		Incidents: n.incidents, Tracer: &n.incidents.Tracer, LocalToken: n.localToken,
 	})
 
 	server := web.NewServer(handler)
@@ -81,8 +86,10 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		return http.ErrServerClosed
 	})
 
-	if n.unixListener != nil {
-		serve(func() error { return server.Serve(n.unixListener) })
+	for _, l := range []net.Listener{n.unixListener, n.plainListener} {
+		if l != nil {
+			serve(func() error { return server.Serve(l) })
+		}
 	}
 	return all.Wait()
 }

@@ -24,6 +24,9 @@ type Enrollment = membership.Enrollment
 // ErrNotCalled means that an [Enrollment] was admitted, but that the cluster could not connect to it.
 var ErrNotCalled = membership.ErrNotCalled
 
+// PassphraseFile is the file in the data directory that an [Enrollment] generates if backup.passphraseFile names it.
+const PassphraseFile = datadir.PassphraseFile
+
 // NewEnrollment locks a data directory, which must hold no cluster's data, until the Enrollment is closed.
 func NewEnrollment(cfg Config) (*Enrollment, error) { return membership.NewEnrollment(cfg) }
 
@@ -50,7 +53,7 @@ func AdminToken(dataDir string) (string, error) {
 const callLocalStatus = "local-status"
 
 // LocalStatus returns the cluster's status from the node that runs on this machine, or the reason that it is not ready.
-// It authenticates with the node's own certificate, because a node that has joined holds no API token. The
+// It authenticates with the node's own certificate, because the node may have no Unix socket. The
 // error is an [apierr.Conflict] if the node runs with other basic settings than cfg.
 func LocalStatus(ctx context.Context, cfg Config) (status policy.ClusterStatus, err error) {
 	identity, err := datadir.New(cfg.DataDir).LoadIdentity("")
@@ -88,5 +91,11 @@ func (n *Node) handleLocalStatus(ctx context.Context, _ string, body []byte) ([]
 
 // basicSettings returns the settings that init and join can change, in a form that can be compared.
 func basicSettings(c Config) string {
-	return fmt.Sprintln(c.Region, c.DNS.Listen, c.DNS.Advertise, c.API.Listen, c.Cluster.Advertise, c.Probing.Allow, c.Probing.Reference)
+	text := fmt.Sprintln(c.Region, c.DNS.Listen, c.DNS.Advertise, c.API.Listen, c.Cluster.Advertise, c.Probing.Allow, c.Probing.Reference)
+	if c.API.Loopback == "" { // the running node may be of an earlier release
+		return text
+	}
+
+	https, _ := json.Marshal([]any{c.API.Loopback, c.API.TLS, c.ACME}) // these types always encode
+	return text + string(https)
 }

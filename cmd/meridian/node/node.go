@@ -84,6 +84,8 @@ type Node struct {
 	journal         *datadir.Journal
 	sockets         *dnsserver.Sockets
 	apiListener     net.Listener
+	plainListener   net.Listener // nil without api.loopback
+	localToken      string       // makes root an admin on the Unix socket
 	unixListener    net.Listener // the API's Unix socket; nil if it could not be opened
 	clusterListener net.Listener
 	files           *reload.Files       // certificates and geographic data
@@ -213,6 +215,11 @@ func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
 	if n.apiListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
 		return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.listen wrong?", err)
 	}
+	if cfg.API.Loopback != "" {
+		if n.plainListener, err = net.Listen("tcp", cfg.API.Loopback); err != nil {
+			return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.loopback wrong?", err)
+		}
+	}
 	if n.clusterListener, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
 		return nil, fmt.Errorf("cannot listen on the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
 	}
@@ -272,7 +279,7 @@ func (n *Node) openDNS() error {
 }
 
 func (n *Node) closeListeners() {
-	for _, l := range []net.Listener{n.apiListener, n.unixListener, n.clusterListener} {
+	for _, l := range []net.Listener{n.apiListener, n.plainListener, n.unixListener, n.clusterListener} {
 		if l != nil {
 			l.Close()
 		}

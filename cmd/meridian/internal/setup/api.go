@@ -7,33 +7,67 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// adminClient returns a client for the node that runs on this machine, with the cluster's first token. It prefers the
-// Unix socket, which needs no certificate, but which a node lacks if its path is too long.
+// adminClient returns a client that is an admin of the node on this machine. The cluster's first token stands in for
+// the local one if the node has no socket, or is of an earlier release.
 func adminClient(cfg *node.Config) (*api.Client, error) {
-	token, err := node.AdminToken(cfg.DataDir)
-	if err != nil {
-		return nil, err
+	token, err := localadmin.Token(cfg.DataDir)
+	if err == nil {
+		_, err = os.Stat(socketPath(cfg))
 	}
 
+	if err != nil {
+		if token, _ = node.AdminToken(cfg.DataDir); token == "" {
+			return nil, fmt.Errorf("the node gives root no access; see its log, or reload it if it runs an earlier version: %w", err)
+		}
+	}
+	return nodeClient(cfg, token)
+}
+
+// socketPath returns the path of a node's Unix socket.
+func socketPath(cfg *node.Config) string { return filepath.Join(cfg.DataDir, policy.SocketName) }
+
+// refuses reports whether the node on this machine responds that a token is not valid.
+func refuses(ctx context.Context, cfg *node.Config, token string) bool {
+	conn, err := nodeClient(cfg, token)
+	if err != nil {
+		return false
+	}
+
+	res, err := conn.GetSession(ctx)
+	if err != nil {
+		return false
+	}
+
+	res.Body.Close()
+	return res.StatusCode == http.StatusUnauthorized
+}
+
+// nodeClient returns a client for the node that runs on this machine. It prefers the Unix socket, which needs no
+// certificate, but which a node lacks if its path is too long.
+func nodeClient(cfg *node.Config, token string) (*api.Client, error) {
+	_, noSocket := os.Stat(socketPath(cfg))
 	dial := func(ctx context.Context, network, addr string) (net.Conn, error) {
 		var dialer net.Dialer
-		conn, err := dialer.DialContext(ctx, "unix", filepath.Join(cfg.DataDir, policy.SocketName))
-		if err != nil && !cfg.HTTPS() {
+		conn, err := dialer.DialContext(ctx, "unix", socketPath(cfg))
+		if err != nil && noSocket != nil && servesHTTP(cfg) {
 			return dialer.DialContext(ctx, network, addr)
 		}
 		return conn, err
 	}
 	authorize := func(_ context.Context, r *http.Request) error {
 		r.Header.Set("Authorization", "Bearer "+token)
+		localadmin.ClaimUser(r.Header)
 		return nil
 	}
 

@@ -22,6 +22,9 @@ Open port 53 (UDP and TCP) to everyone, and TCP port 7300 to the other nodes. Th
 listens on one address, so a stub resolver such as systemd-resolved can stay. Without the
 systemd unit, the command prints how to start the node.
 
+The web UI and API listen on 127.0.0.1. To serve them to other machines as well, pass
+--https NAME --acme-agree-terms, or --https-cert and --https-key.
+
 Running it again is harmless. Flags that you leave out keep their values, and you are asked
 before one changes. A node.yaml that you have edited is used as it is, and never replaced.`
 
@@ -59,9 +62,12 @@ func newCommand(c *cobra.Command, run func(*machine) error) *cobra.Command {
 	flags := c.Flags()
 	flags.SortFlags = false
 	for _, flag := range settingFlags {
-		if flag.list {
+		switch {
+		case flag.list:
 			flags.StringSlice(flag.name, nil, flag.usage)
-		} else {
+		case flag.boolean:
+			flags.Bool(flag.name, false, flag.usage)
+		default:
 			flags.String(flag.name, "", flag.usage)
 		}
 	}

@@ -1,11 +1,14 @@
 package setup
 
 import (
+	"cmp"
 	"errors"
 	"net"
+	"net/url"
 	"os"
 	"os/exec"
 	"os/user"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"syscall"
@@ -19,7 +22,7 @@ import (
 func (m *machine) saveContext(token string) {
 	var name, previous string
 	err := asInvoker(func() (err error) {
-		if m.cfg.HTTPS() {
+		if !servesHTTP(m.cfg) {
 			return errors.New("the API uses TLS, so its address must be a name from its certificate")
 		}
 		name, previous, err = client.SaveContext("http://"+localAPI(m.cfg), token)
@@ -28,7 +31,7 @@ func (m *machine) saveContext(token string) {
 
 	switch {
 	case err != nil:
-		m.say("warning: no context was saved: %v\nUse meridian context add, with the token in %s/admin.token.", err, m.cfg.DataDir)
+		m.say("warning: no context was saved: %v\nRun commands as in: %s", err, m.asAdmin("status"))
 	case name != "" && previous != "":
 		m.say("Saved the admin token in your context %s, and switched to it. To go back: meridian context use %s",
 			name, client.ShellQuote(previous))
@@ -43,9 +46,45 @@ func (m *machine) saveContext(token string) {
 	}
 }
 
+// pruneContexts removes the contexts that an earlier init saved, if the running node refuses their tokens. A node that
+// does not run yet cannot tell, so it only names them.
+func (m *machine) pruneContexts(running bool) {
+	var removed []string
+	err := asInvoker(func() (err error) {
+		removed, err = client.PruneContexts("http://"+localAPI(m.cfg), func(name, token string) bool {
+			if !running {
+				m.say("note: if your context %s is from another cluster, run: meridian context remove %[1]s", name)
+			}
+			return running && refuses(m.cmd.Context(), m.cfg, token)
+		})
+		return err
+	})
+
+	if err == nil && len(removed) > 0 {
+		m.say("Removed your context %s, whose token this cluster does not accept.", strings.Join(removed, " and "))
+	}
+}
+
+// asAdmin returns the command line that runs a command on this node without a token.
+func (m *machine) asAdmin(command string) string {
+	line := "meridian " + command
+	if os.Geteuid() == 0 {
+		line = "sudo " + line
+	}
+
+	if path, _ := filepath.Abs(socketPath(m.cfg)); m.file != defaultConfigFile {
+		socket := url.URL{Scheme: "unix", Path: path, OmitHost: true}
+		line += " --addr " + client.ShellQuote(socket.String())
+	}
+	return line
+}
+
+// servesHTTP reports whether the address from localAPI takes plain HTTP.
+func servesHTTP(cfg *node.Config) bool { return cfg.API.Loopback != "" || !cfg.HTTPS() }
+
 // localAPI returns the host and port at which this machine reaches its node's API.
 func localAPI(cfg *node.Config) string {
-	host, port, _ := net.SplitHostPort(cfg.API.Listen) // it is valid
+	host, port, _ := net.SplitHostPort(cmp.Or(cfg.API.Loopback, cfg.API.Listen)) // it is valid
 	if host == "" || net.ParseIP(host).IsUnspecified() {
 		host = "127.0.0.1"
 	}

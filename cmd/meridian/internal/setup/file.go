@@ -13,9 +13,10 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 )
 
-const defaultConfigFile = "/etc/meridian/node.yaml"
+const defaultConfigFile = localadmin.DefaultConfig
 
 // packagedSum is the checksum of the node.yaml that every release's package has installed.
 const packagedSum = "fd4c51fd00e2deba"

@@ -18,23 +18,23 @@ import (
 func InitCommand() *cobra.Command {
 	return newCommand(&cobra.Command{
 		Use:   "init --region REGION",
-		Short: "Create a cluster, with this machine as its first node",
+		Short: "Create a cluster, or print a join token on any of its nodes",
 		Long: `Create a cluster. Run this on one machine, and then meridian join on two others.
 
 It writes node.yaml, starts the node, saves a context so that your other commands need no
-token, and adds the safety rule keep-names, which refuses mass deletions. Each run prints a
-new join token, which lasts an hour. Only that token goes to standard output.`,
+token, schedules daily backups, and adds the safety rule keep-names, which refuses mass
+deletions. Each run, on any node, prints a new join token, which lasts an hour. Only that
+token goes to standard output.`,
 		Example: `  sudo meridian init --region us-east
   sudo meridian init --region us-east --public-address 192.0.2.53 --allow 10.0.0.0/8
-  sudo meridian init                # later, for another join token
+  sudo meridian init                # later, on any node, for another join token
   meridian init --region lab --config node.yaml --data-dir data --dns-port 5300   # without root`,
 		Args: cobra.NoArgs,
 	}, runInit)
 }
 
-// joinWithAPIToken tells how to add a node when init cannot print a join token.
-const joinWithAPIToken = "create a token with meridian token create join --role node --expires-in 1h, " +
-	"and give it to meridian join --peer ADDRESS, naming any running node"
+// rejoinHint tells how a machine returns to its cluster.
+const rejoinHint = "run sudo meridian init on any running node, and give its token to meridian join here"
 
 func runInit(m *machine) error {
 	if m.cmd.Flags().Changed("token") {
@@ -43,6 +43,9 @@ func runInit(m *machine) error {
 	if !m.isMember() && len(m.settings.Join) > 0 {
 		return fmt.Errorf("according to %s, this node belongs to the cluster at %s; run meridian join, "+
 			"or move the file away to create another cluster", m.file, m.settings.Join[0])
+	}
+	if !m.isMember() && m.origin != edited {
+		m.settings.Backups = true
 	}
 	if err := m.plan(); err != nil {
 		return err
@@ -66,7 +69,7 @@ func runInit(m *machine) error {
 func initCluster(m *machine) error {
 	if m.origin == generated || strings.Contains(m.text, headerPrefix) {
 		impact := "This machine was set up before, but its data is gone. This creates a new, empty cluster.\n" +
-			"To return to the old one instead, " + joinWithAPIToken + "."
+			"To return to the old one instead, " + rejoinHint + "."
 		if err := client.Confirm(m.cmd, m.yes, impact); err != nil {
 			return err
 		}
@@ -88,25 +91,35 @@ func initCluster(m *machine) error {
 		return err
 	}
 	m.saveContext(admin)
-	m.say("Keep a copy of %s/admin.token elsewhere: you need it if this machine is lost.", m.cfg.DataDir)
-	m.say("It also logs you in to the web UI, at %s (from another machine, through ssh -L).", localAPI(m.cfg))
+	m.say("The token in %s/admin.token logs you in to the web UI, at %s (from another machine, through ssh -L).",
+		m.cfg.DataDir, localAPI(m.cfg))
+	m.say("On every node, root is an admin without a token, as in: %s", m.asAdmin("status"))
 
 	if !isPublic(m.settings.Address) && len(m.settings.Allow) == 0 {
 		m.say("note: if your servers have private addresses, run this again with --allow NETWORK before other nodes join.")
 	}
 
-	if _, err := m.start(1); err != nil {
+	running, err := m.start(1)
+	if err != nil {
 		return err
+	}
+	if running {
+		m.pruneContexts(true)
 	}
 
 	m.printToken(token)
+	m.say("\nThen, on this machine: meridian service create --help")
 	return nil
 }
 
 // bootstrap runs a node in this process until it has created a cluster, the safety rule and a join token.
 func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToken, err error) {
 	cfg.Cluster.Bootstrap = true
-	cfg.Backup = node.Backup{} // its files would belong to root
+	cfg.Backup = node.Backup{}                       // its files would belong to root
+	if cfg.API.Loopback != "" && !cfg.ACMEForDNS() { // it must order no certificate
+		cfg.API, cfg.ACME = node.API{Listen: cfg.API.Loopback}, nil
+	}
+
 	n, err := node.New(cfg, node.Options{Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return token, err
@@ -133,7 +146,7 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 	err = cmp.Or(<-ended, err)
 	if isConflict(err) { // an empty data directory leaves only this reason
 		err = errors.New("a running cluster still counts this machine as a member, so no second one was created; " +
-			"to return to it, " + joinWithAPIToken)
+			"to return to it, " + rejoinHint)
 	}
 	return token, err
 }
@@ -159,30 +172,32 @@ func initAgain(m *machine) error {
 	if err != nil {
 		return err
 	}
-	if admin == "" {
-		m.say("To add a node, run meridian init on the first one. Or %s.", joinWithAPIToken)
-		return nil
+	if running {
+		m.pruneContexts(true)
+	}
+	if admin != "" && !(running && refuses(m.cmd.Context(), m.cfg, admin)) {
+		m.saveContext(admin)
 	}
 	if !running {
-		m.saveContext(admin)
 		m.say("For a join token, run meridian init again once the node runs.")
 		return nil
 	}
 
 	token, err := createJoinToken(m.cmd.Context(), m.cfg)
 	if err != nil {
-		return fmt.Errorf("cannot create a join token with the token in admin.token: %w\nInstead, %s", err, joinWithAPIToken)
+		return fmt.Errorf("cannot create a join token: %w\nRun this on another node. Or create a token with meridian token "+
+			"create join --role node --expires-in 1h, and give it to meridian join --peer ADDRESS", err)
 	}
 
-	m.saveContext(admin)
 	m.printToken(token)
 	return nil
 }
 
-// printToken prints a join token and the next steps.
+// printToken prints a join token, and how to use it.
 func (m *machine) printToken(token joinToken) {
-	m.say("\nOn each other machine, run sudo meridian join --region REGION, and paste this token.")
-	m.say("Keep it secret. It lasts an hour; run meridian init again for another.\n")
+	token.Backups = m.settings.Backups
+
+	m.say("\nOn each new machine, run sudo meridian join --region REGION, and paste this token.")
+	m.say("Keep it secret. It lasts an hour; run meridian init on any node for another.\n")
 	fmt.Fprintln(m.cmd.OutOrStdout(), token.encode())
-	m.say("\nThen, on this machine: meridian service create --help")
 }

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -19,7 +18,7 @@ import (
 
 const (
 	maxTokenInput = 64 << 10
-	newTokenHint  = "sudo meridian init on the first node prints a new one"
+	newTokenHint  = "sudo meridian init on any node prints a new one"
 )
 
 // JoinCommand returns meridian join.
@@ -32,8 +31,9 @@ and wait until it is ready. Three nodes survive the loss of one. To replace a de
 join under its name.
 
 It asks for the token that init printed, or reads it from standard input or --token-file.
-The token holds the first node's address, and its values of --allow and --reference, which
-are the defaults here. With --peer, any token with the role node will do.`,
+The token holds the address of the node that printed it, and its values of --allow and
+--reference, which are the defaults here. If that node takes the daily backups that init
+schedules, so does this one. With --peer, any token with the role node will do.`,
 		Example: `  sudo meridian join --region eu-central
   sudo meridian join --region us-west --public-address 203.0.113.53 --token-file join.token`,
 		Args: func(_ *cobra.Command, args []string) error {
@@ -92,23 +92,25 @@ func runJoin(m *machine) error {
 	}
 	if err != nil && nodes > 0 {
 		return fmt.Errorf("%w\nThe cluster has admitted this node already, so run this again, "+
-			"or meridian cluster remove %s on the first node", err, m.cfg.Node)
+			"or sudo meridian cluster remove %s on another node", err, m.cfg.Node)
 	}
 	if err != nil {
 		return err
 	}
 
-	if _, err := m.start(nodes); err != nil {
+	running, err := m.start(nodes)
+	if err != nil {
 		return err
 	}
-	if !m.isMember() {
-		m.say("If you have zones already, add an NS record and an address for this node to each (meridian zone add), " +
-			"and at your DNS provider.")
-		m.say("To run commands here too, copy admin.token from the first node, and run:\n"+
-			"  meridian context add local --addr %s --token-file admin.token", localAPI(m.cfg))
+
+	if running || !m.isMember() {
+		m.pruneContexts(running)
 	}
-	if nodes >= 3 {
-		m.say("Next, on the first node: meridian service create --help")
+	if !m.isMember() {
+		m.say("Commands need no token here, as in: %s", m.asAdmin("status"))
+		m.say("If the cluster has zones, correct their nameservers, and then your DNS provider's records:")
+		m.say("  %s    # if this node replaces one at another address", m.asAdmin("zone nameservers"))
+		m.say("  %s    # if it is a further one", m.asAdmin("zone nameservers --add "+m.cfg.Node))
 	}
 	return nil
 }
@@ -143,24 +145,13 @@ func (m *machine) readToken() (joinToken, error) {
 	return parseToken(input)
 }
 
-// askToken reads the token from the terminal without showing it.
-func (m *machine) askToken() (joinToken, error) {
-	fmt.Fprint(m.cmd.ErrOrStderr(), "Paste the join token from meridian init (it is not shown): ")
-	input, err := term.ReadPassword(int(m.terminal().Fd()))
-	m.say("")
-	if err != nil {
-		return joinToken{}, fmt.Errorf("cannot read the join token: %w", err)
-	}
-	return parseToken(input)
-}
-
 // checkSameCluster returns an error if the user seems to want this node in another cluster than its own.
 func (m *machine) checkSameCluster(token joinToken) error {
 	if token.Cluster == m.clusterID || (token.Cluster == "" && len(m.settings.Join) > 0) {
 		return nil
 	}
 	if token.Secret == "" {
-		return errors.New("this machine is the first node of its cluster; to change its settings, run meridian init " +
+		return errors.New("this machine has created a cluster of its own; to change its settings, run meridian init " +
 			"with these flags. If you meant to join another cluster, pass its token with --token-file")
 	}
 	return fmt.Errorf("this machine is already a node of cluster %s; to give that up and join another, "+
@@ -200,6 +191,7 @@ func (m *machine) useToken(token *joinToken) error {
 	}
 
 	s.Join = []string{token.Address}
+	s.Backups = s.Backups || (token.Backups && m.origin != edited)
 	if s.Allow == nil && !m.cmd.Flags().Changed("allow") {
 		s.Allow = token.Allow
 	}

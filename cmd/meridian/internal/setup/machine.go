@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -66,6 +67,14 @@ func (m *machine) inspect() error {
 		m.clusterID, err = node.ClusterID(m.settings.DataDir)
 	}
 
+	if m.origin == edited && m.old.Cluster.Bootstrap {
+		if !m.isMember() {
+			return fmt.Errorf("%s has been edited, so it is not replaced, and its bootstrap: true could create a second "+
+				"cluster; remove that setting, or move the file away", m.file)
+		}
+		m.say("warning: remove bootstrap: true from %s, because it could create a second cluster if the disk is lost.", m.file)
+	}
+
 	m.systemd = m.file == defaultConfigFile && hasUnit(m.cmd.Context())
 	return m.unlessHidden(err)
 }
@@ -101,9 +110,6 @@ func (m *machine) readConfig() (err error) {
 		return fmt.Errorf("%w\nAn edited file is not replaced; correct %s, or move it away", err, m.file)
 	case m.old.Role == node.RoleAgent:
 		return fmt.Errorf("%s describes an agent; start it with meridian serve, or move the file away", m.file)
-	case m.origin == edited && m.old.Cluster.Bootstrap:
-		return fmt.Errorf("%s has been edited, so it is not replaced, and its bootstrap: true could create a second "+
-			"cluster; remove that setting, or move the file away", m.file)
 	}
 	return nil
 }
@@ -136,7 +142,10 @@ func (m *machine) plan() (err error) {
 	text := s.render()
 	m.rewrite, m.text = withHeader(text) != m.text, text
 	m.cfg, err = node.ParseConfig([]byte(text), m.file)
-	return err
+	if err != nil || m.dryRun || !m.rewrite {
+		return err
+	}
+	return m.checkCertificate()
 }
 
 // completeSettings fills in the settings that come from the machine itself.
@@ -208,7 +217,12 @@ func (m *machine) enroll(prepare func(context.Context, *node.Enrollment) error) 
 		if err := m.saveConfig(); err != nil {
 			return err
 		}
-		return e.Commit()
+		if err := e.Commit(); err != nil {
+			return err
+		}
+
+		m.describeBackups()
+		return nil
 	})
 }
 
@@ -248,6 +262,7 @@ func (m *machine) saveConfig() error {
 	}
 
 	m.say("Wrote %s.", m.file)
+	m.describeHTTPS()
 	if addr := m.settings.reachedAt(); !isPublic(addr) && !addr.IsLoopback() {
 		m.say("note: the Internet cannot reach %s. If this machine is behind NAT, run this again with --public-address.", addr)
 	}
@@ -256,7 +271,14 @@ func (m *machine) saveConfig() error {
 
 // checkListeners returns an error if the node could not open one of its sockets, other than those that it holds.
 func (m *machine) checkListeners(held []listener) error {
-	for _, l := range listeners(m.cfg) {
+	all := listeners(m.cfg)
+	for i, l := range all {
+		for _, other := range all[:i] {
+			if other.network == l.network && other.addr == l.addr {
+				return fmt.Errorf("--%s and --%s both use %s; choose another port for one", other.flag, l.flag, l.addr)
+			}
+		}
+
 		if slices.Contains(held, l) {
 			continue
 		}
@@ -272,5 +294,10 @@ func listeners(cfg *node.Config) (list []listener) {
 	for _, addr := range cfg.DNS.Listen {
 		list = append(list, listener{"udp", addr, "dns-port"}, listener{"tcp", addr, "dns-port"})
 	}
-	return append(list, listener{"tcp", cfg.Cluster.Listen, "cluster-port"}, listener{"tcp", cfg.API.Listen, "api-port"})
+	if cfg.API.Loopback != "" {
+		list = append(list, listener{"tcp", cfg.API.Listen, "https-port"})
+	}
+
+	api := cmp.Or(cfg.API.Loopback, cfg.API.Listen)
+	return append(list, listener{"tcp", cfg.Cluster.Listen, "cluster-port"}, listener{"tcp", api, "api-port"})
 }

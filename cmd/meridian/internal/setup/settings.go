@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
@@ -25,20 +26,25 @@ type settings struct {
 	DNSPort, ClusterPort, APIPort uint16
 	Allow                         []netip.Prefix
 	Reference, Join               []string
+	HTTPS                         httpsSettings
+	Backups                       bool // daily, with a generated passphrase
 }
 
-var defaults = settings{DataDir: "/var/lib/meridian", DNSPort: 53, ClusterPort: 7300, APIPort: 8080}
+var defaults = settings{
+	DataDir: localadmin.DefaultDataDir, DNSPort: 53, ClusterPort: 7300, APIPort: 8080, HTTPS: httpsSettings{Port: 443},
+}
 
 // settingsOf returns the settings of an existing configuration.
 func settingsOf(cfg *node.Config) settings {
 	s := settings{
-		Name: cfg.Node, Region: cfg.Region, DataDir: cfg.DataDir,
+		Name: cfg.Node, Region: cfg.Region, DataDir: cfg.DataDir, HTTPS: httpsOf(cfg),
 		Allow: cfg.Probing.Allow, Reference: cfg.Probing.Reference, Join: cfg.Cluster.Join,
 	}
 
 	s.Address, s.ClusterPort = splitAddress(cfg.Cluster.Listen)
 	_, s.DNSPort = splitAddress(cfg.DNS.Listen[0])
-	_, s.APIPort = splitAddress(cfg.API.Listen)
+	_, s.APIPort = splitAddress(localAPI(cfg))
+	s.Backups = cfg.Backup.PassphraseFile == s.PassphraseFile()
 	if cfg.Cluster.Advertise != cfg.Cluster.Listen {
 		s.Public, _ = splitAddress(cfg.Cluster.Advertise)
 	}
@@ -71,7 +77,31 @@ dns:
   advertise: "{{at .Public .DNSPort}}"
 {{- end}}
 api:
+{{- if .HTTPS.Enabled}}
+  listen: "{{at .Address .HTTPS.Port}}"
+  loopback: "127.0.0.1:{{.APIPort}}"
+{{- else}}
   listen: "127.0.0.1:{{.APIPort}}"
+{{- end}}
+{{- if .HTTPS.TLS.Cert}}
+  tls:
+    cert: {{quote .HTTPS.TLS.Cert}}
+    key: {{quote .HTTPS.TLS.Key}}
+{{- end}}
+{{- if .HTTPS.ACME.Names}}
+acme:
+  names: {{quote .HTTPS.ACME.Names}}
+  agreeTerms: {{.HTTPS.ACME.AgreeTerms}}
+{{- end}}
+{{- with .HTTPS.ACME.Email}}
+  email: {{quote .}}
+{{- end}}
+{{- with .HTTPS.ACME.Directory}}
+  directory: {{quote .}}
+{{- end}}
+{{- with .HTTPS.ACME.CA}}
+  ca: {{quote .}}
+{{- end}}
 cluster:
   listen: "{{at .Address .ClusterPort}}"
 {{- if .Public.IsValid}}
@@ -89,6 +119,11 @@ probing:
 {{- with .Reference}}
   reference: {{quote .}}
 {{- end}}
+{{- if .Backups}}
+backup:
+  dir: {{quote .BackupDir}}
+  passphraseFile: {{quote .PassphraseFile}}
+{{- end}}
 `))
 
 // render returns the settings as the text of node.yaml.
@@ -102,6 +137,7 @@ func (s settings) render() string {
 var settingFlags = []struct {
 	name, usage string
 	list        bool // it may be repeated
+	boolean     bool // it takes no value
 	set         func(s *settings, value string) error
 }{
 	{name: "region", usage: "the region that this machine is in, such as us-east (required at first)",
@@ -123,6 +159,22 @@ var settingFlags = []struct {
 		set: func(s *settings, v string) error { return setPort(&s.ClusterPort, v) }},
 	{name: "api-port", usage: "the `port` for the API and web UI, on 127.0.0.1 (default 8080)",
 		set: func(s *settings, v string) error { return setPort(&s.APIPort, v) }},
+	{name: "https", usage: "also serve the API and web UI over HTTPS, with an ACME certificate for these `names`; or off",
+		list: true, set: setHTTPS},
+	{name: "https-cert", usage: "serve HTTPS with the certificate in this PEM `file` instead",
+		set: func(s *settings, v string) error { return setCertificateFile(s, &s.HTTPS.TLS.Cert, v) }},
+	{name: "https-key", usage: "the PEM `file` with that certificate's key",
+		set: func(s *settings, v string) error { return setCertificateFile(s, &s.HTTPS.TLS.Key, v) }},
+	{name: "https-port", usage: "the `port` for HTTPS (default 443)",
+		set: func(s *settings, v string) error { return setPort(&s.HTTPS.Port, v) }},
+	{name: "acme-agree-terms", usage: "accept the certificate authority's terms of service",
+		boolean: true, set: func(s *settings, v string) error { return assign(&s.HTTPS.ACME.AgreeTerms, v == "true") }},
+	{name: "acme-email", usage: "the contact `address` for the certificate authority",
+		set: func(s *settings, v string) error { return assign(&s.HTTPS.ACME.Email, v) }},
+	{name: "acme-directory", usage: "the certificate authority's `URL` (default: Let's Encrypt)",
+		set: func(s *settings, v string) error { return assign(&s.HTTPS.ACME.Directory, v) }},
+	{name: "acme-ca", usage: "a PEM `file` that verifies that URL (default: system roots)",
+		set: func(s *settings, v string) error { return setFile(&s.HTTPS.ACME.CA, v) }},
 }
 
 // applyFlags applies the flags that cmd was given, and returns those that changed something.
@@ -149,7 +201,13 @@ func (s *settings) applyFlags(cmd *cobra.Command) (changed []string, err error) 
 			changed = append(changed, "--"+flag.name)
 		}
 	}
-	return changed, nil
+	return changed, s.HTTPS.check()
+}
+
+// assign sets a value that is checked later, with the whole configuration.
+func assign[T any](setting *T, value T) error {
+	*setting = value
+	return nil
 }
 
 func setLabel(label *string, value string) error {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 )
 
 func TestBestAddresses(t *testing.T) {
@@ -93,6 +94,10 @@ func TestSettingsRoundTrip(t *testing.T) {
 	want.Name, want.Region, want.DataDir = "007", "no", `/srv/a: "b" #c`
 	want.Address, want.Public = netip.MustParseAddr("fd00::1"), netip.MustParseAddr("2001:db8::53")
 	want.Allow, want.Reference, want.Join = token.Allow, token.Reference, []string{token.Address}
+	want.Backups, want.HTTPS.Port = true, 8443
+	want.HTTPS.ACME = acme.Config{
+		Names: []string{"*.example.com"}, AgreeTerms: true, Email: "a@example.com", Directory: "https://ca.example.com", CA: "/ca",
+	}
 
 	cfg, err := node.ParseConfig([]byte(want.render()), "node.yaml")
 	if err != nil {
@@ -129,6 +134,10 @@ func TestRefusalsChangeNothing(t *testing.T) {
 		{args: "init --allow 10.0.0.1/8" + fresh, want: "write 10.0.0.0/8"},
 		{args: "init --reference example.com" + fresh, want: "not a host and port"},
 		{args: "init --public-address 0.0.0.0" + fresh, want: "not one machine's IP address"},
+		{args: "init --https ns1.example.com" + fresh, want: "pass --acme-agree-terms"},
+		{args: "init --acme-email a@example.com" + fresh, want: "need --https NAME"},
+		{args: "init --https-cert cert" + fresh, want: "need each other"},
+		{args: "init --https-cert node.yaml --https-key node.yaml" + fresh, want: "PEM data"},
 		{args: "init --addr 127.0.0.1" + fresh, want: "takes no --addr"},
 		{args: "init --dns-port " + busyPort + fresh, want: "another port with --dns-port"},
 		{args: "init" + fresh + " --data-dir ..", want: "needs an empty data directory"},

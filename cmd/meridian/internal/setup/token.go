@@ -24,6 +24,8 @@ type joinToken struct {
 	// All nodes should probe alike, so these are the defaults for the new one.
 	Allow     []netip.Prefix `json:"p,omitempty"`
 	Reference []string       `json:"r,omitempty"`
+
+	Backups bool `json:"b,omitempty"` // the new node takes daily backups too, so that they outlive any machine
 }
 
 // encode returns the token as one word. Its checksum tells a copying mistake from a token that the cluster refuses.

@@ -78,10 +78,32 @@ func TestInitAndJoin(t *testing.T) {
 	ns2.expect("! echo mer_unknown | meridian join $NEW --peer "+ns1.cluster+" && test ! -e node.yaml", "does not accept")
 	ns2.expect("! meridian join $NEW --public-address "+harness.LoopbackHost()+" <"+token, "cannot connect to this one\n")
 	ns1.expect("meridian init $NEW", "has 1 node")
+	ns2.expect("meridian init $NEW && rm -r data node.yaml", "Copy both elsewhere") // by mistake
 	ns2.expect("meridian join $NEW <"+token+" && cat node.yaml", `allow: ["10.0.0.0/8"]`)
 	ns1.expect("meridian token create before-ns2-runs --role viewer", "mer_")
 	ns2.serve()
 	ns2.expect("meridian join $NEW --token-file "+token, "ns2 is ready. The cluster has 2 nodes")
+	ns2.expect("meridian context list", "no contexts")
+	ns2.expect("cmp data/backup.passphrase "+ns1.dir+"/data/backup.passphrase && cat node.yaml", "data/backups")
+
+	// Any node prints a join token. A credential that was given is never replaced by the data directory's.
+	const socket = " --addr unix:$PWD/data/api.sock"
+	ns2.expect("cp node.yaml before && meridian init -c node.yaml && cmp node.yaml before", "merjoin_")
+	ns1.expect(`awk '1; /^cluster:/ {print "  bootstrap: true"}' node.yaml >by-hand && meridian init -c by-hand`, "merjoin_")
+	ns2.expect("meridian audit"+socket, "local/root from ns2 (claimed user ")
+	ns2.expect("! meridian audit --token wrong"+socket, "unknown token")
+	ns2.expect("meridian context add ci --token-env UNSET"+socket+" && ! meridian audit", "no API token")
+	ns2.expect("ln -s data/api.sock . && ! MERIDIAN_CONFIG=none meridian audit --addr unix:$PWD/api.sock", "no API token")
+
+	// HTTPS leaves the saved context working.
+	host, _, _ := net.SplitHostPort(ns1.cluster)
+	cert, key := (&harness.Cluster{T: t, Dir: t.TempDir()}).WriteSelfSignedCert(host)
+	https := harness.FreeAddr(t, host)
+	ns1.expect("meridian init $NEW --yes --https-cert "+cert+" --https-key "+key+" --https-port "+https[len(host)+1:], https)
+	stop()
+	stop = ns1.serve()
+	ns1.expect("meridian init $NEW && meridian token list", "bootstrap")
+	ns1.expect("meridian token list --token $(cat data/admin.token) --ca "+cert+" --addr https://"+https, "bootstrap")
 
 	ns2.expect("! meridian join -c node.yaml --region moved && ! grep moved node.yaml", "--yes")
 	ns2.expect("meridian join -c node.yaml --region moved --yes && grep moved node.yaml && cat node.yaml", "10.0.0.0/8")

@@ -55,6 +55,8 @@ func initAndJoin(t *testing.T, base, packages string) {
 	ns3.expect("systemctl stop meridian; rm -r /var/lib/meridian", "")
 	ns3.expect(join+" --name ns3", "3 nodes, and 1 may fail")
 	ns1.expect(asAlice("meridian cluster check"), "No problems found in 3 members")
+	ns2.expect(asAlice("sudo meridian token list"), "local/root")
+	ns2.expect("! "+asAlice("meridian token list"), "no API token")
 
 	ns1.expect("before="+mainProcess+"; meridian init --region us-east; test $before = "+mainProcess, "1 may fail")
 	ns2.expect("before="+mainProcess+"; meridian join --allow 10.0.0.0/8 --yes; test $before != "+mainProcess, "1 may fail")

@@ -21,7 +21,7 @@ func (d *Dir) ApplyEnrollment() error {
 		return nil
 	}
 
-	for _, part := range []string{RaftDir, JournalDir, ClusterKeyFile, TokenFile, TLSDir} {
+	for _, part := range []string{RaftDir, JournalDir, ClusterKeyFile, TokenFile, PassphraseFile, TLSDir} {
 		if !enrolled.Has(part) {
 			continue
 		}

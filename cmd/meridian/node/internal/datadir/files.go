@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 )
 
 // The files of a data directory. The server ID is in Raft's directory, because an ID must not outlive the votes it has
@@ -24,6 +25,8 @@ const (
 	NextIDFile     = "join-id"     // the ID under which this node is trying to join
 	ClusterKeyFile = "cluster.key"
 	TokenFile      = "admin.token"
+	LocalTokenFile = localadmin.TokenFile
+	PassphraseFile = "backup.passphrase" // generated for a new node whose backups name it
 
 	RemovedFile          = "removed-id"   // exists if this node was removed from its cluster; holds its ID
 	HistoryDir           = "history"      // the health history

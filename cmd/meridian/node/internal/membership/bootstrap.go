@@ -150,7 +150,7 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 // startupFiles may be in a data directory that has never belonged to a cluster, because any start may create them.
 var startupFiles = []string{
 	datadir.JournalDir, datadir.HistoryDir, datadir.GeoDir, datadir.WindowFile, datadir.BreakGlassTokenFile, datadir.AuditFile,
-	datadir.TemporaryCertFile, datadir.EnrollingDir, crashloop.File, policy.SocketName, "lost+found",
+	datadir.TemporaryCertFile, datadir.LocalTokenFile, datadir.EnrollingDir, crashloop.File, policy.SocketName, "lost+found",
 }
 
 // checkDataDirEmpty returns an error if the data directory holds anything that a previous cluster may have left.

@@ -187,8 +187,15 @@ func (m *Manager) handleCancelJoin(ctx context.Context, from string, _ []byte) (
 	return nil, err
 }
 
-// Commit gives the prepared data to the owner of the data directory, and moves it into place.
+// Commit gives the prepared data to the owner of the data directory, and moves it into place. It generates the
+// backups' passphrase if the configuration names [datadir.PassphraseFile].
 func (e *Enrollment) Commit() error {
+	if e.Config.Backup.PassphraseFile == e.dir.Path(datadir.PassphraseFile) {
+		if err := datadir.New(e.Config.DataDir).WritePassphrase(); err != nil {
+			return err
+		}
+	}
+
 	if err := chownLike(e.Config.DataDir, e.dir.Root()); err != nil {
 		return err
 	}

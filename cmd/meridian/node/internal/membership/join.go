@@ -35,7 +35,7 @@ func (m *Manager) joinCluster(ctx context.Context, id string) error {
 		if p := m.problemText.Load(); p != nil { // it was a member before
 			return apierr.Errorf(apierr.Invalid, "%s", *p)
 		}
-		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; it is in admin.token of the first node's data directory. Or run meridian join", strings.Join(addrs, ", "))
+		return apierr.Errorf(apierr.Invalid, "joining %s needs the cluster's token in MERIDIAN_TOKEN; create one on any node with sudo meridian token create join --role node --expires-in 1h. Or run meridian join", strings.Join(addrs, ", "))
 	case len(addrs) == 0 || !proof:
 		<-ctx.Done() // keep serving the journal; the remedy has been logged
 		return ctx.Err()

@@ -61,6 +61,7 @@ type API struct {
 	Listen   string `json:"listen"`             // default 127.0.0.1:8080
 	TLS      *TLS   `json:"tls,omitempty"`      // serve HTTPS
 	Insecure bool   `json:"insecure,omitempty"` // allow plain HTTP on an address that is not loopback
+	Loopback string `json:"loopback,omitempty"` // a second address, on loopback, that serves plain HTTP
 	// TrustedProxies are the addresses of reverse proxies. Their X-Forwarded-For header identifies the client, and
 	// their requests never count as local.
 	TrustedProxies []netip.Prefix `json:"trustedProxies,omitempty"`
@@ -200,6 +201,12 @@ func (c *Config) Validate() error {
 		p.Add("/api/tls", `api.tls needs both "cert" and "key", the files of a certificate and its private key`)
 	}
 
+	if addr := c.API.Loopback; addr != "" {
+		if ip, ok := ValidateAddress(&p, "/api/loopback", addr); ok && (!ip.IsLoopback() || addr == c.API.Listen) {
+			p.Add("/api/loopback", "api.loopback serves plain HTTP, so it must be a loopback address, and differ from api.listen")
+		}
+	}
+
 	ValidateAddress(&p, "/cluster/listen", c.Cluster.Listen)
 	if ip, _ := ValidateAddress(&p, "/cluster/advertise", c.Cluster.Advertise); ip.IsUnspecified() && (len(c.Cluster.Join) > 0 || c.Cluster.Bootstrap) {
 		p.Add("/cluster/advertise", "other nodes cannot dial %s; set cluster.advertise to this node's own address and port", c.Cluster.Advertise)
@@ -300,6 +307,9 @@ func (c *Config) validateAgent(p *apierr.Problems) {
 	if c.API.TLS != nil {
 		p.Add("/api/tls", "an agent serves /healthz, /readyz and /metrics over plain HTTP; remove api.tls")
 	}
+	if c.API.Loopback != "" {
+		p.Add("/api/loopback", "an agent has no API; remove api.loopback")
+	}
 	if len(c.API.TrustedProxies) > 0 {
 		p.Add("/api/trustedProxies", "an agent does not use client addresses; remove api.trustedProxies")
 	}
@@ -351,7 +361,7 @@ func DNSAddress(c Config) string {
 // OwnPorts returns the addresses of a member's own listeners, which no probe may reach (S-16).
 func OwnPorts(c Config) []netip.AddrPort {
 	var list []netip.AddrPort
-	for _, l := range slices.Concat([]string{c.API.Listen, c.Cluster.Listen}, c.DNS.Listen, c.DNS.TLS.Listen) {
+	for _, l := range slices.Concat([]string{c.API.Listen, c.API.Loopback, c.Cluster.Listen}, c.DNS.Listen, c.DNS.TLS.Listen) {
 		host, port, err := net.SplitHostPort(l)
 		if err != nil {
 			continue
