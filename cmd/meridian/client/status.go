@@ -82,7 +82,12 @@ func runStatus(cmd *cobra.Command, g *globalFlags) (ok bool, err error) {
 		return report.Ok, err
 	}
 
-	printStatus(out, report, res.Request.URL.Scheme+"://"+res.Request.URL.Host, g.verbose)
+	base := res.Request.URL.Scheme + "://" + res.Request.URL.Host
+	if conn.transport.local { // a browser cannot open the socket
+		base = ""
+	}
+
+	printStatus(out, report, base, g.verbose)
 	return report.Ok, nil
 }
 
