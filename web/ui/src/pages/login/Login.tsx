@@ -60,7 +60,7 @@ export default function Login() {
               <form onSubmit={(e) => void enter(e, () => write('post', '/session/token', { body: { token: token.trim() } }))}>
                 <Stack gap="sm">
                   <PasswordInput label="API token" name="token" autoComplete="off" value={token} onChange={(e) => setToken(e.currentTarget.value)} required autoFocus
-                    description="The demo prints a token when it starts. On a new cluster, use the file admin.token in the first node's data directory." />
+                    description="The demo prints a token when it starts. On any node, sudo meridian token create NAME --role admin prints one." />
                   <Button type="submit" loading={busy}>Log in</Button>
                 </Stack>
               </form>
