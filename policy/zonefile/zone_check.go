@@ -303,6 +303,8 @@ func (c *checker) checkOwner(name dnszone.Name, o *dnszone.Owner) {
 			c.checkTargets(name, set)
 		case dnszone.TypeSVCB, dnszone.TypeHTTPS:
 			c.checkAliasMode(name, set)
+		case dnszone.TypeTXT:
+			c.checkTexts(name, set)
 		}
 	}
 }
