@@ -151,7 +151,13 @@ func (tx *txn) checkMaxRemoved(before *policy.State, loss impact.Loss) (overridd
 		if n := len(loss.Names); n > 0 {
 			breaches += ": " + dnszone.List(loss.Names, n) + " would stop resolving"
 		}
-		text := message.Sprintf("safety rule %q refuses a change that %s; check that the input is complete and correct", rule.Name, breaches)
+
+		advice := "check that the input is complete and correct"
+		if len(loss.Redelegated) > 0 {
+			advice += ", and to change nameservers, add the new ones first and remove the old ones in a second change"
+		}
+
+		text := message.Sprintf("safety rule %q refuses a change that %s; %s", rule.Name, breaches, advice)
 		problems = append(problems, apierr.Problem{Rule: rule.Name, Code: message.NamesLost}.WithText(text))
 	}
 
