@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -164,6 +165,9 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 		}
 	}
 
+	if slices.ContainsFunc(in.Changes, func(i changeItem) bool { return i.PutZone != nil || i.EditZone != nil }) {
+		result.Warnings = append(result.Warnings, impact.ReducedNames(before, s.cfg.Node.State())...)
+	}
 	if slices.ContainsFunc(in.Changes, func(i changeItem) bool { return i.PutZone != nil }) {
 		result.Warnings = append(result.Warnings, s.danglingWarnings(before)...)
 	}

@@ -207,7 +207,7 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	resp.Ttls = p.TTLs
 	resp.Rechecked = p.Rechecked
 	resp.Effects = append(resp.Effects, p.Effects...)
-	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.dangling, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
+	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.reduced, p.dangling, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
 	resp.Health = compareHealth(p.before, p.after)
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -103,6 +104,7 @@ type changePreview struct {
 	capacity      *capacity.Forecast
 	lost          []string // the warnings of lost names, which the change's outcome has too
 	dangling      []string
+	reduced       []string
 	warnings      []string // about the change, not about the configuration that results
 }
 
@@ -124,6 +126,7 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 	p.diff = diffStates(state, next, p.before, p.after)
 	p.capacity = s.changeForecast(p.Settled, next)
 	p.lost, p.dangling = change.LossWarnings(state, next)
+	p.reduced = impact.ReducedNames(state, next)
 	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next),
 		suggest.CertificateWarnings(state, next), suggest.LeftoverWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
@@ -137,6 +140,9 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 		return planResponse{}, err
 	}
 
+	for _, text := range p.reduced {
+		out.Warn(message.Coded(message.NamesReduced, "%s", text))
+	}
 	for _, text := range p.dangling {
 		out.Warn(message.Coded(message.DanglingRecords, "%s", text))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -222,6 +223,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 	}
 
 	ch.Body = edit
+	before := s.cfg.Node.State()
 	out, err := s.propose(c, ch)
 	u := edit.Updates[0]
 
@@ -246,6 +248,7 @@ func (s *server) editRRset(c *gin.Context, status int, ifMatch, key string, cont
 	}
 
 	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, impact.ReducedNames(before, s.cfg.Node.State())...)
 	r.Warnings = append(r.Warnings, s.editWarnings(edit)...)
 	s.writeJSON(c, status, r)
 }

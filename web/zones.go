@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -163,6 +164,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	}
 
 	r := s.awaitPublication(c, out)
+	r.Warnings = append(r.Warnings, impact.ReducedNames(before, s.cfg.Node.State())...)
 	r.Warnings = append(r.Warnings, s.danglingWarnings(before)...)
 	r.Warnings = append(r.Warnings, zonePutWarnings(before, z, warnings)...)
 	r.Warnings = append(r.Warnings, foreignNameserverWarnings(s.cfg.Node.State(), z)...)
