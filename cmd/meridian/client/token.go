@@ -153,7 +153,11 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 				return err
 			}
 
-			id := tokenID(list.Items, args[0])
+			id, err := tokenID(list.Items, args[0])
+			if err != nil {
+				return withOwnToken(cmd.Context(), conn, list.Items, args[0], err)
+			}
+
 			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), id, nil) }
 			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == id })
 			if i < 0 && dryRun.enabled {
@@ -184,19 +188,35 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-// tokenID returns the ID of the token with a name. Of several, only one has not expired, and it prefers that. It returns
-// an ID, or an unknown name, as it is.
-func tokenID(tokens []api.Token, name string) string {
-	id := name
+// tokenID returns the ID of the token with a name, preferring one that has not expired. It returns an ID, or an unknown
+// name, as it is. Several valid tokens can share a name after a restore, which is an error.
+func tokenID(tokens []api.Token, name string) (string, error) {
+	var valid, expired []string
 	for _, t := range tokens {
-		if t.Id == name {
-			return name
-		}
-		if t.Name == name && name != "" && (id == name || !t.Expired) {
-			id = t.Id
+		switch {
+		case t.Id == name:
+			return name, nil
+		case t.Name != name || name == "":
+		case t.Expired:
+			expired = append(expired, t.Id)
+		default:
+			valid = append(valid, t.Id)
 		}
 	}
-	return id
+
+	if len(valid) > 1 {
+		return "", fmt.Errorf("%d tokens are named %q, so give the ID of the one to revoke: %s", len(valid), name, strings.Join(valid, " or "))
+	}
+	return slices.Concat(valid, expired, []string{name})[0], nil
+}
+
+// withOwnToken adds the ID of the caller's token to an error, if it is one of those with a name.
+func withOwnToken(ctx context.Context, conn *apiClient, tokens []api.Token, name string, err error) error {
+	self, _, _ := decode[struct{ Actor string }](readResponse(conn.GetSession(ctx)))
+	if slices.ContainsFunc(tokens, func(t api.Token) bool { return t.Id == self.Actor && t.Name == name }) {
+		return fmt.Errorf("%w\nYou are using %s now", err, self.Actor)
+	}
+	return err
 }
 
 // listTokens adapts ListTokens to the signature of resourceKind.list.

@@ -1,0 +1,21 @@
+package client
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+func TestRevokeRefusesAmbiguousName(t *testing.T) {
+	node := webtest.New()
+	s := node.State().Clone()
+	s.Tokens.Set("restored", policy.Token{ID: "restored", Name: "bootstrap", Role: policy.RoleAdmin})
+	node.SetState(s)
+
+	out, code := runLine(t, apiServer(t, node).URL, "token revoke bootstrap --yes", "")
+	if code != exitError || !strings.Contains(out, "restored or testtoke") || !strings.Contains(out, "You are using testtoke") {
+		t.Errorf("got exit code %d: %s", code, out)
+	}
+}
