@@ -335,11 +335,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
 	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", "email_verified", claim)
-	if cfg.TrustEmail && missing != "" && claims["email_verified"] == nil { // UserInfo may call the address unverified
-		return session, apierr.Errorf(forbidden, "cannot check your email address%s; try again", missing)
-	}
-
-	email, advice := claims.verifiedEmail(cfg.TrustEmail, missing == "")
+	email, advice := claims.verifiedEmail(cfg, missing)
 	_, domain, _ := strings.Cut(email, "@")
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
 		return session, apierr.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
@@ -348,6 +344,12 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	role, ok := cfg.Match(email, claims.values(claim))
 	if !ok {
 		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; %s%s%s", claim, claims.groupsAdvice(claim), advice, missing)
+	}
+
+	if trusted, _ := claims.verifiedEmail(cfg, ""); trusted != email { // a failure of UserInfo must not widen anybody's rights
+		if usual, _ := cfg.Match(trusted, claims.values(claim)); !grantsAllOf(usual, role) {
+			return session, apierr.Errorf(forbidden, "your role depends on your email address%s%s", advice, missing)
+		}
 	}
 
 	session = policy.Session{Subject: email, Role: role.Role, Scopes: role.Limits}
@@ -359,6 +361,9 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	}
 	return session, nil
 }
+
+// userInfoFailed is the result of addUserInfoClaims if UserInfo gives no usable response.
+const userInfoFailed = "; the request to the provider's UserInfo endpoint for more claims failed (see the node's log)"
 
 // addUserInfoClaims fills in claims from the provider's UserInfo endpoint if the ID token lacks any of wanted. In the
 // code flow, that is where the claims of scopes are returned (OpenID Connect Core 1.0, section 5.4). The ID token's
@@ -380,7 +385,7 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	switch {
 	case err != nil:
 		s.cfg.Log.Warn("OIDC UserInfo request failed", "error", err)
-		return "; the request to the provider's UserInfo endpoint for more claims failed (see the node's log)"
+		return userInfoFailed
 	case info.Subject != subject: // section 5.3.2: the response must not be used
 		return "; the provider's UserInfo endpoint returned a different user (sub)"
 	}

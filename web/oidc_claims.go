@@ -5,6 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // maxQuotedNames limits the groups or claims that a refusal lists.
@@ -81,9 +83,9 @@ func (c oidcClaims) verified() bool {
 }
 
 // verifiedEmail returns the user's address if the provider has verified it, since users may be able to enter any.
-// Otherwise advice says why not. With trust, an address also counts if the provider says nothing, but only if the claims
-// are complete: a failed request for UserInfo may hide that it is unverified.
-func (c oidcClaims) verifiedEmail(trust, complete bool) (email, advice string) {
+// Otherwise advice says why not. With TrustEmail, an address also counts if the provider says nothing. missing is the
+// result of addUserInfoClaims: a failure there may hide that the address is unverified.
+func (c oidcClaims) verifiedEmail(cfg *policy.OIDC, missing string) (email, advice string) {
 	switch {
 	case c.email() == "":
 		return "", "; the provider sent no email address"
@@ -91,12 +93,22 @@ func (c oidcClaims) verifiedEmail(trust, complete bool) (email, advice string) {
 		return c.email(), ""
 	case c["email_verified"] != nil:
 		return "", "; the provider has not verified your address"
-	case !complete:
+	case missing == userInfoFailed && cfg.TrustEmailWithoutUserInfo:
+		return c.email(), ""
+	case missing == userInfoFailed:
+		return "", "; your address cannot be checked, so try again: if UserInfo never works, as with AD FS, " +
+			"and users cannot choose their own address, an admin can set trustEmail and trustEmailWithoutUserInfo"
+	case missing != "":
 		return "", ""
-	case trust:
+	case cfg.TrustEmail:
 		return c.email(), ""
 	}
 	return "", "; the provider does not report whether your address is verified (email_verified): if users cannot choose their own address there, an admin can set trustEmail: true"
+}
+
+// grantsAllOf reports whether one role mapping allows everything that another does.
+func grantsAllOf(a, b policy.OIDCRole) bool {
+	return policy.RolePermits(a.Role, b.Role) && (len(a.Limits) == 0 || slices.Equal(a.Limits, b.Limits))
 }
 
 // groupsAdvice says which groups arrived in a claim, or why none did, and what an admin can do.

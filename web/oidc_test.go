@@ -380,6 +380,46 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 	}
 }
 
+// AD FS sends no email_verified, and its UserInfo fails.
+func TestOIDCWithoutUserInfo(t *testing.T) {
+	const (
+		byGroup = `"roles":[{"group":"dns-team","role":"editor"}]`
+		byEmail = `"roles":[{"email":"anna@example.com","role":"editor"}]`
+		demoted = `"roles":[{"email":"anna@example.com","role":"viewer"},{"group":"dns-team","role":"admin"}]`
+		trusted = `"trustEmailWithoutUserInfo":true,` + byEmail
+	)
+
+	for name, c := range map[string]struct {
+		settings      string
+		verified, sub any
+		want          int
+		says          string
+	}{
+		"no address is needed":        {byGroup, nil, 5, 302, ""},
+		"the role needs it":           {byEmail, nil, 5, 403, "trustEmailWithoutUserInfo"},
+		"the domain needs it":         {`"domains":["example.com"],` + byGroup, nil, 5, 403, "trustEmailWithoutUserInfo"},
+		"it would lower the role":     {demoted, nil, 5, 403, "trustEmailWithoutUserInfo"},
+		"it is trusted":               {trusted, nil, 5, 302, ""},
+		"the token says unverified":   {trusted, false, 5, 403, "has not verified"},
+		"UserInfo names another user": {trusted, nil, "5", 403, "a different user"},
+	} {
+		p := newMockProvider(t)
+		p.claims, p.info = map[string]any{"email_verified": c.verified}, map[string]any{"sub": c.sub}
+		s := newServerWithOIDC(t, p)
+
+		settings := fmt.Sprintf(`{"issuer":%q,"clientID":"meridian","clientSecret":{"secret":"oidc"},"trustEmail":true,%s,
+			"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback"}`, p.server.URL, c.settings)
+		if w := callAs(s, webtest.Token, "PUT", "/access/oidc", settings); w.Code != 200 {
+			t.Fatal(w.Body)
+		}
+
+		b := newBrowser(t, s)
+		if w := b.do("GET", b.authorizeAtProvider(), "", crossSiteHeaders...); w.Code != c.want || !strings.Contains(w.Body.String(), c.says) {
+			t.Errorf("%s: %d %s, want %d with %q", name, w.Code, w.Body, c.want, c.says)
+		}
+	}
+}
+
 // TestOIDCClientAuthStyleIsCached checks that the way to send the client secret is detected only once.
 func TestOIDCClientAuthStyleIsCached(t *testing.T) {
 	for name, c := range map[string]struct {
