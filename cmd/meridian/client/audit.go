@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -112,7 +113,7 @@ func (f *auditFilter) params(cmd *cobra.Command) (*api.ListAuditParams, error) {
 	return p, err
 }
 
-// parseTimeOrAgo parses an RFC 3339 timestamp, or a duration before now. It returns the zero time for "".
+// parseTimeOrAgo parses a date and time, or a duration before now. It returns the zero time for "".
 func parseTimeOrAgo(flag, text string) (time.Time, error) {
 	if text == "" {
 		return time.Time{}, nil
@@ -123,8 +124,8 @@ func parseTimeOrAgo(flag, text string) (time.Time, error) {
 		return time.Now().Add(-time.Duration(ago)).UTC().Truncate(time.Second), nil
 	}
 
-	t, err := time.Parse(time.RFC3339, text)
-	if err != nil {
+	t, ok := typed.Time(text)
+	if !ok {
 		return t, fmt.Errorf("%s %q is not a timestamp (2026-11-26T10:00:00Z) or a duration (24h)", flag, text)
 	}
 	return t, nil

@@ -3,9 +3,9 @@ package client
 import (
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -23,9 +23,9 @@ func (f *controlFlags) startsIn(now time.Time) (string, error) {
 			return "", fmt.Errorf("--in %q is not a positive duration, such as 30m or 2h", f.delay)
 		}
 	case f.at != "":
-		at, err := parseStart(f.at)
-		if err != nil {
-			return "", err
+		at, ok := typed.Time(f.at)
+		if !ok {
+			return "", fmt.Errorf("--at %q is not a date and time with a zone, such as 2027-01-09T02:00Z or 2027-01-09T03:00+01:00", f.at)
 		}
 		if delay = units.Duration(at.Sub(now).Round(time.Millisecond)); delay <= 0 {
 			return "", fmt.Errorf("--at %q is in the past; it is now %s", f.at, formatTime(now))
@@ -38,14 +38,4 @@ func (f *controlFlags) startsIn(now time.Time) (string, error) {
 		return "", fmt.Errorf("--in and --at can schedule a %s at most %d days ahead", f.body.Action, maxDaysAhead)
 	}
 	return delay.String(), nil
-}
-
-// parseStart parses the value of --at. It needs a zone, because a server's is often not the operator's.
-func parseStart(text string) (time.Time, error) {
-	for _, layout := range []string{time.RFC3339, "2006-01-02T15:04Z07:00"} {
-		if at, err := time.Parse(layout, strings.Replace(text, " ", "T", 1)); err == nil {
-			return at, nil
-		}
-	}
-	return time.Time{}, fmt.Errorf("--at %q is not a date and time with a zone, such as 2027-01-09T02:00Z or 2027-01-09T03:00+01:00", text)
 }

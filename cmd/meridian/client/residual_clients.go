@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -31,8 +32,8 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {
 				var ago units.Duration
-				at, err := time.Parse(time.RFC3339, since)
-				if err != nil {
+				at, ok := typed.Time(since)
+				if !ok {
 					if err := ago.UnmarshalText([]byte(since)); err != nil || ago <= 0 {
 						return errors.New("a target such as region/us-east needs --since, to say how far back to look for clients that still reach it; give a duration (2h) or a timestamp (2026-01-02T03:04:05Z)")
 					}

@@ -33,7 +33,7 @@ have only one CNAME, DNAME or SOA record; use meridian zone set to replace it.`,
 		},
 		ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			update, err := parseUpdate("add", args[1:])
+			update, err := parseUpdate("add", args[0], args[1:])
 			if err != nil {
 				return err
 			}
@@ -71,7 +71,12 @@ func addRecord(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	call := func() (*http.Response, error) {
 		return conn.PostChanges(ctx, nil, api.Changes{Changes: []api.ChangeItem{{EditZone: edit}}})
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, what+" keeps its "+countText(len(before.Records), "record")); done || err != nil {
+
+	impact := []string{what + " keeps its " + countText(len(before.Records), "record")}
+	if dryRun.enabled {
+		impact = append(impact, plannedLosses(ctx, conn, api.ChangeItem{EditZone: edit})...)
+	}
+	if done, err := dryRun.preview(cmd, g, conn, call, impact...); done || err != nil {
 		return err
 	}
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -27,7 +28,7 @@ func zoneSetCommand(g *globalFlags) *cobra.Command {
 		Long: `Create or replace a record set (RRset): all records with one name and type. To keep
 the existing ones, use meridian zone add.
 
-  NAME   a full name, with or without the trailing dot, or @ for the apex
+  NAME   a full name, one relative to the zone (www), or @ for the apex
   TTL    seconds, or a duration such as 1h30m
   RDATA  one record per argument, quoted if it contains spaces
 
@@ -46,7 +47,7 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			update, err := parseUpdate("replace", args[1:])
+			update, err := parseUpdate("replace", args[0], args[1:])
 			if err != nil {
 				return err
 			}
@@ -62,12 +63,17 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 }
 
 // parseUpdate returns an update from the arguments NAME TTL TYPE RDATA...
-func parseUpdate(op api.UpdateOp, args []string) (api.Update, error) {
+func parseUpdate(op api.UpdateOp, zone string, args []string) (api.Update, error) {
+	name, err := typed.Owner(zone, args[0])
+	if err != nil {
+		return api.Update{}, err
+	}
+
 	ttl, err := parseTTL(args[1])
 	if err == nil {
 		err = validateRData(args[2], args[3:])
 	}
-	return api.Update{Op: op, Name: args[0], Type: args[2], Ttl: &ttl, Records: args[3:]}, err
+	return api.Update{Op: op, Name: name, Type: args[2], Ttl: &ttl, Records: args[3:]}, err
 }
 
 func zoneUnsetCommand(g *globalFlags) *cobra.Command {
@@ -76,7 +82,7 @@ func zoneUnsetCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:     "unset ZONE NAME TYPE",
 		Short:   "Delete a record set",
-		Long:    "Delete all records with one name and type. NAME is a full name, with or without the\ntrailing dot, or @ for the apex.",
+		Long:    "Delete all records with one name and type. NAME is a full name, one relative to the\nzone (www), or @ for the apex.",
 		Example: "  meridian zone unset example.com mail.example.com MX",
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 3 {
@@ -85,7 +91,11 @@ func zoneUnsetCommand(g *globalFlags) *cobra.Command {
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return editRRset(cmd, g, args[0], api.Update{Op: "deleteRRset", Name: args[1], Type: args[2]}, reason, dryRun)
+			name, err := typed.Owner(args[0], args[1])
+			if err != nil {
+				return err
+			}
+			return editRRset(cmd, g, args[0], api.Update{Op: "deleteRRset", Name: name, Type: args[2]}, reason, dryRun)
 		},
 	}
 
@@ -183,7 +193,7 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	}
 
 	impact := []string{now}
-	if dryRun.enabled && existed {
+	if dryRun.enabled {
 		impact = append(impact, plannedLosses(ctx, conn, api.ChangeItem{EditZone: edit})...)
 	}
 	if done, err := dryRun.preview(cmd, g, conn, call, impact...); done || err != nil {
@@ -259,7 +269,10 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
 	}
 	if len(args) > 1 {
-		params.Name = args[1]
+		var err error
+		if params.Name, err = typed.Owner(args[0], args[1]); err != nil {
+			return err
+		}
 	}
 
 	conn, err := g.connect()
