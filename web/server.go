@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/netip"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -67,6 +68,7 @@ type server struct {
 	longPolls       atomic.Int64 // long polls in progress
 	answerMaps      answerMapCache
 	revoked         revokedTokens
+	touching        sync.Map // the IDs of the tokens whose use is being recorded
 	endpointNames   endpointNameCache
 	largestTTLs     largestTTLCache
 	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
@@ -128,7 +130,7 @@ func (s *server) newRouter() *gin.Engine {
 		if err := cross.Check(c.Request); err != nil {
 			s.writeError(c, apierr.Errorf(forbidden, "cross-site requests are not allowed: %v", err))
 		}
-	}, extendDeadlines, s.authenticate, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.markOldReads, s.yieldToVerdicts, s.limitMemory)
+	}, extendDeadlines, s.authenticate, s.noteTokenUse, s.limitConcurrency, s.limitWrites, s.checkRequest, s.longPoll, s.markOldReads, s.yieldToVerdicts, s.limitMemory)
 
 	routes.RegisterHandlersWithOptions(e, s, routes.GinServerOptions{
 		BaseURL:      basePath,

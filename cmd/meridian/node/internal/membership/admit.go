@@ -2,11 +2,13 @@ package membership
 
 import (
 	"context"
+	"crypto/hmac"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -29,7 +31,31 @@ func (m *Manager) joinKeys() [][]byte {
 
 // handleJoin serves the join request of a member that has proved it knows a token.
 func (m *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
-	return m.admit(ctx, r, "")
+	reply, err := m.admit(ctx, r, "")
+	if err == nil {
+		m.noteTokenUse(ctx, r.Key)
+	}
+	return reply, err
+}
+
+// noteTokenUse records the use of the token with a verifier, so that the status can warn of its expiry.
+func (m *Manager) noteTokenUse(ctx context.Context, verifier []byte) {
+	s, store := m.State(), m.store.Load()
+	if store == nil || s.Feature < feature.Nodes {
+		return
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+
+	for id, sealed := range s.Cluster.JoinKeys {
+		if t, _ := s.Tokens.Get(id); !t.UseIsNews(s.Clock) {
+			continue
+		}
+		if key, err := m.Dir.Unseal("join/"+id, sealed); err == nil && hmac.Equal(key, verifier) {
+			_, _ = store.Propose(ctx, change.Change{Body: change.TouchToken{ID: id}}) // the join does not depend on it
+		}
+	}
 }
 
 // admit adds a member and issues its certificate. A node is a non-voter until it has caught up. from is the old ID of a
