@@ -463,6 +463,22 @@ paths:
           description: The new zone.
           content: {application/json: {schema: {$ref: '#/components/schemas/ZoneSuggestion'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /suggestions/nameservers:
+    post:
+      operationId: suggestNameservers
+      tags: [config]
+      summary: Build the correction of the zones' nameservers
+      description: |
+        Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+        Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/NameserverOutline'}}}
+      responses:
+        '200':
+          description: The correction.
+          content: {application/json: {schema: {$ref: '#/components/schemas/NameserverSuggestion'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /suggestions/monitor:
     get:
       operationId: suggestMonitor
@@ -2808,6 +2824,19 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
+  /cluster/former-addresses/{host}/keep:
+    post:
+      operationId: keepFormerAddress
+      tags: [cluster]
+      summary: Confirm that a node's former address is still right
+      description: Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
+      parameters:
+        - {name: host, in: path, required: true, description: 'The address or hostname, as the warning gives it.', schema: {type: string}, example: 192.0.2.3}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
   /cluster/step-down:
     post:
       operationId: stepDown
@@ -3600,7 +3629,7 @@ components:
       description: A warning that programs can act on.
       required: [code, message]
       properties:
-        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `dangling-records` or `nameservers-replaced`.'}
+        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records` or `nameservers-replaced`.'}
         message: {type: string, description: 'The text, as in `warnings`.'}
       examples: [{"code": "control-back", "message": "the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}]
     Publication:
@@ -6782,6 +6811,7 @@ components:
         groupsClaim: {type: string, description: 'The claim that holds the groups, as a string or list. Dots lead into a nested claim. Defaults to groups.', examples: [groups]}
         domains: {type: array, items: {type: string}, description: Allow only verified email addresses in these domains. By default there is no restriction., examples: [[example.com]]}
         trustEmail: {type: boolean, x-default: false, description: Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.}
+        trustEmailWithoutUserInfo: {type: boolean, x-default: false, description: 'Apply `trustEmail` also if the request to UserInfo fails, as with AD FS. UserInfo can then not mark an address unverified.'}
         roles: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/OIDCRole'}, description: 'Role mappings. The first match wins, and users without a match are rejected.'}
       examples: [{"issuer": "https://id.example.com", "clientID": "meridian", "clientSecret": {"secret": "oidc"}, "redirectURL": "https://gtm.example.com/api/v1/auth/oidc/callback", "roles": [{"group": "dns-team", "role": "editor", "limits": ["zone/example.com"]}]}]
     CredentialRef:
@@ -7416,13 +7446,32 @@ components:
         warnings: {type: array, description: What to know before delegating the zone., items: {type: string}}
         steps: {type: array, description: How to delegate the zone., items: {$ref: '#/components/schemas/ProviderStep'}}
       examples: [{"name": "gtm.example.com", "text": "gtm.example.com. 3600 NS ns1.gtm.example.com.", "changes": [], "warnings": [], "steps": []}]
+    NameserverOutline:
+      type: object
+      description: What to do with the nameservers, besides correcting former addresses.
+      additionalProperties: false
+      properties:
+        zones: {type: array, description: The zones to edit. The default is all that list a node or its former address., items: {type: string}}
+        add: {type: array, description: 'Each is `NODE`, to list a node, or `NAME=NODE`, to point a nameserver at it.', items: {type: string}}
+        remove: {type: array, description: 'The nameservers to drop, each by its name, its first label or its node.', items: {type: string}}
+        keep: {type: array, description: The former addresses to leave as they are., items: {type: string}}
+      examples: [{"add": ["ns3"]}]
+    NameserverSuggestion:
+      type: object
+      description: The changes that bring the nameservers in line with the nodes.
+      required: [changes, warnings, steps]
+      properties:
+        changes: {type: array, description: 'A batch that fails if its records have changed meanwhile. It is empty if there is nothing to do.', items: {$ref: '#/components/schemas/ChangeItem'}}
+        warnings: {type: array, description: 'What to check, and what the changes leave undone.', items: {type: string}}
+        steps: {type: array, description: What to change at the parent zones., items: {$ref: '#/components/schemas/ProviderStep'}}
+      examples: [{"changes": [], "warnings": [], "steps": []}]
     ProviderStep:
       type: object
       description: Something to do at a DNS provider or registrar.
       required: [text]
       properties:
         text: {type: string, description: The instruction.}
-        records: {type: array, description: 'The records to add, as lines of a master file.', items: {type: string}}
+        records: {type: array, description: 'The records that it refers to, as lines of a master file.', items: {type: string}}
       examples: [{"text": "Add this record:", "records": ["www.example.com. 60 CNAME www.gtm.example.com."]}]
     Trial:
       type: object

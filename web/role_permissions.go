@@ -28,7 +28,7 @@ var requiredRoles = func() map[string]string {
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
 			"GET /drill-plans/:name/preflight", "GET /outage-preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
 			"GET /zones/:zone/dnssec",
-			"POST /suggestions/service", "POST /suggestions/zone", "GET /suggestions/monitor", "POST /suggestions/edit", "GET /servers",
+			"POST /suggestions/service", "POST /suggestions/zone", "POST /suggestions/nameservers", "GET /suggestions/monitor", "POST /suggestions/edit", "GET /servers",
 			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
 		},
 		policy.RoleOperator: {
@@ -39,6 +39,7 @@ var requiredRoles = func() map[string]string {
 		policy.RoleEditor: {
 			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes", "POST /changes/probe",
 			"PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",
+			"POST /cluster/former-addresses/:host/keep",
 			"POST /revisions/:revision/rollback", "POST /revisions/:revision/undo",
 			"POST /secondary-zones/:name/refresh", "POST /secondary-zones/:name/approve", "POST /secondary-zones/:name/members/:member/approve", "POST /secondary-zones/:name/remove",
 			"PUT /switches/:name", "DELETE /switches/:name", // an operator who may drain must not also be able to open the gate

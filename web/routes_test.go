@@ -152,13 +152,20 @@ var examples = map[string]example{
 		r.node.SetVerdict("web-eu/a@web", policy.Down)
 		r.node.HoldVerdict("web-eu/a@web", policy.WaitsForOperator)
 	}},
-	"getQueries":       {path: "/queries?limit=5", before: sendStep("PUT", "/queries", `{"sample":"1/100","for":"10m"}`)},
-	"putQueries":       {path: "/queries", body: `{"sample":"1/100","for":"10m"}`},
-	"getStats":         {path: "/stats"},
-	"getCluster":       {path: "/cluster"},
-	"upgradeCluster":   {path: "/cluster/upgrade"},
-	"stepDown":         {path: "/cluster/step-down?from=ns1&to=ns2"},
-	"removeMember":     {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
+	"getQueries":     {path: "/queries?limit=5", before: sendStep("PUT", "/queries", `{"sample":"1/100","for":"10m"}`)},
+	"putQueries":     {path: "/queries", body: `{"sample":"1/100","for":"10m"}`},
+	"getStats":       {path: "/stats"},
+	"getCluster":     {path: "/cluster"},
+	"upgradeCluster": {path: "/cluster/upgrade"},
+	"stepDown":       {path: "/cluster/step-down?from=ns1&to=ns2"},
+	"removeMember":   {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
+
+	"suggestNameservers": {path: "/suggestions/nameservers", body: `{"zones":["example.com"],"add":["gtm3=ns3"]}`},
+	"keepFormerAddress": {path: "/cluster/former-addresses/192.0.2.3/keep", before: func(r *rig) {
+		r.node.SetUnreachable("ns3", true)
+		r.call("DELETE", "/cluster/members/ns3", "").wantStatus(200)
+	}},
+
 	"streamEvents":     {path: "/events"},
 	"listSecrets":      {path: "/secrets"},
 	"putSecret":        {path: "/secrets/token", body: `{"value":"s3cret"}`, status: 201},

@@ -25,12 +25,6 @@ type briefClusterer interface {
 	BriefCluster(ctx context.Context) policy.ClusterStatus
 }
 
-// nameserverChecker is implemented by a [Node] that can tell to which nodes the zones' NS records lead.
-type nameserverChecker interface {
-	// ZonesOnOneNode returns, by node, the zones whose NS records lead only to that one of several nodes.
-	ZonesOnOneNode() map[string][]string
-}
-
 // GetStatus responds with whether users are all right, what is wrong and what to do. It needs no leader.
 func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	ctx, node := c.Request.Context(), s.cfg.Node
@@ -41,6 +35,7 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 
 	from := status.Sources{
 		State: node.State(), Now: s.cfg.Now(), Certificates: node.Certificates(), Logs: s.loggedRequests(),
+		Reader: callerOf(c).actor, ReaderRole: callerOf(c).role,
 		Cluster:  func() policy.ClusterStatus { return cluster(ctx) },
 		Evidence: func(endpoint string) (policy.EndpointHealth, error) { return node.Evidence(ctx, endpoint) },
 		Health: func(endpoints []string) []policy.EndpointHealth {
@@ -57,9 +52,6 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	}
 	if tracker, ok := node.(windowTracker); ok {
 		from.WindowClosed = tracker.WindowClosed
-	}
-	if checker, ok := node.(nameserverChecker); ok {
-		from.ZonesOnOneNode = checker.ZonesOnOneNode()
 	}
 
 	report := s.reporter.Report(from, params.ByService)

@@ -343,10 +343,7 @@ type alteredNode struct {
 	sample  *policy.SampleView
 
 	notifications func() (notification.Notifications, error)
-	zones         map[string][]string
 }
-
-func (n alteredNode) ZonesOnOneNode() map[string][]string { return n.zones }
 
 func (n alteredNode) Notifications(ctx context.Context) (notification.Notifications, error) {
 	if n.notifications != nil {
@@ -408,21 +405,6 @@ func TestStatusIsNeverFineWithoutKnowing(t *testing.T) {
 		if got := r.status(); got.Ok || got.Current || got.Tone != "unknown" || got.Services.Up != 0 || !strings.HasPrefix(got.Headline, want) {
 			t.Errorf("want %q, got %+v", want, got)
 		}
-	}
-}
-
-func TestZonesOnOneNodeAreAdvice(t *testing.T) {
-	r := newStatusRig(t)
-	r.serveAltered(alteredNode{zones: map[string][]string{"ns1": {"example.com", "example.org"}}})
-
-	got := r.status()
-	if !got.Ok || got.Tone != "up" || len(got.Problems) != 1 {
-		t.Fatalf("want a good status with one line, got %+v", got)
-	}
-
-	const want = "The NS records of example.com and example.org lead only to node ns1"
-	if p := got.Problems[0]; !p.Advice || p.Summary != want || p.Command != "meridian zone delegation example.com" {
-		t.Errorf("want the advice %q, got %+v", want, p)
 	}
 }
 

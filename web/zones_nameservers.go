@@ -2,13 +2,44 @@ package web
 
 import (
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
+	"github.com/gin-gonic/gin"
+
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/nameservers"
+	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
+
+// SuggestNameservers responds with the changes that bring the zones' nameservers in line with the nodes.
+func (s *server) SuggestNameservers(c *gin.Context) {
+	if !s.acquirePlanSlot(c) {
+		return
+	}
+	defer func() { <-s.planSlots }()
+
+	writeSuggestion(s, c, func(from suggest.Cluster, in api.NameserverOutline) (*api.NameserverSuggestion, error) {
+		return nameservers.Plan(from.State, in)
+	})
+}
+
+// KeepFormerAddress ends the warning about nameservers at a node's former address.
+func (s *server) KeepFormerAddress(c *gin.Context, host string, params api.KeepFormerAddressParams) {
+	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	ch.Body = change.KeepAddress{Host: host}
+	s.proposeAndRespond(c, http.StatusOK, ch)
+}
 
 // foreignNameserverWarnings warns if none of a zone's nameservers is inside the zone or used by another zone here. Such
 // NS records probably came with the zone file from the previous provider.

@@ -5294,6 +5294,37 @@ type Move struct {
 	To string `json:"to"`
 }
 
+// NameserverOutline What to do with the nameservers, besides correcting former addresses.
+//
+// Examples: {"add":["ns3"]}
+type NameserverOutline struct {
+	// Add Each is `NODE`, to list a node, or `NAME=NODE`, to point a nameserver at it.
+	Add []string `json:"add,omitempty,omitzero"`
+
+	// Keep The former addresses to leave as they are.
+	Keep []string `json:"keep,omitempty,omitzero"`
+
+	// Remove The nameservers to drop, each by its name, its first label or its node.
+	Remove []string `json:"remove,omitempty,omitzero"`
+
+	// Zones The zones to edit. The default is all that list a node or its former address.
+	Zones []string `json:"zones,omitempty,omitzero"`
+}
+
+// NameserverSuggestion The changes that bring the nameservers in line with the nodes.
+//
+// Examples: {"changes":[],"steps":[],"warnings":[]}
+type NameserverSuggestion struct {
+	// Changes A batch that fails if its records have changed meanwhile. It is empty if there is nothing to do.
+	Changes []ChangeItem `json:"changes"`
+
+	// Steps What to change at the parent zones.
+	Steps []ProviderStep `json:"steps"`
+
+	// Warnings What to check, and what the changes leave undone.
+	Warnings []string `json:"warnings"`
+}
+
 // NodeAct An entry in a node's local audit log.
 //
 // Examples: {"actor":"0a1b2c3d","at":"2026-01-02T03:04:05Z","call":"POST /api/v1/controls","kind":"refused","peer":"192.0.2.7:40112","text":"forbidden"}
@@ -5504,6 +5535,9 @@ type OIDC struct {
 
 	// TrustEmail Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.
 	TrustEmail bool `json:"trustEmail,omitempty,omitzero"`
+
+	// TrustEmailWithoutUserInfo Apply `trustEmail` also if the request to UserInfo fails, as with AD FS. UserInfo can then not mark an address unverified.
+	TrustEmailWithoutUserInfo bool `json:"trustEmailWithoutUserInfo,omitempty,omitzero"`
 }
 
 // OIDCRole Maps either a group or an email address to a role.
@@ -6282,7 +6316,7 @@ type ProviderList struct {
 //
 // Examples: {"records":["www.example.com. 60 CNAME www.gtm.example.com."],"text":"Add this record:"}
 type ProviderStep struct {
-	// Records The records to add, as lines of a master file.
+	// Records The records that it refers to, as lines of a master file.
 	Records []string `json:"records,omitempty,omitzero"`
 
 	// Text The instruction.
@@ -9748,7 +9782,7 @@ type VerdictEdgeWaits string
 //
 // Examples: {"code":"control-back","message":"the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}
 type WarningCode struct {
-	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `dangling-records` or `nameservers-replaced`.
+	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records` or `nameservers-replaced`.
 	Code string `json:"code"`
 
 	// Message The text, as in `warnings`.
@@ -10372,6 +10406,17 @@ type ProbeChangesParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// KeepFormerAddressParams defines parameters for KeepFormerAddress.
+type KeepFormerAddressParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // RemoveMemberParams defines parameters for RemoveMember.
@@ -12198,6 +12243,9 @@ type PutSigningPolicyJSONRequestBody = SigningPolicy
 // SuggestEditJSONRequestBody defines body for SuggestEdit for application/json ContentType.
 type SuggestEditJSONRequestBody = EditOutline
 
+// SuggestNameserversJSONRequestBody defines body for SuggestNameservers for application/json ContentType.
+type SuggestNameserversJSONRequestBody = NameserverOutline
+
 // SuggestServiceJSONRequestBody defines body for SuggestService for application/json ContentType.
 type SuggestServiceJSONRequestBody = ServiceOutline
 
@@ -12579,6 +12627,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// KeepFormerAddress Confirm that a node's former address is still right
+	//
+	// Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
+	//
+	// Corresponds with POST /cluster/former-addresses/{host}/keep (the `KeepFormerAddress` operationId).
+	KeepFormerAddress(ctx context.Context, host string, params *KeepFormerAddressParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// RemoveMember Permanently remove a node or agent
 	//
@@ -14166,6 +14221,26 @@ type ClientInterface interface {
 	// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
 	SuggestMonitor(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// SuggestNameserversWithBody Build the correction of the zones' nameservers
+	//
+	// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+	// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+	SuggestNameserversWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SuggestNameservers Build the correction of the zones' nameservers
+	//
+	// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+	// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+	SuggestNameservers(ctx context.Context, body SuggestNameserversJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// SuggestServiceWithBody Build a service from its name, health check and servers
 	//
 	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
@@ -15220,6 +15295,23 @@ func (c *Client) ProbeChanges(ctx context.Context, params *ProbeChangesParams, b
 // Corresponds with GET /cluster (the `GetCluster` operationId).
 func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetClusterRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// KeepFormerAddress Confirm that a node's former address is still right
+//
+// Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
+//
+// Corresponds with POST /cluster/former-addresses/{host}/keep (the `KeepFormerAddress` operationId).
+func (c *Client) KeepFormerAddress(ctx context.Context, host string, params *KeepFormerAddressParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewKeepFormerAddressRequest(c.Server, host, params)
 	if err != nil {
 		return nil, err
 	}
@@ -18626,6 +18718,46 @@ func (c *Client) SuggestMonitor(ctx context.Context, reqEditors ...RequestEditor
 	return c.Client.Do(req)
 }
 
+// SuggestNameserversWithBody Build the correction of the zones' nameservers
+//
+// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+func (c *Client) SuggestNameserversWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestNameserversRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SuggestNameservers Build the correction of the zones' nameservers
+//
+// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+func (c *Client) SuggestNameservers(ctx context.Context, body SuggestNameserversJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSuggestNameserversRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // SuggestServiceWithBody Build a service from its name, health check and servers
 //
 // Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
@@ -20916,6 +21048,62 @@ func NewGetClusterRequest(server string) (*http.Request, error) {
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewKeepFormerAddressRequest constructs an http.Request for the KeepFormerAddress method
+func NewKeepFormerAddressRequest(server string, host string, params *KeepFormerAddressParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "host", host, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/cluster/former-addresses/%s/keep", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil
@@ -29723,6 +29911,46 @@ func NewSuggestMonitorRequest(server string) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewSuggestNameserversRequest calls the generic SuggestNameservers builder with application/json body
+func NewSuggestNameserversRequest(server string, body SuggestNameserversJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewSuggestNameserversRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewSuggestNameserversRequestWithBody constructs an http.Request for the SuggestNameservers method, with any body, and a specified content type
+func NewSuggestNameserversRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/suggestions/nameservers")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }

@@ -1418,6 +1418,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
 
+	// KeepFormerAddressWithResponse Confirm that a node's former address is still right
+	//
+	// Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /cluster/former-addresses/{host}/keep (the `KeepFormerAddress` operationId).
+	KeepFormerAddressWithResponse(ctx context.Context, host string, params *KeepFormerAddressParams, reqEditors ...RequestEditorFn) (*KeepFormerAddressResponse, error)
+
 	// RemoveMemberWithResponse Permanently remove a node or agent
 	//
 	// Stop a node before you remove it.
@@ -3228,6 +3237,26 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /suggestions/monitor (the `SuggestMonitor` operationId).
 	SuggestMonitorWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*SuggestMonitorResponse, error)
 
+	// SuggestNameserversWithBodyWithResponse Build the correction of the zones' nameservers
+	//
+	// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+	// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+	SuggestNameserversWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestNameserversResponse, error)
+
+	// SuggestNameserversWithResponse Build the correction of the zones' nameservers
+	//
+	// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+	// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+	SuggestNameserversWithResponse(ctx context.Context, body SuggestNameserversJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestNameserversResponse, error)
+
 	// SuggestServiceWithBodyWithResponse Build a service from its name, health check and servers
 	//
 	// Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
@@ -4787,6 +4816,62 @@ func (r GetClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetClusterResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// KeepFormerAddressResponse200Headers the declared response headers of an HTTP 200 response for KeepFormerAddress
+type KeepFormerAddressResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type KeepFormerAddressResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *KeepFormerAddressResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r KeepFormerAddressResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r KeepFormerAddressResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r KeepFormerAddressResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r KeepFormerAddressResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r KeepFormerAddressResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r KeepFormerAddressResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -12938,6 +13023,54 @@ func (r SuggestMonitorResponse) ContentType() string {
 	return ""
 }
 
+type SuggestNameserversResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *NameserverSuggestion
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SuggestNameserversResponse) GetJSON200() *NameserverSuggestion {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r SuggestNameserversResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r SuggestNameserversResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SuggestNameserversResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SuggestNameserversResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SuggestNameserversResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type SuggestServiceResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -15924,6 +16057,21 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 	return ParseGetClusterResponse(rsp)
 }
 
+// KeepFormerAddressWithResponse Confirm that a node's former address is still right
+//
+// Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /cluster/former-addresses/{host}/keep (the `KeepFormerAddress` operationId).
+func (c *ClientWithResponses) KeepFormerAddressWithResponse(ctx context.Context, host string, params *KeepFormerAddressParams, reqEditors ...RequestEditorFn) (*KeepFormerAddressResponse, error) {
+	rsp, err := c.KeepFormerAddress(ctx, host, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseKeepFormerAddressResponse(rsp)
+}
+
 // RemoveMemberWithResponse Permanently remove a node or agent
 //
 // Stop a node before you remove it.
@@ -18820,6 +18968,38 @@ func (c *ClientWithResponses) SuggestMonitorWithResponse(ctx context.Context, re
 	return ParseSuggestMonitorResponse(rsp)
 }
 
+// SuggestNameserversWithBodyWithResponse Build the correction of the zones' nameservers
+//
+// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+func (c *ClientWithResponses) SuggestNameserversWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*SuggestNameserversResponse, error) {
+	rsp, err := c.SuggestNameserversWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestNameserversResponse(rsp)
+}
+
+// SuggestNameserversWithResponse Build the correction of the zones' nameservers
+//
+// Gives each nameserver at a node's former address the present one, and adds or removes only those that the request names.
+// Changes nothing, so the viewer role is enough. To apply it, send the response's `changes` to `POST /changes`.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /suggestions/nameservers (the `SuggestNameservers` operationId).
+func (c *ClientWithResponses) SuggestNameserversWithResponse(ctx context.Context, body SuggestNameserversJSONRequestBody, reqEditors ...RequestEditorFn) (*SuggestNameserversResponse, error) {
+	rsp, err := c.SuggestNameservers(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSuggestNameserversResponse(rsp)
+}
+
 // SuggestServiceWithBodyWithResponse Build a service from its name, health check and servers
 //
 // Changes nothing, so the viewer role is enough. To create it, send the response's `changes` to `POST /changes`.
@@ -20599,6 +20779,59 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetClusterResponse200Headers
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseKeepFormerAddressResponse parses an HTTP response from a KeepFormerAddressWithResponse call
+func ParseKeepFormerAddressResponse(rsp *http.Response) (*KeepFormerAddressResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &KeepFormerAddressResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers KeepFormerAddressResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
 		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
 			var value uint64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
@@ -27906,6 +28139,39 @@ func ParseSuggestMonitorResponse(rsp *http.Response) (*SuggestMonitorResponse, e
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest Monitor
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseSuggestNameserversResponse parses an HTTP response from a SuggestNameserversWithResponse call
+func ParseSuggestNameserversResponse(rsp *http.Response) (*SuggestNameserversResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SuggestNameserversResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest NameserverSuggestion
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

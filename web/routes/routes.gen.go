@@ -68,6 +68,9 @@ type ServerInterface interface {
 	// GetCluster Read the cluster status as this node sees it
 	// (GET /cluster)
 	GetCluster(c *gin.Context)
+	// KeepFormerAddress Confirm that a node's former address is still right
+	// (POST /cluster/former-addresses/{host}/keep)
+	KeepFormerAddress(c *gin.Context, host string, params KeepFormerAddressParams)
 	// RemoveMember Permanently remove a node or agent
 	// (DELETE /cluster/members/{node})
 	RemoveMember(c *gin.Context, node string, params RemoveMemberParams)
@@ -371,6 +374,9 @@ type ServerInterface interface {
 	// SuggestMonitor Read the recommended settings of a monitor
 	// (GET /suggestions/monitor)
 	SuggestMonitor(c *gin.Context)
+	// SuggestNameservers Build the correction of the zones' nameservers
+	// (POST /suggestions/nameservers)
+	SuggestNameservers(c *gin.Context)
 	// SuggestService Build a service from its name, health check and servers
 	// (POST /suggestions/service)
 	SuggestService(c *gin.Context)
@@ -1199,6 +1205,55 @@ func (siw *ServerInterfaceWrapper) GetCluster(c *gin.Context) {
 	}
 
 	siw.Handler.GetCluster(c)
+}
+
+// KeepFormerAddress operation middleware
+func (siw *ServerInterfaceWrapper) KeepFormerAddress(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "host" -------------
+	var host string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "host", c.Param("host"), &host, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter host: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params KeepFormerAddressParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.KeepFormerAddress(c, host, params)
 }
 
 // RemoveMember operation middleware
@@ -5050,6 +5105,19 @@ func (siw *ServerInterfaceWrapper) SuggestMonitor(c *gin.Context) {
 	siw.Handler.SuggestMonitor(c)
 }
 
+// SuggestNameservers operation middleware
+func (siw *ServerInterfaceWrapper) SuggestNameservers(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.SuggestNameservers(c)
+}
+
 // SuggestService operation middleware
 func (siw *ServerInterfaceWrapper) SuggestService(c *gin.Context) {
 
@@ -6804,6 +6872,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/changes/plan", wrapper.PlanChanges)
 	router.POST(options.BaseURL+"/changes/probe", wrapper.ProbeChanges)
 	router.GET(options.BaseURL+"/cluster", wrapper.GetCluster)
+	router.POST(options.BaseURL+"/cluster/former-addresses/:host/keep", wrapper.KeepFormerAddress)
 	router.DELETE(options.BaseURL+"/cluster/members/:node", wrapper.RemoveMember)
 	router.POST(options.BaseURL+"/cluster/step-down", wrapper.StepDown)
 	router.POST(options.BaseURL+"/cluster/upgrade", wrapper.UpgradeCluster)
@@ -6905,6 +6974,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/status", wrapper.GetStatus)
 	router.POST(options.BaseURL+"/suggestions/edit", wrapper.SuggestEdit)
 	router.GET(options.BaseURL+"/suggestions/monitor", wrapper.SuggestMonitor)
+	router.POST(options.BaseURL+"/suggestions/nameservers", wrapper.SuggestNameservers)
 	router.POST(options.BaseURL+"/suggestions/service", wrapper.SuggestService)
 	router.POST(options.BaseURL+"/suggestions/zone", wrapper.SuggestZone)
 	router.GET(options.BaseURL+"/switches", wrapper.ListSwitches)

@@ -128,6 +128,11 @@ drains would no longer wait for it. Use --force if another server has taken that
 			}
 
 			return sendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
+				isNode := func(m api.MemberStatus) bool { return !m.Agent && (m.Node == args[0] || m.Id == args[0]) }
+				if i := slices.IndexFunc(status.Members, isNode); i >= 0 {
+					fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
+						"To take it out of them instead: meridian zone nameservers --remove %s\n", status.Members[i].Node)
+				}
 				printNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
 		},

@@ -201,6 +201,10 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
 	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if r.header.Zones > 0 {
+		fmt.Fprintln(out, "If nodes have other addresses than at the time of the backup, run: meridian zone nameservers")
+	}
+
 	switch {
 	case empty:
 		printNoUndo(out, "the cluster was empty before")

@@ -24,7 +24,7 @@ func zoneCommand(g *globalFlags) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(zoneCreateCommand(g), zoneSecondaryCommand(g), zoneTransferCommand(g), zoneDelegationCommand(g))
+	c.AddCommand(zoneCreateCommand(g), zoneSecondaryCommand(g), zoneTransferCommand(g), zoneDelegationCommand(g), zoneNameserversCommand(g))
 	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneCompareCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
 	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneOverrideWaitCommand(g), zoneKeyCommand(g))
 	return c

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/dnsserver/tsig"
@@ -263,11 +262,6 @@ func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.D
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.
 func (n *Node) Delegation(ctx context.Context, zone dnszone.Name, resolver netip.Addr) (dnszone.Delegation, error) {
 	return n.delegations.Check(ctx, zone, resolver)
-}
-
-// ZonesOnOneNode returns, by node, the zones whose NS records lead only to that one of several nodes.
-func (n *Node) ZonesOnOneNode() map[string][]string {
-	return delegation.ZonesOnOneNode(n.State())
 }
 
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.

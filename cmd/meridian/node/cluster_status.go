@@ -28,8 +28,9 @@ const statusTimeout = 3 * time.Second
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus { return n.clusterStatus(ctx, false) }
 
-// BriefCluster is like Cluster, but without the alarms about missing members, outages and unreliable pools, which the
-// status report words by itself. It adds the expiring certificates that the other members have seen.
+// BriefCluster is like Cluster, but without the alarms about missing members, outages, unreliable pools and
+// nameservers, which the status report words by itself. It adds the expiring certificates that the other members have
+// seen.
 func (n *Node) BriefCluster(ctx context.Context) policy.ClusterStatus {
 	return n.clusterStatus(ctx, true)
 }
@@ -124,6 +125,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 
 	if snap := n.publisher.Snapshot(); snap != nil && !brief {
 		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, time.Now().UnixNano(), n.requests.Logs()))
+		alarms.AddNameservers(s, &c.Amiss)
 	}
 
 	alarms.AddHashMismatches(hashes, &c.Amiss)

@@ -78,8 +78,8 @@ type Sources struct {
 	WindowClosed func(endpoints []string) (time.Time, bool)
 
 	Certificates []policy.SeenCertificate
-	// ZonesOnOneNode holds, by node, the zones that have no other nameserver although there are several nodes.
-	ZonesOnOneNode map[string][]string
+	// Reader is the actor who asks. Only admins are told the names of other tokens.
+	Reader, ReaderRole string
 }
 
 // A Reporter makes reports. It remembers the effect of faults on each service until that service's answers change. The
@@ -139,7 +139,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	if reachesLeader(cluster) { // otherwise there is a line about the leader
 		problems = append(problems, awaitReceivers()...)
 	}
-	problems = slices.Concat(problems, nameserverAdvice(from.ZonesOnOneNode), keepNamesAdvice(from.State))
+	problems = slices.Concat(problems, nameserverProblems(from.State), tokenAdvice(from), keepNamesAdvice(from.State))
 
 	sortProblems(problems)
 	report.Ok = len(problems) == 0 || problems[0].rank >= rankDepleted

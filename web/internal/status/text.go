@@ -33,7 +33,7 @@ const (
 	manualCapacity    = "/docs/capacity"
 	manualMonitors    = "/docs/monitors"
 	manualReference   = "/docs/health#reference-targets"
-	manualDelegation  = "/docs/zones#before-you-delegate"
+	manualNameservers = "/docs/zones#change-the-ip-address-of-a-nameserver"
 	manualOther       = "/docs/troubleshooting"
 )
 

@@ -1,25 +1,25 @@
 package status
 
 import (
-	"fmt"
-	"maps"
-	"slices"
-
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// nameserverAdvice returns a line for each node that is the only nameserver of some zones.
-func nameserverAdvice(zonesByNode map[string][]string) (list []problem) {
-	for _, node := range slices.Sorted(maps.Keys(zonesByNode)) {
-		zones := zonesByNode[node]
-		list = append(list, problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
-			Kind: "set-up", Tone: toneUnknown,
-			Summary: fmt.Sprintf("The NS records of %s lead only to node %s", joinNames(zones), node),
-			Cause:   "lookups can fail while that node is down",
-			Next:    "Add an NS record and an address for each other node, in the zone and at its parent. Then check",
-			Command: "meridian zone delegation " + wording.ShellQuote(zones[0]), Manual: manualDelegation,
-		}})
+// nameserverProblems returns the lines about nameservers at former addresses, and nodes that zones leave out.
+func nameserverProblems(s *policy.State) (list []problem) {
+	for _, f := range assess.NameserversOf(s).Findings() {
+		p := problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
+			Kind: "set-up", Tone: toneUnknown, Summary: f.Text, Next: f.Next, Command: f.Command, Manual: manualNameservers,
+		}}
+
+		if f.Severity != policy.SeverityNote {
+			p.rank = rankWarning
+			p.Kind = "cluster"
+			p.Tone = toneDegraded
+			p.Cause = "lookups that go there are slow, or fail"
+		}
+		list = append(list, p)
 	}
 	return list
 }

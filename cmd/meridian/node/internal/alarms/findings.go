@@ -51,3 +51,18 @@ func PrependFindings(a *policy.Alarms, assessment *assess.Assessment) {
 	}
 	*a = all
 }
+
+// AddNameservers reports the nameservers at former addresses, and the nodes that zones leave out.
+func AddNameservers(s *policy.State, a *policy.Alarms) {
+	count := map[policy.Severity]int{}
+	for _, f := range assess.NameserversOf(s).Findings() {
+		alarm := policy.Alarm{Code: string(f.Code), Severity: f.Severity, Text: f.String()}
+		count[f.Severity]++
+		if count[f.Severity] > maxFindings {
+			alarm.Text = "there is more about nameservers; see meridian zone nameservers --dry-run"
+		}
+		if count[f.Severity] <= maxFindings+1 {
+			a.Raise(alarm)
+		}
+	}
+}

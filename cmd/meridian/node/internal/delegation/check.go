@@ -271,7 +271,7 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 // is served with signatures.
 func evaluate(out *dnszone.Delegation, signed bool, nodes nodeHosts) {
 	warn := func(format string, args ...any) { out.Warnings = append(out.Warnings, fmt.Sprintf(format, args...)) }
-	responding := 0
+	responding, where := 0, editedAt(out.Zone)
 	for _, p := range out.Parents {
 		if p.Error != "" {
 			continue
@@ -279,16 +279,16 @@ func evaluate(out *dnszone.Delegation, signed bool, nodes nodeHosts) {
 
 		responding++
 		if len(p.NS) == 0 {
-			warn("%s does not delegate %s: give the registrar the nameservers %s", p.Name, out.Zone, strings.Join(out.Wanted, ", "))
+			warn("%s does not delegate %s: enter the nameservers %s %s", p.Name, out.Zone, strings.Join(out.Wanted, ", "), where)
 			continue
 		}
 
 		for _, ns := range out.Wanted {
 			if !slices.Contains(p.NS, ns) {
-				warn("%s does not list %s, which is in the zone's NS records: add it at the registrar, or remove it from the zone", p.Name, ns)
+				warn("%s does not list %s, which is in the zone's NS records: add it %s, or remove it from the zone", p.Name, ns, where)
 			}
 			if (ns == out.Zone || strings.HasSuffix(ns, "."+out.Zone)) && slices.Contains(p.NS, ns) && len(p.Glue[ns]) == 0 {
-				warn("%s has no glue for the in-zone nameserver %s: add its addresses at the registrar", p.Name, ns)
+				warn("%s has no glue for the in-zone nameserver %s: add its addresses %s", p.Name, ns, where)
 			}
 		}
 
@@ -299,12 +299,12 @@ func evaluate(out *dnszone.Delegation, signed bool, nodes nodeHosts) {
 			case slices.ContainsFunc(out.Servers, isNode):
 				warn("the parent lists %s, which is one of your nodes but is not in the zone's NS records: add it to the zone", ns)
 			default:
-				warn("%s lists %s, which is not in the zone's NS records: remove it at the registrar, or add it to the zone", p.Name, ns)
+				warn("%s lists %s, which is not in the zone's NS records: remove it %s, or add it to the zone", p.Name, ns, where)
 			}
 		}
 
 		if len(p.DS) > 0 && !signed {
-			warn("%s has DS records, but the zone is unsigned here, so validating resolvers reject it; import its keys (meridian zone key import), or remove the DS records at the registrar", p.Name)
+			warn("%s has DS records, but the zone is unsigned here, so validating resolvers reject it; import its keys (meridian zone key import), or remove the DS records %s", p.Name, where)
 		}
 	}
 
@@ -323,7 +323,7 @@ func evaluate(out *dnszone.Delegation, signed bool, nodes nodeHosts) {
 		}
 	}
 
-	out.Warnings = append(out.Warnings, nodes.redundancyWarnings(out.Servers)...)
+	out.Warnings = append(out.Warnings, nodes.redundancyWarnings(where, out.Servers)...)
 	slices.Sort(out.Warnings)
 	out.Warnings = slices.Compact(out.Warnings)
 	switch {

@@ -85,7 +85,7 @@ func TestDelegation(t *testing.T) {
 		says              []string
 	}{
 		"right":         {good, []string{soa, "ns2.example. 60 IN A 127.0.0.1"}, loopback, true, dnszone.DelegationOK, nil},
-		"not delegated": {nil, []string{soa}, loopback, false, dnszone.DelegationWarnings, []string{"give the registrar the nameservers ns1.zone.example, ns2.example"}},
+		"not delegated": {nil, []string{soa}, loopback, false, dnszone.DelegationWarnings, []string{"enter the nameservers ns1.zone.example, ns2.example at the registrar"}},
 		"no glue, another server, and DS": {
 			[]string{"zone.example. 60 IN NS ns1.zone.example.", "zone.example. 60 IN NS old.example."},
 			[]string{soa, "ns1.zone.example. 60 IN A 127.0.0.1", "zone.example. 60 IN DS 1 8 2 " + strings.Repeat("ab", 32)}, loopback, false, dnszone.DelegationWarnings,

@@ -98,7 +98,7 @@ func checkDelegatedToCluster(out *dnszone.Delegation, nodes []netip.Addr) {
 		return
 	}
 
-	out.Warnings = append(out.Warnings, fmt.Sprintf("the parent zone delegates only to servers outside this cluster (%s); at your registrar, set nameservers that point to your nodes", strings.Join(names, ", ")))
+	out.Warnings = append(out.Warnings, fmt.Sprintf("the parent zone delegates only to servers outside this cluster (%s); %s, set nameservers that point to your nodes", strings.Join(names, ", "), editedAt(out.Zone)))
 	var old []string
 	for _, ns := range out.Wanted {
 		if slices.Contains(names, ns) {

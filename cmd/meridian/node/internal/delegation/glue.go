@@ -28,7 +28,7 @@ func glueWarnings(s *policy.State, apex dnszone.Name, d *dnszone.Delegation) (li
 			for _, glue := range p.Glue[ns] {
 				if a, err := netip.ParseAddr(glue); err == nil && !slices.Contains(own, a) {
 					list = append(list, fmt.Sprintf("the parent gives %s the address %s, which the zone does not: "+
-						"correct the glue at the registrar, or the zone's record", ns, a))
+						"correct the glue %s, or the zone's record", ns, a, editedAt(d.Zone)))
 				}
 			}
 		}

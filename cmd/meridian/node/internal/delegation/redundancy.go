@@ -8,7 +8,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsquery"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -60,53 +59,11 @@ func (h nodeHosts) soleNode(servers []dnszone.DelegatedServer) (sole string) {
 }
 
 // redundancyWarnings warns if all delegated servers lead to the same one of several nodes.
-func (h nodeHosts) redundancyWarnings(servers []dnszone.DelegatedServer) []string {
+func (h nodeHosts) redundancyWarnings(where string, servers []dnszone.DelegatedServer) []string {
 	sole := h.soleNode(servers)
 	if sole == "" {
 		return nil
 	}
 	return []string{fmt.Sprintf("the delegation leads only to node %s, one of %d, so the zone stops resolving if that node fails: "+
-		"add an NS record and an address for each other node, in the zone and at the registrar", sole, len(h))}
-}
-
-// ZonesOnOneNode returns, by node, the zones whose own NS records lead only to that one of several nodes. It sends no
-// query, so it knows nothing of their parents.
-func ZonesOnOneNode(s *policy.State) map[string][]string {
-	hosts := hostsOf(find.Nodes(s, ""), func(string) []string { return nil })
-
-	zones := map[string][]string{}
-	for _, z := range s.Zones.All {
-		if node := hosts.soleNode(listedServers(s, z)); node != "" {
-			zones[node] = append(zones[node], z.Name.String())
-		}
-	}
-	return zones
-}
-
-// listedServers returns a zone's nameservers. Each stored address is a server of its own, because one that belongs to no
-// node may lead to several.
-func listedServers(s *policy.State, z *dnszone.Zone) (list []dnszone.DelegatedServer) {
-	for _, ns := range dnsquery.ApexNameservers(z) {
-		addresses := storedAddresses(s, ns)
-		if len(addresses) == 0 {
-			list = append(list, dnszone.DelegatedServer{Name: ns})
-		}
-		for _, a := range addresses {
-			list = append(list, dnszone.DelegatedServer{Name: ns, Addresses: []string{a.String()}})
-		}
-	}
-	return list
-}
-
-// storedAddresses returns the addresses of a host in the cluster's zones, or none if it is a service.
-func storedAddresses(s *policy.State, host string) []netip.Addr {
-	name, err := dnszone.ParseName(host)
-	if err != nil || s.Services.Has(host) {
-		return nil
-	}
-
-	if z := s.ZoneFor(name); z != nil {
-		return z.AddressesOf(name)
-	}
-	return nil
+		"add an NS record and an address for each other node, in the zone and %s", sole, len(h), where)}
 }

@@ -1,7 +1,6 @@
 package delegation
 
 import (
-	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -47,42 +46,6 @@ func TestDelegationToOneNode(t *testing.T) {
 	}
 }
 
-func TestZonesOnOneNode(t *testing.T) {
-	members := []policy.Member{
-		{ID: "m1", Node: "a", DNSAddress: "192.0.2.1:53", DNS: []string{"192.0.2.1:53", "203.0.113.53:53"}},
-		{ID: "m2", Node: "agent", Agent: true},
-		{ID: "m3", Node: "b", DNSAddress: "192.0.2.2:53", DNS: []string{"10.0.0.2:53", "203.0.113.53:53"}},
-		{ID: "m4", Node: "c", DNSAddress: "c.example.net:53", DNS: []string{":53"}},
-	}
-
-	for name, c := range map[string]struct {
-		members       int
-		records, want string
-	}{
-		"one of three":          {4, "@ NS x\nx A 192.0.2.2", "b"},
-		"known by its hostname": {4, "@ NS C.example.net.", "c"},
-		"two nodes":             {4, "@ NS x\n@ NS y\nx A 192.0.2.1\ny A 192.0.2.2", ""},
-		"anycast":               {4, "@ NS x\nx A 203.0.113.53", ""},
-		"a hidden primary":      {4, "@ NS ns.example.org.", ""},
-		"a second provider":     {4, "@ NS x\n@ NS ns.example.org.\nx A 192.0.2.1", ""},
-		"an unknown address":    {4, "@ NS x\nx A 192.0.2.1\nx A 198.51.100.1", ""},
-		"the only node":         {2, "@ NS x\nx A 192.0.2.1", ""},
-	} {
-		s := stateWithZone(t, c.records)
-		for _, m := range members[:c.members] {
-			s.Members.Set(m.ID, m)
-		}
-
-		want := map[string][]string{}
-		if c.want != "" {
-			want[c.want] = []string{"zone.example"}
-		}
-		if got := ZonesOnOneNode(s); !maps.EqualFunc(got, want, slices.Equal) {
-			t.Errorf("%s: got %v, want %v", name, got, want)
-		}
-	}
-}
-
 // delegatedTo returns a delegation to a.zone.example, b.zone.example and so on, with glue.
 func delegatedTo(addresses ...string) *dnszone.Delegation {
 	d := &dnszone.Delegation{Zone: "zone.example"}
@@ -118,5 +81,15 @@ func TestGlueMustMatchTheZone(t *testing.T) {
 	got := glueWarnings(s, dnszone.MustName("zone.example"), delegatedTo("192.0.2.1", "192.0.2.2", "192.0.2.3"))
 	if len(got) != 2 || !strings.Contains(got[0], "c.zone.example has no address") || !strings.Contains(got[1], "192.0.2.2") {
 		t.Errorf("got %q, want warnings about c's missing address and b's glue", got)
+	}
+}
+
+func TestSubdomainHasNoRegistrar(t *testing.T) {
+	for zone, want := range map[string]string{"example.co.uk": "at the registrar", "gtm.example.com": "in the parent zone"} {
+		d := &dnszone.Delegation{Zone: zone, Wanted: []string{"ns1." + zone}, Parents: []dnszone.ParentServer{{Name: "parent"}}}
+		evaluate(d, false, nil)
+		if !slices.ContainsFunc(d.Warnings, func(w string) bool { return strings.HasSuffix(w, want) }) {
+			t.Errorf("%s: got %q, want %q", zone, d.Warnings, want)
+		}
 	}
 }

@@ -112,7 +112,7 @@ func (c *Checker) describeNS(ctx context.Context, s *policy.State, addrs []strin
 
 	text := "No NS record in your zones is known to point to it"
 	if len(pointing) > 0 {
-		text = "These records point to it, so remove them here and at the parent zone: " + listSome(pointing)
+		text = "These records point to it, so remove them here (meridian zone nameservers) and at the parent zone: " + listSome(pointing)
 	}
 	if len(unknown) > 0 {
 		text += ". These nameservers could not be resolved, and may point to it: " + listSome(unknown)

@@ -1,0 +1,147 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strconv"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func zoneNameserversCommand(g *globalFlags) *cobra.Command {
+	var job nameserverJob
+	c := &cobra.Command{
+		Use:   "nameservers [ZONE...]",
+		Short: "Correct the nameservers after nodes have moved, joined or left",
+		Long: `Give each nameserver that is at a node's former address the present one, and print what to
+change at the parent zones. It is one change, which you confirm and can undo.
+
+Nameservers are added and removed only if you name them. Without ZONE, the command covers
+every zone that lists a node or its former address.`,
+		Example: `  meridian zone nameservers --dry-run
+  meridian zone nameservers --add ns4 --remove ns3
+  meridian zone nameservers gtm.example.com --add ns3=fra2`,
+		ValidArgsFunction: completeArgs(g, zoneNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+
+			job.outline.Zones = args
+			return job.run(cmd, g, conn)
+		},
+	}
+
+	f := c.Flags()
+	f.StringSliceVar(&job.outline.Add, "add", nil, "list a node, or point a nameserver at it, as `[NAME=]NODE`; repeatable")
+	f.StringSliceVar(&job.outline.Remove, "remove", nil, "drop a nameserver, by its `NAME` or its node's; repeatable")
+	f.StringSliceVar(&job.outline.Keep, "keep", nil, "confirm that a former `ADDRESS` is still right; repeatable")
+	f.BoolVar(&job.DryRun, "dry-run", false, "preview the changes, here and at the parent zones")
+	addYesFlag(c, &job.yes)
+	addReasonFlag(c, g)
+	addOverrideFlag(c, g)
+	return c
+}
+
+// A nameserverJob is one run of zone nameservers. Its exported fields are the structured output.
+type nameserverJob struct {
+	api.NameserverSuggestion
+	DryRun bool               `json:"dryRun"`
+	Result *api.ChangesResult `json:"result,omitempty"`
+
+	outline api.NameserverOutline
+	yes     bool
+	batch   api.Changes
+	plan    api.ConfigResult
+}
+
+func (j *nameserverJob) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
+	if err := j.prepare(cmd.Context(), g, conn); err != nil {
+		return err
+	}
+
+	out := cmd.OutOrStdout()
+	if g.output == "table" {
+		j.printPreview(out)
+	} else if !j.yes && !j.DryRun {
+		j.printPreview(cmd.ErrOrStderr())
+	}
+
+	if !j.DryRun {
+		if err := j.apply(cmd, conn); err != nil {
+			return err
+		}
+	}
+	if done, err := g.printStructuredValue(out, j); done || err != nil {
+		return err
+	}
+
+	if r := j.Result; r != nil {
+		fmt.Fprintf(out, "Changed %s at revision %d.\n", countText(len(j.Changes), "zone"), r.Revision)
+		g.printWriteStatus(out, r.Nodes, r.Unpublished, r.Warnings)
+		printProviderSteps(out, j.Steps)
+		fmt.Fprintf(out, "\n%s\n", delegationHint(j.Changes[0].EditZone.Zone))
+		printUndo(out, "undo", strconv.FormatUint(r.Revision, 10))
+	} else if j.DryRun {
+		printProviderSteps(out, j.Steps)
+		fmt.Fprintln(out, "Dry run: nothing was changed.")
+	}
+	return nil
+}
+
+// prepare has a node work out the changes, and checks that the cluster would accept them.
+func (j *nameserverJob) prepare(ctx context.Context, g *globalFlags, conn *apiClient) (err error) {
+	conn.extendTimeout(ctx, time.Minute)
+	j.NameserverSuggestion, _, err = decode[api.NameserverSuggestion](readResponse(conn.SuggestNameservers(ctx, j.outline)))
+	if err != nil || len(j.Changes) == 0 {
+		return err
+	}
+
+	j.batch = api.Changes{Reason: cmp.Or(g.reason, "Correct the nameservers"), Changes: j.Changes}
+	j.plan, _, err = decode[api.ConfigResult](readResponse(conn.PlanChanges(ctx, nil, j.batch)))
+	for _, code := range []string{message.NeedsReview, message.NameserversReplaced, message.DanglingRecords} {
+		j.Warnings = append(j.Warnings, warningsWithCode(code, j.plan)...)
+	}
+	return withoutPositions(err)
+}
+
+func (j *nameserverJob) printPreview(w io.Writer) {
+	printChanges(w, lineWidth(w), j.plan.Changes)
+	if j.plan.More > 0 {
+		fmt.Fprintf(w, "and %s (-o json lists them)\n", countText(j.plan.More, "more change"))
+	}
+
+	for _, host := range j.outline.Keep {
+		fmt.Fprintf(w, "Keep %s, and stop warning of it.\n", host)
+	}
+	if len(j.Changes)+len(j.outline.Keep) == 0 {
+		fmt.Fprintln(w, "No changes: there is no record to correct.")
+	}
+	printWarnings(w, j.Warnings)
+}
+
+func (j *nameserverJob) apply(cmd *cobra.Command, conn *apiClient) error {
+	if err := Confirm(cmd, j.yes || len(j.Changes) == 0, "This changes "+countText(len(j.Changes), "zone")+"."); err != nil {
+		return err
+	}
+
+	for _, host := range j.outline.Keep {
+		if _, err := readResponse(conn.KeepFormerAddress(cmd.Context(), host, nil)); err != nil {
+			return err
+		}
+	}
+	if len(j.Changes) == 0 {
+		return nil
+	}
+
+	result, _, err := decode[api.ChangesResult](readResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
+	j.Result = &result
+	return withoutPositions(err)
+}

@@ -1,0 +1,96 @@
+package assess
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/wording"
+)
+
+// The codes about nameservers.
+const (
+	NameserverMoved Code = "nameserver-moved" // a nameserver is at a node's former address
+	NodeUnlisted    Code = "node-unlisted"    // a zone lists other nodes, but not this one
+)
+
+const nameserversCommand = "meridian zone nameservers"
+
+// A NameserverFinding is a finding with its remedy.
+type NameserverFinding struct {
+	Finding
+	Next, Command string
+}
+
+// String returns the finding and its remedy as one line.
+func (f NameserverFinding) String() string { return f.Text + ". " + f.Next + ": " + f.Command }
+
+// Findings returns a finding for each stale address, and for each set of nodes that zones leave out.
+func (v *Nameservers) Findings() (list []NameserverFinding) {
+	names := map[StaleNameserver][]dnszone.Name{}
+	for _, s := range v.Stale {
+		group := s
+		group.Zone, group.Name = "", ""
+		names[group] = append(names[group], s.Name)
+	}
+
+	for group, all := range names {
+		slices.Sort(all)
+		list = append(list, v.staleFinding(group, slices.Compact(all)))
+	}
+	for o, zones := range v.unlisted {
+		list = append(list, o.finding(zones))
+	}
+
+	slices.SortFunc(list, func(a, b NameserverFinding) int {
+		return cmp.Or(cmp.Compare(a.Code, b.Code), cmp.Compare(a.Text, b.Text))
+	})
+	return list
+}
+
+func (v *Nameservers) staleFinding(s StaleNameserver, names []dnszone.Name) NameserverFinding {
+	subject := fmt.Sprintf("The nameserver %s is", names[0])
+	if len(names) > 1 {
+		subject = fmt.Sprintf("The nameservers %s are", dnszone.List(names, len(names)))
+	}
+
+	m, present := v.nodes[s.Node]
+	what := fmt.Sprintf("the former address of node %s, which is not in the cluster", s.Node)
+	switch {
+	case s.Guessed:
+		what = "which comes from a backup and is not known to lead to a node"
+	case present:
+		what = fmt.Sprintf("a former address of node %s, which is now at %s", s.Node, m.DNSHosts()[0])
+	}
+
+	f := NameserverFinding{
+		Finding: Finding{Code: NameserverMoved, Severity: s.Severity, Text: fmt.Sprintf("%s at %s, %s", subject, s.Host, what)},
+		Next:    "Correct it", Command: nameserversCommand,
+	}
+	if !s.To.IsValid() {
+		label := firstLabel(names[0])
+		f.Next = fmt.Sprintf("Drop it (--remove %s), confirm the address (--keep %s), or point it at a node that has joined", label, s.Host)
+		f.Command += " --add " + wording.ShellQuote(label) + "=NODE"
+	}
+	return f
+}
+
+func (o omission) finding(zones []dnszone.Name) NameserverFinding {
+	nodes := strings.Fields(o.nodes)
+	what := "leave out node " + nodes[0]
+	if len(nodes) > 1 {
+		what = "leave out nodes " + strings.Join(nodes, ", ")
+	}
+	if o.sole != "" {
+		what = "lead only to node " + o.sole + ", and " + what
+	}
+
+	text := fmt.Sprintf("The NS records of %s %s", dnszone.List(zones, len(zones)), what)
+	return NameserverFinding{
+		Finding: Finding{Code: NodeUnlisted, Severity: policy.SeverityNote, Text: text},
+		Next:    "Unless that is intended", Command: nameserversCommand + " --add " + strings.Join(nodes, " --add "),
+	}
+}

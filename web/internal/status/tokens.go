@@ -1,0 +1,43 @@
+package status
+
+import (
+	"fmt"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const manualTokens = "/docs/access#tokens"
+
+// tokenAdvice returns a line about the tokens that are in use and about to expire. It names only those that the reader
+// may see.
+func tokenAdvice(from Sources) []problem {
+	tokens := assess.ExpiringTokens(from.State, from.Now)
+	if len(tokens) == 0 {
+		return nil
+	}
+
+	var names []string
+	for _, t := range tokens {
+		if from.ReaderRole == policy.RoleAdmin || from.Reader == t.ID {
+			names = append(names, t.Name)
+		}
+	}
+
+	n := len(tokens)
+	subject := count(n, "token")
+	if len(names) == n {
+		subject = verb(n, "Token ", "Tokens ") + joinNames(names)
+	} else if len(names) > 0 {
+		subject += ", including " + joinNames(names) + ","
+	}
+
+	at := time.Unix(0, tokens[0].ExpiresAt).UTC().Format("2006-01-02 15:04Z")
+	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+		Kind: "set-up", Tone: toneUnknown,
+		Summary: fmt.Sprintf("%s %s %s", subject, verb(n, "is in use and expires at", "are in use and expire soon, the first at"), at),
+		Next:    "As an admin, create a replacement, and then revoke the old one", Command: "meridian token list", Manual: manualTokens,
+	}}}
+}
