@@ -117,7 +117,7 @@ func (in *internet) enter(m *machine, line string) string {
 	case strings.HasPrefix(line, "sudo apt-get install "):
 		harness.WriteFile(in.t, filepath.Join(m.dir, "node.yaml"), harness.ReadRepoFile(in.t, "deploy/package/node.yaml"))
 	case strings.HasPrefix(line, "sudo meridian "):
-		in.setUp(m, line)
+		in.setUp(m, line, "--data-dir", "data")
 	case strings.HasPrefix(line, "meridian notify add "):
 		return m.follow("echo " + pagerKey + " | " + line + " --url https://" + pagerAddr + "/v2/enqueue")
 	default:
@@ -128,9 +128,9 @@ func (in *internet) enter(m *machine, line string) string {
 
 // setUp runs init or join with the machine's own files. It starts the node in systemd's place, and then repeats the
 // command, which waits until the node is ready.
-func (in *internet) setUp(m *machine, line string) {
+func (in *internet) setUp(m *machine, line string, flags ...string) {
 	command, comment, _ := strings.Cut(strings.TrimPrefix(line, "sudo "), "#")
-	command = "echo " + in.joinToken + " | " + command + " --config node.yaml --data-dir data"
+	command = "echo " + in.joinToken + " | " + command + " --config node.yaml " + strings.Join(flags, " ")
 	in.joinToken = cmp.Or(in.joinToken, strings.TrimSpace(m.follow(command)))
 
 	m.stop = peertest.Start(in.t, m.command("exec meridian serve --config node.yaml"), os.Interrupt)
@@ -140,20 +140,22 @@ func (in *internet) setUp(m *machine, line string) {
 
 // internet holds the DNS provider, the resolver, the pager and the web servers.
 type internet struct {
-	t            *testing.T
-	lan          *harness.LAN
-	network      *harness.Namespace
-	servers      map[string]*http.Server // by address
-	roots        string                  // a file with the web servers' certificate
-	zone         string                  // example.com at the provider
-	stopProvider func()
-	joinToken    string
-	paged        atomic.Bool
+	t         *testing.T
+	lan       *harness.LAN
+	network   *harness.Namespace
+	servers   map[string]*http.Server // by address
+	roots     string                  // a file with the web servers' certificate
+	zone      string                  // example.com at the provider
+	zoneDir   string
+	provider  *exec.Cmd
+	serial    int
+	joinToken string
+	paged     atomic.Bool
 }
 
 func startInternet(t *testing.T, lan *harness.LAN) *internet {
 	cert, key := (&harness.Cluster{T: t, Dir: t.TempDir()}).WriteSelfSignedCert("www.example.com", pagerAddr)
-	in := &internet{t: t, lan: lan, network: lan.AddHost("internet", providerAddr), servers: map[string]*http.Server{}, roots: cert, stopProvider: func() {}}
+	in := &internet{t: t, lan: lan, network: lan.AddHost("internet", providerAddr), servers: map[string]*http.Server{}, roots: cert, zoneDir: t.TempDir()}
 
 	for _, addr := range []string{"192.0.2.10", "198.51.100.10", pagerAddr} {
 		in.network.AddAddress(addr, "eth0")
@@ -176,7 +178,7 @@ func startInternet(t *testing.T, lan *harness.LAN) *internet {
 	}
 
 	// The negative TTL of one second keeps the resolver from remembering that a record was missing.
-	in.publish("$ORIGIN example.com.\n@ 60 SOA ns hostmaster 1 3600 900 86400 1\n@ 60 NS ns\nns 60 A " + providerAddr + "\n")
+	in.publish("$ORIGIN example.com.\n@ 60 SOA ns hostmaster SERIAL 3600 900 86400 1\n@ 60 NS ns\nns 60 A " + providerAddr + "\n")
 
 	dir := t.TempDir()
 	config := harness.UnboundConfig(dir, resolverAddr, "53", []string{providerAddr + ":53"})
@@ -186,18 +188,29 @@ func startInternet(t *testing.T, lan *harness.LAN) *internet {
 	return in
 }
 
-// publish adds records to example.com, and restarts its nameserver.
+// publish adds records to example.com, and waits until its nameserver has them.
 func (in *internet) publish(records string) {
-	in.stopProvider()
 	in.zone += records
+	in.serial++
 
-	dir, zone := in.t.TempDir(), harness.ZoneText{Name: "example.com", Text: in.zone}
+	dir, serial := in.zoneDir, fmt.Sprint(in.serial)
+	zone := harness.ZoneText{Name: "example.com", Text: strings.Replace(in.zone, "SERIAL", serial, 1)}
 	harness.WriteFile(in.t, harness.ZoneFile(dir, zone), zone.Text)
-	harness.WriteFile(in.t, filepath.Join(dir, "conf"), harness.NSDConfig(dir, providerAddr, "53", []harness.ZoneText{zone}))
-	in.stopProvider = peertest.Start(in.t, in.network.Command(peertest.Program(in.t, "nsd"), "-d", "-c", filepath.Join(dir, "conf")), syscall.SIGTERM)
 
-	harness.Eventually(in.t, time.Minute, "NSD answers", func() error {
-		return in.network.Command("dig", "+tries=1", "+time=1", "@"+providerAddr, "example.com", "SOA").Run()
+	if in.provider == nil {
+		harness.WriteFile(in.t, filepath.Join(dir, "conf"), harness.NSDConfig(dir, providerAddr, "53", []harness.ZoneText{zone}))
+		in.provider = in.network.Command(peertest.Program(in.t, "nsd"), "-d", "-c", filepath.Join(dir, "conf"))
+		peertest.Start(in.t, in.provider, syscall.SIGTERM)
+	} else if err := in.provider.Process.Signal(syscall.SIGHUP); err != nil {
+		in.t.Fatal(err)
+	}
+
+	harness.Eventually(in.t, time.Minute, "NSD has the records", func() error {
+		out, err := in.network.Command("dig", "+short", "+tries=1", "+time=1", "@"+providerAddr, "example.com", "SOA").Output()
+		if !strings.Contains(string(out), ". "+serial+" ") {
+			return fmt.Errorf("%v: %s", err, out)
+		}
+		return nil
 	})
 }
 
@@ -209,6 +222,7 @@ type machine struct {
 	name    string
 	dir     string
 	env     []string
+	prepare string // a script that runs before each command
 	stop    func()
 }
 
@@ -229,13 +243,13 @@ func (in *internet) addMachine(name, addr string) *machine {
 // command returns a shell on the machine. "ip netns exec" gives it private mounts.
 func (m *machine) command(script string) *exec.Cmd {
 	prepare := "hostname " + m.name + "; mount --bind resolv.conf /etc/resolv.conf\n"
-	cmd := m.network.Command("unshare", "--uts", "sh", "-ec", prepare+script)
+	cmd := m.network.Command("unshare", "--uts", "sh", "-ec", prepare+m.prepare+script)
 	cmd.Dir, cmd.Env = m.dir, m.env
 	return cmd
 }
 
 // repeatable matches the commands that a reader would repeat until they succeed.
-var repeatable = regexp.MustCompile(`^(dig|meridian (cluster|get|zone delegation)) `)
+var repeatable = regexp.MustCompile(`^(dig|meridian (cluster|get|incidents|zone delegation)) `)
 
 // follow runs a line, and returns its standard output. That must contain any text that follows "# shows: ".
 func (m *machine) follow(line string) (out string) {

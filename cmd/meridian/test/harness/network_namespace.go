@@ -7,12 +7,13 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 )
 
-// Namespace is a Linux network namespace that is deleted when the test ends. Its name contains the process ID, so that
-// test processes do not collide.
+// Namespace is a Linux network namespace that is deleted when the test ends. Its name contains the process ID and a
+// number, so that tests do not collide.
 type Namespace struct {
 	t    *testing.T
 	Name string
@@ -20,6 +21,8 @@ type Namespace struct {
 
 // NamespaceDir is where iproute2 keeps named namespaces.
 const NamespaceDir = "/run/netns"
+
+var namespaceCount atomic.Int32
 
 // NewNamespace creates a namespace with addrs on its loopback interface. It skips the test if that is not permitted.
 func NewNamespace(t *testing.T, name string, addrs ...string) *Namespace {
@@ -33,7 +36,7 @@ func NewNamespace(t *testing.T, name string, addrs ...string) *Namespace {
 	}
 
 	removeStaleNamespaces()
-	n := &Namespace{t, fmt.Sprintf("meridian-%d-%s", os.Getpid(), name)}
+	n := &Namespace{t, fmt.Sprintf("meridian-%d-%d-%s", os.Getpid(), namespaceCount.Add(1), name)}
 	if out, err := exec.Command("ip", "netns", "add", n.Name).CombinedOutput(); err != nil {
 		t.Skipf("no network namespace can be made: %v: %s", err, out)
 	}
