@@ -76,6 +76,9 @@ func TestHTTPRequest(t *testing.T) {
 	if r := probe(monitor.HTTPCheck{Authorization: &secrets.Ref{Secret: "probe"}}, ""); r.Header.Get("Authorization") != "Bearer value-of-probe" {
 		t.Errorf("authorization %q", r.Header.Get("Authorization"))
 	}
+	if r := probe(monitor.HTTPCheck{SecretHeaders: map[string]secrets.Ref{"X-Api-Key": {Secret: "key"}}}, ""); r.Header.Get("X-Api-Key") != "Bearer value-of-key" {
+		t.Errorf("secret header %q", r.Header.Get("X-Api-Key"))
+	}
 	if r := probe(monitor.HTTPCheck{Path: "//elsewhere.example/x"}, ""); r.RequestURI != "//elsewhere.example/x" || r.Host != at {
 		t.Errorf("a path with two slashes went to %s of %s", r.RequestURI, r.Host)
 	}

@@ -13,7 +13,7 @@ import (
 func TestEverySecretReferenceIsKnown(t *testing.T) {
 	known := []string{
 		"AlertmanagerReceiver.Authorization", "CassandraCheck.Password", "ChatReceiver.URL", "DatabaseCheck.Password", "DatabaseCheck.Pin", "DrillWebhook.Secret",
-		"EmailReceiver.CA", "EmailReceiver.Password", "HTTPCheck.Authorization",
+		"EmailReceiver.CA", "EmailReceiver.Password", "HTTPCheck.Authorization", "HTTPCheck.SecretHeaders",
 		"PagerDutyReceiver.RoutingKey", "PatroniSwitchover.Authorization", "PrimaryTLS.CA", "PrimaryTLS.ClientCertificate", "RedisCheck.Password",
 		"Sentinels.Password", "SlackReceiver.URL", "TLSTrust.CA", "TLSTrust.ClientCertificate", "WebhookReceiver.Secret",
 	}
@@ -39,5 +39,14 @@ func TestEverySecretReferenceIsKnown(t *testing.T) {
 	slices.Sort(found)
 	if !slices.Equal(found, known) {
 		t.Errorf("the configuration has the references %q; make sure that Uses finds their destinations, and list them here", found)
+	}
+}
+
+// A CA's certificate is sent nowhere, so a header with that name must not pass for one.
+func TestSecretHeaderIsAlwaysSent(t *testing.T) {
+	for _, name := range []string{"X-Api-Key", "ca", "pin", "clientCertificate"} {
+		if got := purposeOf("/https/secretHeaders/" + name + "/secret"); got != Probe {
+			t.Errorf("the header %s has the purpose %q", name, got)
+		}
 	}
 }

@@ -153,9 +153,11 @@ func (c *HTTPCheck) validateRequest(at string, p *apierr.Problems) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(c.SecretHeaders)) {
-		if !strings.EqualFold(name, "cookie") { // forbidden only because its value is a credential
-			validateHeaderName(at+"/secretHeaders/"+escapePointer(name), name, seen, p)
+		if strings.EqualFold(name, "cookie") && seen["cookie"] == "" { // forbidden only because its value is a credential
+			seen["cookie"] = name
+			continue
 		}
+		validateHeaderName(at+"/secretHeaders/"+escapePointer(name), name, seen, p)
 	}
 }
 
