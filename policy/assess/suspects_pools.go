@@ -119,25 +119,24 @@ func (x *Suspects) poolWithout(pool *policy.Pool, number uint64, before map[stri
 	r := x.find(number)
 	old := *pool
 	old.Endpoints = slices.Clone(pool.Endpoints)
-	written, replaced := false, false
+	written := false
 	for name, record := range later {
 		if record.Seq != r.Seq {
 			continue
 		}
 
 		written = true
+		r.routine = bytes.Count(record.Entry, []byte(editStart)) == 1
 		old.Endpoints = slices.DeleteFunc(old.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })
 		var e policy.Endpoint
 		if json.Unmarshal(before[policy.EndpointID(pool.Name, name)], &e) == nil {
 			old.Endpoints = append(old.Endpoints, e)
-			replaced = replaced || pool.EndpointIndex(name) >= 0
+			r.routine = r.routine && pool.EndpointIndex(name) < 0
 		}
 	}
 	if !written {
 		return nil
 	}
-
-	r.routine = !replaced && strings.HasPrefix(r.Kind, "endpoint.")
 	return &old
 }
 

@@ -113,7 +113,13 @@ func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api
 		return err
 	}
 
-	result, r, err := decode[api.ChangesResult](readResponse(conn.PostChanges(ctx, &api.PostChangesParams{IfMatch: planned.revision()}, batch)))
+	var params api.PostChangesParams
+	deletesObject := func(item api.ChangeItem) bool { return item.DeleteObject != nil }
+	if !yes || slices.ContainsFunc(batch.Changes, deletesObject) { // servers that leave together must not refuse each other
+		params.IfMatch = planned.revision()
+	}
+
+	result, r, err := decode[api.ChangesResult](readResponse(conn.PostChanges(ctx, &params, batch)))
 	if err != nil {
 		return withoutPositions(err)
 	}
