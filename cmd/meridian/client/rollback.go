@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -63,8 +64,9 @@ func undoCommand(g *globalFlags) *cobra.Command {
 		Long: `Revert one revision's changes to the configuration and zones, and keep all later changes.
 Find the revision with meridian history.
 
-This fails if a later revision changed the same object. Undo that revision first, or use
-meridian rollback. To end a drain or another control, use meridian lift.
+This fails if a later revision changed the same object, unless it only changed other
+endpoints of a pool. Undo that revision first, or use meridian rollback. To end a drain or
+another control, use meridian lift.
 
 An undo creates a new revision and passes the same checks as any change. It asks before
 deleting objects. If a review rule applies, use meridian draft create --undo.`,
@@ -83,6 +85,22 @@ func (a *revertAction) command(g *globalFlags, c *cobra.Command) *cobra.Command 
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
 	return c
+}
+
+// confirm asks before objects are deleted, and on a terminal also before the endpoints of an owner are changed.
+func (a *revertAction) confirm(cmd *cobra.Command, plan api.ConfigResult) error {
+	var question strings.Builder
+	if isTerminal(cmd.InOrStdin()) {
+		printWarnings(&question, warningsWithCode(message.OwnedChanged, plan))
+	}
+	if impact := deletionSummary(plan); impact != "" {
+		question.WriteString("This deletes " + impact + ".")
+	}
+
+	if question.Len() == 0 {
+		return nil
+	}
+	return Confirm(cmd, a.yes, strings.TrimSpace(question.String()))
 }
 
 // run previews, confirms and applies the rollback or undo of the revision in arg.
@@ -122,10 +140,8 @@ func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error
 		return errors.New(why[0])
 	}
 
-	if impact := deletionSummary(plan); impact != "" {
-		if err := Confirm(cmd, a.yes, "This deletes "+impact+"."); err != nil {
-			return err
-		}
+	if err := a.confirm(cmd, plan); err != nil {
+		return err
 	}
 
 	result, r, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.revision()})))
