@@ -14,6 +14,16 @@ import (
 // poolKind is the kind of object that holds endpoints.
 var poolKind, _ = policy.FindObjectKind("pool")
 
+// auditByEndpoint asks that the change's audit entry hold only the changed endpoints of some pools.
+func (tx *txn) auditByEndpoint(pools ...string) {
+	if tx.byEndpoint == nil {
+		return
+	}
+	for _, name := range pools {
+		tx.byEndpoint["pool/"+name] = true
+	}
+}
+
 // endpointEdits returns edits that turn one version of a pool into another: the deleted and replaced endpoints, then
 // the appended ones. It reports false if the pool's settings differ too, or the order of its endpoints.
 func endpointEdits(was, is *policy.Object[policy.Pool]) (list []auditlog.Edit, ok bool) {

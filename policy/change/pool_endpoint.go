@@ -69,7 +69,7 @@ func (b PutEndpoint) apply(tx *txn) error {
 	}
 
 	next := stored.Spec.WithEndpoint(b.Endpoint)
-	tx.noteRegistrant(next, &b.Endpoint)
+	tx.noteRegistrant(&stored.Spec, &b.Endpoint)
 	i := next.EndpointIndex(b.Endpoint.Name)
 	if next.Owner != nil && next.Endpoints[i].Owner == nil {
 		tx.warnOfOwner("pool "+b.Pool, next.Owner, nil, true)
@@ -129,10 +129,7 @@ func (tx *txn) poolOfEndpoint(b Body, pool, endpoint string) (stored policy.Obje
 // replacePool stores a changed pool and validates the configuration. The pointers in a rejection are relative to at,
 // which points to an endpoint within the pool. If at is empty, there are none.
 func (tx *txn) replacePool(pool *policy.Pool, at string) error {
-	if tx.byEndpoint != nil {
-		tx.byEndpoint["pool/"+pool.Name] = true
-	}
-
+	tx.auditByEndpoint(pool.Name)
 	before := tx.Clone()
 	poolKind.Set(tx.State, pool.Name, pool, tx.nextRevision())
 

@@ -64,15 +64,14 @@ func (e Entry) Repeats(s *policy.State) (policy.Outcome, bool) {
 	return out, err == nil
 }
 
-// noteRegistrant records the caller as the one who registered an endpoint with removeAfter, unless somebody else did.
+// noteRegistrant records the caller as the registrant of an endpoint, if writing it to the pool gives it removeAfter.
 func (tx *txn) noteRegistrant(pool *policy.Pool, e *policy.Endpoint) {
 	if e.RemoveAfter == 0 {
 		return
 	}
 
-	id := policy.EndpointID(pool.Name, e.Name)
-	if !tx.Registrants.Has(id) {
-		tx.Registrants.Set(id, tx.change.Actor)
+	if old := findEndpoint(pool, e.Name); old == nil || old.RemoveAfter == 0 {
+		tx.Registrants.Set(policy.EndpointID(pool.Name, e.Name), tx.change.Actor)
 	}
 	if pool.MonitorsOf(e) == nil {
 		tx.warnf("removeAfter has no effect until pool %s has a monitor, because nothing finds %s down", pool.Name, e.Name)
