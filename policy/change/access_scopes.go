@@ -51,7 +51,7 @@ var scopeRules = map[string]scopeRule{
 	}),
 	"control.delete": typedScopeRule(func(s *policy.State, b *DeleteControl) []string {
 		c, ok := s.Controls.Get(b.ID)
-		if !ok { // rejected anyway
+		if !ok { // nothing changes
 			return nil
 		}
 		return s.ObjectsInTarget(c.Target)

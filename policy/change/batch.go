@@ -81,6 +81,10 @@ func (b Batch) apply(tx *txn) error {
 		}
 	}
 
+	if isUndo {
+		tx.auditByEndpoint(tx.Pools.Touched(before.Pools)...)
+	}
+
 	tx.inBatch = false
 	if err := tx.checkSafety(before); err != nil {
 		return partError(drained, len(b.Parts), b.Parts[drained].Body, err)

@@ -32,7 +32,17 @@ func draftChange(s *policy.State, v policy.Draft) (Body, error) {
 
 // rebaseUndo rebases a part of an [Inverse] on s. Its IfMatch says what it is based on.
 func rebaseUndo(s *policy.State, part Part) Part {
-	if kind := KindOf(part.Body); part.IfMatch == nil || *part.IfMatch == 0 || (kind != "object.put" && kind != "config.put") {
+	var current uint64
+	switch b := bodyValue(part.Body).(type) {
+	case PutConfig:
+		current = s.ConfigRevision
+	case PutObject:
+		if len(b.Config.Pools) == 1 {
+			_, current, _ = poolKind.Get(s, b.Config.Pools[0].Name)
+		}
+	}
+
+	if part.IfMatch == nil || *part.IfMatch == 0 || *part.IfMatch >= current {
 		return part
 	}
 	if later := writesSince(s, *part.IfMatch); later != nil {

@@ -156,9 +156,14 @@ func TestUndoOfRegistration(t *testing.T) {
 	p.PanicThreshold = 50
 	cl.accept(writePool(p))
 
+	p.PanicThreshold = 60
+	publish := cl.draftOfParts(0, Part{Body: writePool(p)})
+
 	cl.acceptChange(cl.undoOf(first))
-	mustList(t, "servers", cl.usServers(), "a", "b", "i-2")
 	mustEqual(t, "panicThreshold", cl.usPool().PanicThreshold, 50)
+
+	cl.accept(publish)
+	mustList(t, "servers", cl.usServers(), "a", "b", "i-2")
 }
 
 func TestUndoConflicts(t *testing.T) {
