@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -93,6 +94,7 @@ func (ed *editor) controlWarnings(c *policy.Control, t policy.Target, moves []mo
 		control = "scheduled " + control
 	}
 
+	applyWarns := c.TargetsServer() && ed.State.Feature >= feature.Endpoints // when it gains an endpoint, or loses its last
 	isCovered := func(host string) bool { return hosts[host] && t.Kind != "service" }
 	shrinks := t.Kind == "service" && ed.isNamed(t.Name)
 	for _, m := range moves {
@@ -101,6 +103,7 @@ func (ed *editor) controlWarnings(c *policy.Control, t policy.Target, moves []mo
 
 		switch {
 		case m.is == nil || (m.was != nil && addressOf(m.was) == addressOf(m.is)):
+		case is && !was && applyWarns && c.Active() && c.Removes():
 		case is:
 			list = append(list, fmt.Sprintf("the %s covers %s too, until you run meridian lift %s", control, addressOf(m.is), c.ID))
 		case was || slices.ContainsFunc(snapshot.EndpointAddresses(m.is), isCovered):
@@ -109,8 +112,8 @@ func (ed *editor) controlWarnings(c *policy.Control, t policy.Target, moves []mo
 	}
 
 	list = distinct(list)
-	if shrinks && len(hosts) == 0 {
-		list = append(list, fmt.Sprintf("the %s then covers no server; unless it ends by itself, run meridian lift %s", control, c.ID))
+	if shrinks && len(hosts) == 0 && !applyWarns {
+		list = append(list, fmt.Sprintf("the %s then covers no server; to end it, run meridian lift %s", control, c.ID))
 	}
 	return list
 }

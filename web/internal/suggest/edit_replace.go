@@ -131,6 +131,7 @@ func (ed *editor) readdress(pool *policy.Pool, e, old, successor *policy.Endpoin
 func (ed *editor) checkPrimary(pool *policy.Pool, e *policy.Endpoint) {
 	if primary, _ := ed.State.Primaries.Get(pool.Name); primary.Endpoint == e.Name {
 		ed.needForce("%s is the primary of pool %s, and has its writers; switch over first", addressOf(e), pool.Name)
+		ed.warn("the writers of pool %s lose their primary, %s", pool.Name, addressOf(e))
 	}
 }
 

@@ -180,6 +180,9 @@ func (ed *editor) withCheck(m monitor.Monitor, wanted *monitor.Monitor, svc *pol
 	if old != nil && old.Authorization != nil {
 		ed.warn("monitor %s sends its authorization unencrypted", m.Name)
 	}
+	if old != nil && len(old.SecretHeaders) > 0 {
+		ed.warn("monitor %s sends its secretHeaders unencrypted", m.Name)
+	}
 
 	check.SNI, check.Insecure = "", false
 	check.TLSTrust, check.TLSCompat = monitor.TLSTrust{}, monitor.TLSCompat{}
