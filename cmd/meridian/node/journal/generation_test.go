@@ -82,7 +82,7 @@ func TestChangesDuringANewGeneration(t *testing.T) {
 func TestUnfinishedGenerationsAreDeleted(t *testing.T) {
 	j, _ := mustOpen(t, t.TempDir())
 	states, _ := makeChanges(t, policy.NewState(), 1)
-	err := errors.Join(os.WriteFile(j.path("base", 1)+".new", nil, 0o600), os.WriteFile(j.path("log", 1), nil, 0o600), Write(j.dir, states[0], discardLogger))
+	err := errors.Join(os.WriteFile(j.path("base", 9)+".new", nil, 0o600), os.WriteFile(j.path("log", 1), nil, 0o600), Write(j.dir, states[0], discardLogger))
 	if files, _ := os.ReadDir(j.dir); err != nil || len(files) != 2 {
 		t.Errorf("got %v, %v", files, err)
 	}
