@@ -157,6 +157,11 @@ faults: ## check clients' answers while machines die, lose their disks and come 
 harm: ## failed requests with and without maxFailureRate and confirm, in 320 simulated worlds; takes four minutes
 	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
 
+.PHONY: bench-age
+DAYS ?= 365
+bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling
+	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/meridian/test/bench
+
 .PHONY: bench-drills
 bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
