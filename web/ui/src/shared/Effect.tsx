@@ -20,10 +20,19 @@ export function countryName(code: string): string {
 }
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
-export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; rows?: number }) {
+export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Effect']; rows?: number; folded?: boolean }) {
   const atFirst = effect.atFirst && ` That is once the new endpoints are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
   const types = effect.type !== 'A' && ` (${[effect.type, ...(effect.alsoTypes ?? [])].join(', ')})`
   if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.{atFirst}</Text>
+  if (folded) {
+    return (
+      <details className="drainmoves">
+        <summary><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.</summary>
+        <MovesTable effect={effect} rows={rows} />
+        <Text size="xs" c="dimmed">{atFirst} Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text>
+      </details>
+    )
+  }
   const [first] = effect.moves
   const alike = first && effect.moved > 0.9999 && effect.moves.every((m) => m.from === first.from && m.to === first.to)
   return (
@@ -36,6 +45,9 @@ export function EffectTable({ effect, rows = 6 }: { effect: Schemas['Effect']; r
   )
 }
 
+/** A region's name stays on one line. An endpoint with its address is too long for that. */
+const nameClass = (name: string) => (name.includes('/') ? 'mono anywhere' : 'mono nowrap')
+
 /** The largest moves of an effect, by country. */
 export function MovesTable({ effect, rows, down }: { effect: Schemas['Effect']; rows: number; down?: ReadonlySet<string> }) {
   const shown = effect.moves.slice(0, rows)
@@ -47,7 +59,7 @@ export function MovesTable({ effect, rows, down }: { effect: Schemas['Effect']; 
           {shown.map((m) => (
             <Table.Tr key={`${m.country} ${m.from} ${m.to}`}>
               <Table.Td>{countryName(m.country)}{m.ofCountry < 0.995 && <> <Text span size="xs" c="dimmed" className="nowrap">({percent(m.ofCountry)} of them)</Text></>}</Table.Td>
-              <Table.Td className="mono nowrap">{m.from}</Table.Td><Table.Td className="mono nowrap">{m.to}{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
+              <Table.Td className={nameClass(m.from)}>{m.from}</Table.Td><Table.Td className={nameClass(m.to)}>{m.to}{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
             </Table.Tr>
           ))}
         </Table.Tbody>
@@ -67,14 +79,14 @@ const alone: Record<string, string> = {
 }
 
 /** Whose answers a change gives to others, the largest services first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
-export function Effects({ list, records = 0, ttls = 0, rechecked = 0, edits, most = 3, rows = 4 }: { list?: readonly Schemas['Effect'][]; records?: number; ttls?: number; rechecked?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number }) {
+export function Effects({ list, records = 0, ttls = 0, rechecked = 0, edits, most = 3, rows = 4, folded }: { list?: readonly Schemas['Effect'][]; records?: number; ttls?: number; rechecked?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number; folded?: boolean }) {
   const others = records > 0 && `${count(records)} DNS record${records === 1 ? ' changes' : 's change'} for all clients.`
   const retimed = ttls > 0 && `The TTL of ${count(ttls)} service${ttls === 1 ? '' : 's'} changes.`
   const unsure = rechecked > 0 && `The answers of ${count(rechecked)} service${rechecked === 1 ? '' : 's'} may change, depending on the results of the changed health checks.`
   if (list?.length) {
     return (
       <>
-        {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} />)}
+        {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} folded={folded} />)}
         {list.length > most && <Text size="xs" c="dimmed">and {list.length >= listed && 'at least '}{count(list.length - most)} more services</Text>}
         {(others || retimed || unsure) && <Text size="sm">{unsure} {retimed} {others}</Text>}
       </>

@@ -6,6 +6,7 @@ import { Advice } from '../../shared/Advice'
 import { Effects, countryName } from '../../shared/Effect'
 import { percent } from '../../shared/Share'
 import { Diff } from '../changes/Diff'
+import './edit.css'
 
 /** A new service has no clients to move, so this shows where the largest groups will go. */
 function FirstAnswers({ effect, byPlace }: { effect: Schemas['Effect']; byPlace: boolean }) {
@@ -49,7 +50,7 @@ function FirstAnswers({ effect, byPlace }: { effect: Schemas['Effect']; byPlace:
 interface Props {
   result: Schemas['ConfigResult']
   effects: boolean
-  folded?: boolean // the changed fields are behind a click
+  folded?: boolean // the tables of moves and the changed fields are behind a click
   advice?: { notes?: string[]; warnings: string[] } // about the objects that the node has suggested
 }
 
@@ -72,16 +73,32 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
         w.split(/[\s:,;"/]+/).some((word) => names.has(word))),
   )
   const warnings = [...(advice?.warnings ?? []), ...relevant]
+  const notes = advice?.notes ?? result.notes ?? []
   const byPlace = created.some((e) => /"(nearest|latency|geo|template)":/.test(e.new ?? ''))
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
-  const rechecked = edits.some((e) => e.object.startsWith('monitor/') || /(^|\.)(monitor|probe)/.test(e.field ?? ''))
+  const rechecked = edits.some(
+    (e) => (e.object.startsWith('monitor/') && !!e.field) || /(^|\.)(monitor|probe)/.test(e.field ?? ''),
+  )
   const diff = <Diff edits={edits} more={result.more} />
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
     <Stack gap="sm">
-      {(advice?.notes ?? result.notes)?.map((note) => (
-        <Advice key={note} text={note} />
-      ))}
+      {warnings.length > 0 && (
+        <Alert color="yellow" p="xs" role="note">
+          <ul className="edit-list">
+            {warnings.map((w) => (
+              <li key={w}>{w}</li>
+            ))}
+          </ul>
+        </Alert>
+      )}
+      {notes.length > 0 && (
+        <Stack gap={4}>
+          {notes.map((note) => (
+            <Advice key={note} text={note} />
+          ))}
+        </Stack>
+      )}
       {first.slice(0, 3).map((e) => (
         <FirstAnswers key={e.service + e.type + e.inside} effect={e} byPlace={byPlace} />
       ))}
@@ -91,21 +108,12 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
         </Text>
       )}
       {showEffects && (moving.length > 0 || first.length === 0) && (
-        <Effects list={moving} ttls={result.ttls} edits={edits.length ? [] : changes} rows={6} />
+        <Effects list={moving} ttls={result.ttls} edits={edits.length ? [] : changes} rows={6} folded={folded} />
       )}
       {rechecked && (
         <p className="edit-note">
           Clients may move later, if the changed health check marks different endpoints as up or down.
         </p>
-      )}
-      {warnings.length > 0 && (
-        <Alert color="yellow" p="xs" role="note">
-          <ul className="edit-list">
-            {warnings.map((w) => (
-              <li key={w}>{w}</li>
-            ))}
-          </ul>
-        </Alert>
       )}
       {created.length > 0 && (
         <div>
