@@ -16,3 +16,15 @@ export function useAddresses(): Map<string, string[]> {
     [pools],
   )
 }
+
+/** What replaces what when a server's addresses change. Those that stay are left out, unless that would empty a side. */
+export function replaced(was: string[], is: string[]): { from: string[]; to: string[] } | undefined {
+  const from = was.filter((a) => !is.includes(a))
+  const to = is.filter((a) => !was.includes(a))
+
+  if (was.length === 0 || is.length === 0 || from.length + to.length === 0) return undefined
+  return from.length > 0 && to.length > 0 ? { from, to } : { from: was, to: is }
+}
+
+/** The addresses in a field, which people separate by commas, spaces or "+". */
+export const typedAddresses = (text: string): string[] => text.split(/[\s,+]+/).filter(Boolean)

@@ -41,6 +41,11 @@ export function Saved() {
       {saved.notes?.map((note) => (
         <Advice key={note} text={note} />
       ))}
+      {saved.notes?.some((note) => note.includes('meridian delete region/')) && (
+        <Go to="/regions" size="sm" c="inherit" className="underlined">
+          Open Regions
+        </Go>
+      )}
       {saved.steps && <ProviderSteps steps={saved.steps} zone={saved.zone} />}
     </Alert>
   )

@@ -1,6 +1,7 @@
 import { useDebouncedValue } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 
+import { replaced } from '../../api/addresses'
 import { write } from '../../api/client'
 import { useSharing } from '../../api/sharing'
 import { type Part, issuesOf } from './model/changes'
@@ -29,11 +30,7 @@ function movesOf({ base, doc }: Work): Move[] {
   return [...before].flatMap(([name, was], i) => {
     const renamed = before.size === after.size && !before.has(names[i]!)
     const is = after.get(name) ?? (renamed ? after.get(names[i]!)! : [])
-    const from = was.filter((a) => !is.includes(a))
-    const to = is.filter((a) => !was.includes(a))
-
-    if (was.length === 0 || is.length === 0 || from.length + to.length === 0) return []
-    return from.length > 0 && to.length > 0 ? { from, to } : { from: was, to: is }
+    return replaced(was, is) ?? []
   })
 }
 

@@ -72,14 +72,12 @@ export function Servers({
         a.region.localeCompare(b.region) ||
         endpointUrgency(a) - endpointUrgency(b),
     )
-    return [...Map.groupBy(urgent, (e) => e.region).values()]
-      .flat()
-      .map((e) => ({
-        e,
-        addresses: addresses.get(e.endpoint) ?? [],
-        share: shares.get(e.endpoint) ?? 0,
-        percent: percents.get(e.endpoint) ?? '0 %',
-      }))
+    return [...Map.groupBy(urgent, (e) => e.region).values()].flat().map((e) => ({
+      e,
+      addresses: addresses.get(e.endpoint) ?? [],
+      share: shares.get(e.endpoint) ?? 0,
+      percent: percents.get(e.endpoint) ?? '0 %',
+    }))
   }, [endpoints, shares, addresses])
   const owned = useOwnedEndpoints()
   const [q, setQ] = useState('')
@@ -88,7 +86,7 @@ export function Servers({
       {
         key: 'endpoint',
         title: 'Server',
-        width: 'minmax(160px, 1.3fr)',
+        width: 'minmax(150px, 1.8fr)',
         wrap: true,
         sort: (r) => r.e.endpoint,
         text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`,
@@ -104,7 +102,7 @@ export function Servers({
       {
         key: 'state',
         title: 'State',
-        width: '128px',
+        width: '136px',
         sort: (r) => urgency[r.e.state],
         cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} />,
       },
@@ -152,7 +150,7 @@ export function Servers({
       {
         key: 'act',
         title: '',
-        width: '236px',
+        width: '240px',
         align: 'right',
         cell: (r) => (
           <Group gap={6} justify="flex-end" wrap="nowrap">

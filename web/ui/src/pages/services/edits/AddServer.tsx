@@ -2,8 +2,8 @@ import { Checkbox, NativeSelect, SimpleGrid, Stack } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useId, useState } from 'react'
 
+import { typedAddresses } from '../../../api/addresses'
 import { get } from '../../../api/queries'
-import { joined } from './address'
 import { EditBox, Field } from './EditBox'
 import { useEdit } from './useEdit'
 
@@ -23,7 +23,7 @@ export default function AddServer({ service, pools, close }: { service: string; 
   const [others, setOthers] = useState<string[]>([])
   const list = useId()
 
-  const server = { address: joined(address), region: region.trim(), place: place.trim() }
+  const server = { address: typedAddresses(address).join('+'), region: region.trim(), place: place.trim() }
   const outline = { action: 'addServer', services: [service, ...others], servers: [server], pool, failover }
   const edit = useEdit(server.address && server.region ? outline : undefined, close)
   const isNew = server.region && !regions.includes(server.region)

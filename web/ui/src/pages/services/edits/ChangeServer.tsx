@@ -1,9 +1,9 @@
 import { useQuery } from '@tanstack/react-query'
 import { useState } from 'react'
 
+import { replaced, typedAddresses } from '../../../api/addresses'
 import { get } from '../../../api/queries'
 import { SharedAddress } from '../../../shared/SharedAddress'
-import { joined } from './address'
 import { EditBox, Field } from './EditBox'
 import { useEdit } from './useEdit'
 
@@ -18,13 +18,19 @@ interface Props {
 export default function ChangeServer({ verb, service, addresses, close }: Props) {
   const servers = useQuery(get('/servers', { params: { query: { service, address: addresses[0] } } }))
   const users = [...new Set(servers.data?.body.items.flatMap((s) => s.services))].filter((name) => name !== service)
-  const [typed, setTyped] = useState('')
+  const [typed, setTyped] = useState(addresses.length > 1 ? addresses.join(', ') : '') // so that none is dropped by mistake
   const [everywhere, setEverywhere] = useState(false)
 
   const remove = verb === 'Remove'
-  const subject = { address: addresses.join('+'), services: everywhere ? undefined : [service] }
-  const replacement = joined(typed) ? { ...subject, action: 'replaceServer', newAddress: joined(typed) } : undefined
-  const edit = useEdit(remove ? { ...subject, action: 'removeServer' } : replacement, close)
+  const services = everywhere ? undefined : [service]
+  const move = replaced(addresses, typedAddresses(typed))
+  const replacement = move && {
+    action: 'replaceServer',
+    services,
+    address: move.from.join('+'),
+    newAddress: move.to.join('+'),
+  }
+  const edit = useEdit(remove ? { action: 'removeServer', services, address: addresses.join('+') } : replacement, close)
   const noChoice =
     !everywhere &&
     edit.preview?.plan &&

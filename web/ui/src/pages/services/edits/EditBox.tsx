@@ -113,10 +113,10 @@ export function EditBox({ edit, title, submit, fields = [], danger, incomplete, 
                 <CopyAs curl={{ method: 'POST', path: '/changes', body: { changes: preview.changes }, reason }} />
               </Group>
             )}
-            <Button variant="default" disabled={saving} onClick={close}>
+            <Button px="xs" variant="default" disabled={saving} onClick={close}>
               Cancel
             </Button>
-            <Button type="submit" color={danger ? 'red' : undefined} loading={saving} disabled={!ready}>
+            <Button px="xs" type="submit" color={danger ? 'red' : undefined} loading={saving} disabled={!ready}>
               {needsReview ? 'Create draft' : submit}
             </Button>
           </Group>

@@ -46,7 +46,11 @@ function problemsOf(error: unknown) {
 
   const { problems, detail, code: general } = problemOf(error)
   const list = problems?.length ? problems : [{ message: detail }]
-  return list.map(({ pointer = '', message, code = general }) => ({ pointer, code, message: forField(message) }))
+  return list.map(({ pointer = '', message, code = general }) => ({
+    pointer,
+    code,
+    message: forField(message).replace('use --force', 'force it'),
+  }))
 }
 
 export type Edit = ReturnType<typeof useEdit>
@@ -76,7 +80,13 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
           write('post', '/changes', { body: { reason: reason || summary, changes: body.changes } }),
         )
         const { revision, unpublished } = written.body
-        const saved = { what: `“${summary}”`, revision, unpublished, trial: trial.note, notes }
+        const saved = {
+          what: `“${summary}”`,
+          revision,
+          unpublished,
+          trial: trial.note,
+          notes: outline?.action === 'addServer' ? [] : notes,
+        }
         await navigate({
           href: outline?.action === 'deleteService' ? '/services' : location.pathname + location.search,
           state: { saved },

@@ -1,0 +1,88 @@
+import assert from 'node:assert/strict'
+
+import { forms } from './lib/forms.mjs'
+
+export default {
+  title: 'edits of servers respect owners, roles and review rules, and cope with hostnames and long lists',
+  fresh: true,
+  variants: true,
+  order: 22,
+  async run(s) {
+    const page = await s.login()
+    const f = forms(s, page)
+    const box = page.getByRole('dialog')
+    const fleet = Array.from({ length: 200 }, (_, i) => ({ name: `i-${i}`, address: `127.0.8.${i + 1}` }))
+    const hosts = ['a', 'b'].map((name) => ({ name, hostname: `${name}.example.com` }))
+    await s.put('PUT', '/config?merge=true', {
+      pools: [
+        { name: 'fleet', region: 'us-east', owner: 'terraform', endpoints: fleet },
+        ...['one', 'two'].map((name) => ({ name, region: 'us-east', endpoints: hosts })),
+      ],
+      services: ['fleet', 'one', 'two'].map((pool) => ({
+        name: `${pool}.example.com`,
+        steer: { weighted: [{ pool }] },
+      })),
+    })
+
+    await s.step('one of 200 unmonitored servers is removed against its owner', async () => {
+      await s.go(page, '/services/fleet.example.com')
+      await s.sees(page.getByRole('table', { name: 'Servers' }).getByText('not monitored'))
+      await s.look(page, 'fleet')
+      await page.getByLabel('Name, address, region').fill('127.0.8.177')
+      await s.open(page, 'Remove 127.0.8.177')
+      await s.sees(box.getByText('managed by terraform'))
+      await s.look(page, 'owner')
+      await box.getByLabel('Force this change').check()
+      await f.button('Remove server').click()
+      await s.gone(box)
+      assert.equal((await f.stored('/pools/fleet')).endpoints.length, 199)
+    })
+    await s.step('a new IPv4 address keeps the IPv6 one', async () => {
+      await s.put('PUT', '/pools/two/endpoints/dual', { name: 'dual', addresses: ['127.0.7.1', '::1'] })
+      await s.go(page, '/services/two.example.com')
+      await s.open(page, 'Replace 127.0.7.1, ::1')
+      const field = s.field(box, 'New address')
+      await field.fill((await field.inputValue()).replace('7.1', '7.2'))
+      await f.button('Replace server').click()
+      await s.gone(box)
+      assert.deepEqual((await f.stored('/pools/two/endpoints/dual')).addresses.sort(), ['127.0.7.2', '::1'])
+    })
+    await s.step('a tree without a place for a new region says what to edit', async () => {
+      await s.go(page, '/services/one.example.com')
+      await s.open(page, 'Add server')
+      await f.fill({ Address: '127.0.2.1', Region: 'eu-central' })
+      await s.sees(box.getByText('needs a weight'))
+      await s.look(page, 'refusal')
+      await f.button('Cancel').click()
+    })
+    await s.step('a hostname is drained in each pool', async () => {
+      await s.confirm(page, 'Drain endpoint one/a', {
+        reason: 'move',
+        fill: () => box.getByLabel('Include every').check(),
+      })
+      assert.deepEqual((await f.stored('/controls')).items.map((c) => c.target).sort(), [
+        'endpoint/one/a',
+        'endpoint/two/a',
+      ])
+    })
+    await s.step('a viewer is told why nothing can be changed', async () => {
+      const password = 'a-password-for-the-story'
+      await s.put('POST', '/users', { name: 'reader', password, role: 'viewer' })
+      const other = await s.login({ user: 'reader', password })
+      await s.go(other, '/services/one.example.com')
+      for (const name of ['Add server', 'Replace b.example.com', 'Remove b.example.com', 'Delete'])
+        await s.refused(other, f.button(name, other), /editor role/)
+      await s.look(other, 'viewer')
+    })
+    await s.step('a review rule makes a draft', async () => {
+      await s.put('POST', '/tokens', { name: 'reviewer', role: 'editor' })
+      await s.put('PUT', '/review-rules/four-eyes', { name: 'four-eyes', kinds: ['pool'] })
+      await s.open(page, 'Replace b.example.com')
+      await f.fill({ 'New address': 'c.example.com' })
+      await s.sees(f.button('Create draft'))
+      await s.look(page, 'review')
+      await f.button('Create draft').click()
+      await page.waitForURL('**/changes/drafts/*')
+    })
+  },
+}
