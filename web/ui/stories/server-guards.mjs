@@ -65,6 +65,29 @@ export default {
         'endpoint/two/a',
       ])
     })
+    await s.step('the forms take removeAfter and secret headers', async () => {
+      await s.go(page, '/edit/pool/web-us-east?endpoint=' + (await f.stored('/pools/web-us-east')).endpoints[0].name)
+      await f.open('Endpoint options')
+      await f.fill({ 'Remove when down for': '10 min' })
+      await f.save('Save changes')
+      assert.match((await f.stored('/pools/web-us-east')).endpoints[0].removeAfter, /^10m/)
+
+      await s.put('PUT', '/secrets/probe-key', { value: 'for-the-story' })
+      await s.go(page, '/edit/monitor/web')
+      await f.open('Request')
+      await f.fill({ 'Secret headers': 'X-Key' })
+      await f.pick('Secret for X-Key', 'probe-key')
+      await s.look(page, 'secret headers')
+      await f.save('Save changes')
+      assert.deepEqual((await f.stored('/monitors/web')).http.secretHeaders, { 'X-Key': { secret: 'probe-key' } })
+    })
+    await s.step('the audit page says where a shortened log begins', async () => {
+      const json = { ...(await f.stored('/audit')), beginsAt: '2026-01-02T03:04:05Z' } // filling the log takes too long
+      await page.route('**/api/v1/audit?*', (route) => route.fulfill({ json }))
+      await s.go(page, '/changes/audit')
+      await s.sees(page.getByText(/The log begins at .*2026/))
+      await s.look(page, 'audit')
+    })
     await s.step('a viewer is told why nothing can be changed', async () => {
       const password = 'a-password-for-the-story'
       await s.put('POST', '/users', { name: 'reader', password, role: 'viewer' })
@@ -77,6 +100,7 @@ export default {
     await s.step('a review rule makes a draft', async () => {
       await s.put('POST', '/tokens', { name: 'reviewer', role: 'editor' })
       await s.put('PUT', '/review-rules/four-eyes', { name: 'four-eyes', kinds: ['pool'] })
+      await s.go(page, '/services/one.example.com')
       await s.open(page, 'Replace b.example.com')
       await f.fill({ 'New address': 'c.example.com' })
       await s.sees(f.button('Create draft'))

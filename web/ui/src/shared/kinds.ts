@@ -16,6 +16,8 @@ const phrases: Record<string, string> = {
   'object.delete': 'deleted @',
   batch: 'changed @',
   'endpoint.put': 'saved an endpoint of @',
+  'endpoint.expire': 'removed a vanished endpoint of @',
+  'control.end': 'ended the drains of deleted endpoints',
   'endpoint.delete': 'deleted an endpoint of @',
   'zone.put': 'imported zone %',
   'zone.edit': 'edited records in %',

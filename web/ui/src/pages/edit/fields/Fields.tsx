@@ -5,6 +5,7 @@ import { useError, useForm } from './context'
 import { type Common, Many, Picker, Typed, helpBelow, matching } from './inputs'
 import { Location } from './Location'
 import { Reference, Secret } from './Reference'
+import { SecretHeaders } from './SecretHeaders'
 import { type FieldSpec, type Spec, type VariantSpec, codecs, keysIn, optionsOf, readField, writeField } from './spec'
 
 /** The inputs for some fields of the object at a pointer. */
@@ -104,6 +105,8 @@ export function Field({
       return <Reference {...common} list={spec.list!} at={pointer} value={text} set={set} />
     case 'place':
       return <Location {...common} value={value} set={set} />
+    case 'secretHeaders':
+      return <SecretHeaders {...common} value={objectOf(value)} set={set} />
     case 'secret':
       return <Secret {...common} value={text} set={set} />
   }

@@ -76,7 +76,7 @@ export type Options = readonly string[] | Record<string, string>
 export interface FieldSpec {
   key: string // the path within the object, such as "body/contains"
   label: string
-  type?: keyof typeof codecs | 'flag' | 'choice' | 'choices' | 'reference' | 'secret' | 'place'
+  type?: keyof typeof codecs | 'flag' | 'choice' | 'choices' | 'reference' | 'secret' | 'secretHeaders' | 'place'
   help?: string
   hint?: string // the placeholder: the default, or an example
   options?: Options

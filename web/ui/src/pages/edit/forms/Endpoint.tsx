@@ -103,6 +103,13 @@ function useSpecs(pool: string, index: number): { at: string; main: FieldSpec[];
       { ...monitor, hint: 'Same as the pool' },
       monitorSet(form),
       ...under('probe', probeTarget),
+      {
+        key: 'removeAfter',
+        label: 'Remove when down for',
+        type: 'duration',
+        hint: 'Never',
+        help: 'Meridian then deletes the endpoint. Time counts only while another endpoint of the pool is up.',
+      },
       { key: 'labels', label: 'Labels', type: 'labels', help: 'One key=value per line' },
     ],
   }

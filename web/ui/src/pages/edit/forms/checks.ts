@@ -72,10 +72,17 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
         key: 'requestHeaders',
         label: 'Request headers',
         type: 'headers',
-        help: 'One “Name: value” per line',
+        help: 'One “Name: value” per line. Every viewer can read these.',
         wide: true,
       },
       secret('authorization', 'Authorization header'),
+      {
+        key: 'secretHeaders',
+        label: 'Secret headers',
+        type: 'secretHeaders',
+        help: 'Request headers whose values are stored secrets, such as an API key',
+        wide: true,
+      },
       { key: 'requestBody', label: 'Request body', type: 'verbatim', wide: true, when: (o) => o.method === 'POST' },
     ],
     'Expected response': [
