@@ -41,9 +41,9 @@ func TestCompressionRoundTrip(t *testing.T) {
 	conn := newCompressedConn(wire)
 
 	for i := range 300 {
-		size := 1 + random.IntN(maxCompressed)
+		size := 1 + random.IntN(dictionarySize/2)
 		if i%25 == 0 {
-			size = random.IntN(3 * windowSize)
+			size = random.IntN(3 * maxBlock)
 		}
 
 		message, alphabet := make([]byte, size), 1<<random.IntN(9)
@@ -74,23 +74,23 @@ func TestSimilarMessagesShrink(t *testing.T) {
 	for i := range 2000 {
 		wire.data.Reset()
 		must(fmt.Fprintf(conn, "POST /call/status HTTP/1.1\r\nHost: 192.0.2.1:7300\r\n\r\n{\"index\":%d,\"leader\":\"8f3a61c0\"}", i))
-		if i > 0 && wire.data.Len() > 16 {
+		if i > 0 && wire.data.Len() > 40 {
 			t.Fatalf("message %d takes %d bytes", i, wire.data.Len())
 		}
 	}
 }
 
-func TestBadRunsAreRefused(t *testing.T) {
+func TestBadBlocksAreRefused(t *testing.T) {
 	for name, input := range map[string]string{
-		"empty":              "\x00",
-		"too long":           "\xfe\xff\x7f",
-		"an endless number":  "\xff\xff\xff\xff",
-		"before the start":   "\x02a\x09\x02",
-		"without a distance": "\x02a\x09\x00",
+		"empty":                 "\x01\x00\x00",
+		"too long":              "\xfe\xff\x7f",
+		"an endless number":     "\xff\xff\xff\xff",
+		"too long when decoded": "\x04\xff\xff\xff\x7f",
+		"cut off":               "\x03\x05\x10a",
 	} {
 		wire := new(bufferConn)
 		wire.data.WriteString(input)
-		if _, err := io.ReadAll(newCompressedConn(wire)); !errors.Is(err, errBadRun) {
+		if _, err := io.ReadAll(newCompressedConn(wire)); !errors.Is(err, errBadBlock) {
 			t.Errorf("%s: got %v", name, err)
 		}
 	}

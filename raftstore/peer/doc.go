@@ -7,7 +7,7 @@
 //   - "meridian-join/1": the exchange in which a new node gets its certificate ([Port.ServeJoin], [Join]);
 //   - "meridian-vacant/1": a check whether a node has no cluster's data ([IsVacant]).
 //
-// Two nodes compress the first two if both offer them with the suffix "+lz"; see compress.go.
+// Two nodes compress the first two if both offer them with the suffix "+s2"; see compress.go.
 //
 // With mutual TLS, both ends need a certificate from the cluster's own authority. It must carry this cluster's server
 // role ("server.<cluster-id>.meridian"), or for some calls its agent role, and one node ID
