@@ -80,7 +80,16 @@ function Edit({ of, etag }: { of?: OIDC; etag?: string }) {
         <TextInput label="Groups claim" placeholder="groups" value={v.groupsClaim ?? ''} onChange={(e) => set({ groupsClaim: e.currentTarget.value || undefined })} spellCheck={false} />
         <TagsInput label="Allowed domains" placeholder={v.domains?.length ? '' : 'all'} value={v.domains ?? []} onChange={(d) => set({ domains: d.length ? d : undefined })} />
       </Group>
-      <Checkbox label="Trust an e-mail address even if the provider does not say whether it is verified" checked={v.trustEmail ?? false} onChange={(e) => set({ trustEmail: e.currentTarget.checked || undefined })} />
+      <Checkbox label="Trust an e-mail address even if the provider does not say whether it is verified" checked={v.trustEmail ?? false} onChange={(e) => set({ trustEmail: e.currentTarget.checked || undefined, trustEmailWithoutUserInfo: undefined })} />
+      {v.trustEmail && (
+        <Checkbox
+          ml="xl"
+          label="Also trust it if the request to UserInfo fails, as with AD FS"
+          description="Only the ID token can then mark an address unverified."
+          checked={v.trustEmailWithoutUserInfo ?? false}
+          onChange={(e) => set({ trustEmailWithoutUserInfo: e.currentTarget.checked || undefined })}
+        />
+      )}
       <Stack gap={6}>
         <Text size="sm" fw={500}>Role mapping (first match wins)</Text>
         {v.roles.map((r, i) => (
