@@ -76,6 +76,7 @@ const phrases: Record<string, string> = {
   'oidc.put': 'changed single sign-on',
   'member.put': 'added or updated node %',
   'member.delete': 'removed node %',
+  'address.keep': 'kept former address %',
   'verdict.resume': 'resumed %',
   'signal.put': 'set signal %',
   'signal.delete': 'cleared signal %',
