@@ -61,9 +61,10 @@ function Registrar({ d }: { d: Delegation }) {
   const known = glue.data ?? new Map<string, string[]>()
   const none = glue.data ? withoutAddress(d.zone, d.wanted, known) : []
   return (
-    <Panel title="Registrar settings" note="click to copy">
+    <Panel title="Settings for the parent zone" note="click to copy">
       {d.wanted.length === 0 ? <Text size="sm">The zone has no NS records at its apex. Add one for each of your nodes first.</Text> : (
         <Stack gap="sm">
+          <Text size="sm">For a subdomain, enter these in the parent zone. For a domain that you registered, enter them at the registrar.</Text>
           <Text size="sm" c="dimmed">Nameservers{own.length > 0 && ', with glue addresses for those inside the zone'}:</Text>
           <Command text={registrarText(d.zone, d.wanted, known)} />
           <Text size="sm" c="dimmed">Add only the DS records that the <Go to="/zones/$zone/dnssec" params={{ zone: d.zone }}>DNSSEC page</Go> shows. Any other DS record can make resolvers that validate DNSSEC reject the zone.</Text>
