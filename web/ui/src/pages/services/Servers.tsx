@@ -86,7 +86,7 @@ export function Servers({
       {
         key: 'endpoint',
         title: 'Server',
-        width: 'minmax(150px, 1.8fr)',
+        width: 'minmax(150px, 2.2fr)',
         wrap: true,
         sort: (r) => r.e.endpoint,
         text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`,
@@ -109,7 +109,7 @@ export function Servers({
       {
         key: 'since',
         title: 'Since',
-        width: '112px',
+        width: '130px',
         sort: (r) => sinceOf(r.e) ?? '',
         cell: (r) => sinceOf(r.e) && <Time at={sinceOf(r.e)} />,
       },
@@ -124,7 +124,7 @@ export function Servers({
       {
         key: 'latency',
         title: 'Round trip',
-        width: '128px',
+        width: '120px',
         align: 'right',
         cell: (r) => {
           const l = latency(r.e)
@@ -135,7 +135,7 @@ export function Servers({
         key: 'why',
         title: 'Reason',
         wrap: true,
-        width: 'minmax(90px, 1.4fr)',
+        width: 'minmax(90px, 1.2fr)',
         cell: (r) => {
           const w = reason(r.e)
           return (
