@@ -11,12 +11,15 @@ import { EditBox, Field } from './EditBox'
 import { useEdit } from './useEdit'
 
 /** What a monitor checks, as a URL, or else its name. */
-function checkText({ name, http, https, tcp }: Schemas['Monitor']): string {
+function checkText({ name, http, https, tcp }: Schemas['Monitor'], service: string): string {
   const web = https ?? http
   if (!web) return tcp ? `tcp://:${tcp.port}` : `monitor ${name}`
 
-  const port = web.port && web.port !== (https ? 443 : 80) ? `:${web.port}` : ''
-  return `${https ? 'https' : 'http'}://${web.host?.replace(/:\d+$/, '') ?? ''}${port}${web.path ?? '/'}`
+  const host = web.host?.replace(/:\d+$/, '').replace('{service}', service) ?? ''
+  const standard = https ? 443 : 80
+  const number = web.port ?? standard
+  const port = host && number === standard ? '' : `:${number}`
+  return `${https ? 'https' : 'http'}://${host}${port}${web.path ?? '/'}`
 }
 
 function secondsOf(text: string): number {
@@ -36,17 +39,19 @@ export default function UpdateService({ service, monitors, close }: Props) {
   const checks =
     useQuery(get('/monitors'))
       .data?.body.items.filter((m) => monitors.includes(m.name))
-      .map(checkText) ?? []
-  const [check, setCheck] = useState('')
+      .map((m) => checkText(m, name)) ?? []
+  const [edited, setEdited] = useState<string>()
   const [typed, setTyped] = useState('')
+
+  // A URL cannot say all that a monitor does, so it is sent only if the user changed it.
+  const current = checks.length === 1 && checks[0]?.includes('://') ? checks[0] : ''
+  const url = edited ?? current
+  const check = url.trim() === current ? '' : url.trim()
 
   const ttl = typed.trim() ? secondsOf(typed) : undefined
   const mistake = ttl !== undefined && ttl !== ttl >>> 0 && 'Enter a whole number of seconds, such as 20.'
-  const filled = !mistake && (check.trim() || ttl !== undefined)
-  const edit = useEdit(
-    filled ? { action: 'updateService', services: [name], check: check.trim(), ttl } : undefined,
-    close,
-  )
+  const filled = !mistake && (check || ttl !== undefined)
+  const edit = useEdit(filled ? { action: 'updateService', services: [name], check, ttl } : undefined, close)
 
   return (
     <EditBox
@@ -63,8 +68,8 @@ export default function UpdateService({ service, monitors, close }: Props) {
         description={
           checks.length > 0 ? `Now: ${checks.slice(0, 5).join(', ')}` : 'Such as https://www.example.com/healthz'
         }
-        value={check}
-        set={setCheck}
+        value={url}
+        set={setEdited}
         error={edit.errorAt('/check')}
       />
       <Field
