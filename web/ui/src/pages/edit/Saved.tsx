@@ -12,6 +12,7 @@ declare module '@tanstack/react-router' {
       what: string
       revision: number
       unpublished: string[]
+      undoable?: boolean
       trial?: string
       notes?: string[]
       steps?: Schemas['ProviderStep'][]
@@ -38,6 +39,19 @@ export function Saved() {
       </Go>
       .{late && ` These nodes did not confirm it in time: ${late}.`}
       {saved.trial && ` ${saved.trial}.`}
+      {saved.undoable && (
+        <>
+          {' '}
+          <Go
+            to="/changes/history/$revision"
+            params={{ revision: String(saved.revision) }}
+            c="inherit"
+            className="underlined"
+          >
+            Review or undo
+          </Go>
+        </>
+      )}
       {saved.notes?.map((note) => (
         <Advice key={note} text={note} />
       ))}

@@ -84,6 +84,7 @@ export function useEdit(outline: Outline | undefined, done: () => void) {
           what: `“${summary}”`,
           revision,
           unpublished,
+          undoable: true,
           trial: trial.note,
           notes: outline?.action === 'addServer' ? [] : notes,
         }
