@@ -70,6 +70,7 @@ async function tell(s) {
     await f.fill({ 'New address': ip(5) })
     await submit('replace')
     await s.sees(row(5))
+    await s.sees(page.getByRole('link', { name: 'Review or undo' }))
     await s.look(page, 'replaced')
     assert.equal(await server(1), undefined)
   })
@@ -126,6 +127,7 @@ async function tell(s) {
   await s.step('change the health check and the TTL', async () => {
     await s.open(page, 'Health check and TTL')
     await s.sees(box.getByText(`Now: http://${names[0]}:8099/`))
+    assert.equal(await box.getByLabel('URL to check').inputValue(), `http://${names[0]}:8099/`)
     await f.fill({ 'URL to check': `http://${names[0]}:8099/ready`, TTL: '20' })
     await submit('update')
     assert.equal((await f.stored('/monitors/shop')).http.path, '/ready')
@@ -149,6 +151,7 @@ async function tell(s) {
 
 export default {
   title: 'add, replace, drain and remove the servers that three services share',
+  short: true,
   fresh: true,
   variants: true,
   order: 21,
