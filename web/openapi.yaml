@@ -6619,7 +6619,7 @@ components:
         at: {type: string, format: date-time, description: 'The time, by the cluster''s clock.'}
         actor: {type: string, description: 'A token ID, a user, or a node for the leader''s automatic changes.', examples: [0a1b2c3d]}
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
-        from: {type: string, description: The request's source address., examples: [192.0.2.7]}
+        from: {type: string, description: 'The request''s source address, or for `local/root` the node and the claimed user.', examples: [192.0.2.7]}
         request: {type: string, description: The request's Idempotency-Key., examples: [5f2a8c1e-7e0b-4a4e-9a49-0d0a6f0a7d11]}
         kind: {type: string, description: The kind of change., examples: [control.put]}
         object: {type: string, description: 'The affected object, if there is just one.', examples: [region/us-east]}

@@ -762,7 +762,7 @@ type AuditEntry struct {
 	// Edits Up to 100 edits, field by field.
 	Edits []Edit `json:"edits"`
 
-	// From The request's source address.
+	// From The request's source address, or for `local/root` the node and the claimed user.
 	//
 	// Examples: 192.0.2.7
 	From string `json:"from,omitempty,omitzero"`
