@@ -237,3 +237,10 @@ func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 	s.Name = dnszone.MustName("alt.example.com")
 	cl.reject(apierr.Unsafe, `safety rule "apart"`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/eu")}}})
 }
+
+// In every pool of the cluster, only 192.0.2.2 has IPv6 too.
+func TestAddressDrainCannotEmptyAService(t *testing.T) {
+	cl := startCluster(t).withLevel(feature.Endpoints)
+	drain := Change{Reason: "work", Body: PutControl{Target: "address/192.0.2.2", Action: policy.Drain}}
+	cl.rejectChange(apierr.Unsafe, "no undrained IPv6 endpoint", drain)
+}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -22,7 +23,7 @@ type index struct {
 	templates uint64 // checksum of the templates table
 
 	// sites has one endpoint for each combination of region, availability zone and labels. Only a control that names a
-	// pool, an endpoint or a service distinguishes the endpoints of a site.
+	// pool, an endpoint, an address or a service distinguishes the endpoints of a site.
 	sites  []policy.Endpoint
 	trees  [][]string // the services that share each steering tree
 	shapes []shape
@@ -282,6 +283,13 @@ func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32
 			services = append(services, t.Name)
 		case "pool", "endpoint":
 			pools[poolHash(t.Name)] = true
+		case "address":
+			if s.Feature < feature.Endpoints { // earlier releases overlook these, and every node must decide alike
+				continue
+			}
+			for pool := range s.CoveredEndpoints(t) {
+				pools[poolHash(pool.Name)] = true
+			}
 		}
 	}
 	return services, pools
