@@ -127,9 +127,14 @@ func (x *Suspects) poolWithout(pool *policy.Pool, number uint64, before map[stri
 
 		written = true
 		r.routine = bytes.Count(record.Entry, []byte(editStart)) == 1
+		value := before[policy.EndpointID(pool.Name, name)]
+		if i := pool.EndpointIndex(name); value == nil && i >= 0 && pool.Endpoints[i].RemoveAfter != 0 {
+			continue // a registration that ends by itself needs no undo
+		}
+
 		old.Endpoints = slices.DeleteFunc(old.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })
 		var e policy.Endpoint
-		if json.Unmarshal(before[policy.EndpointID(pool.Name, name)], &e) == nil {
+		if json.Unmarshal(value, &e) == nil {
 			old.Endpoints = append(old.Endpoints, e)
 			r.routine = r.routine && pool.EndpointIndex(name) < 0
 		}

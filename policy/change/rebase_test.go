@@ -190,6 +190,19 @@ func TestUndoConflicts(t *testing.T) {
 	}
 }
 
+func TestUndoBlamesTheWriteOfItsEndpoint(t *testing.T) {
+	cl := startCluster(t).withLevel(feature.Endpoints)
+	first := cl.accept(registration(1, "")).Revision
+	cl.accept(registration(1, "scaler"))
+	p := cl.usPool()
+	p.PanicThreshold = 50
+	cl.accept(writePool(p))
+
+	if _, err := Inverse(cl.s, first, false); !strings.Contains(fmt.Sprint(err), fmt.Sprintf("undo revision %d first", first+1)) {
+		t.Errorf("undoing revision %d: %v", first, err)
+	}
+}
+
 func TestUndoIsStaleAfterOtherChanges(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Endpoints)
 	undo := cl.undoOf(cl.accept(registration(1, "")).Revision)

@@ -113,7 +113,10 @@ func stateWithoutRevision(s *policy.State, revision uint64) (*policy.State, erro
 	past := newRewinder(s)
 	for _, edit := range slices.Backward(edits) {
 		if changed, ok := conflicts[edit.ID()]; ok {
-			later := max(lastChange[changed.ID()], lastChange[changed.Whole()])
+			later := lastChange[changed.ID()]
+			if _, _, ok := changed.Endpoint(); ok {
+				later = lastChangeOfEndpoint(s, changed)
+			}
 			return nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d: revision %d also changed %s; undo revision %d first, or make the change by hand",
 				revision, later, editedObject(changed), later)
 		}
@@ -199,6 +202,23 @@ func editsOfRevision(s *policy.State, revision uint64) (edits []auditlog.Edit, l
 		return nil, nil, apierr.Errorf(apierr.Conflict, "cannot undo revision %d (%s): that revision changed neither the configuration nor a zone, and undo covers only the configuration and zones", revision, entry.Kind)
 	}
 	return edits, lastChange, nil
+}
+
+// lastChangeOfEndpoint returns the latest revision that changed the endpoint of an edit, alone or with its pool.
+func lastChangeOfEndpoint(s *policy.State, endpoint auditlog.Edit) (revision uint64) {
+	past := newRewinder(s)
+	now := past.value(endpoint)
+	_ = walkAuditBackward(s, func(_ auditlog.Record, e auditlog.Entry) (bool, error) { // the caller has read these entries
+		for _, edit := range slices.Backward(e.Edits) {
+			if err := past.undo(edit); err != nil {
+				return false, err
+			}
+		}
+
+		revision = e.Revision
+		return bytes.Equal(past.value(endpoint), now), nil
+	})
+	return revision
 }
 
 // changedSince reports whether the object of an edit differs between two states. A zone includes its records.

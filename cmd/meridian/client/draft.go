@@ -393,7 +393,7 @@ func draftPublishCommand(g *globalFlags) *cobra.Command {
 				printNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
 				return
 			}
-			printUndo(out, "rollback", strconv.FormatUint(w.Revision-1, 10))
+			printUndo(out, "undo", strconv.FormatUint(w.Revision, 10))
 		})
 }
 
