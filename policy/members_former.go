@@ -1,7 +1,6 @@
 package policy
 
 import (
-	"net"
 	"net/netip"
 	"slices"
 	"strings"
@@ -28,7 +27,7 @@ const (
 
 // HostOf returns the host of a host and port in canonical form, or "" for a wildcard.
 func HostOf(addr string) string {
-	host, _, _ := net.SplitHostPort(addr)
+	host := strings.Trim(addr[:max(0, strings.LastIndexByte(addr, ':'))], "[]")
 	ip, err := netip.ParseAddr(host)
 	switch {
 	case err != nil:

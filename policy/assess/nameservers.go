@@ -138,7 +138,7 @@ func (v *Nameservers) namedLikeNode(n policy.Nameserver) bool {
 // judgeHost reports whether a host of a nameserver is stale. listed holds the nodes to which its zone leads.
 func (v *Nameservers) judgeHost(n policy.Nameserver, host string, listed []string) (StaleNameserver, bool) {
 	former, ok := v.state.FormerAddresses.Get(host)
-	if !ok || len(v.holders[host]) > 0 || former.Kind == policy.FormerShared || former.Kind == policy.FormerKept {
+	if !ok || len(v.holders[host]) > 0 || former.Kind == policy.FormerKept {
 		return StaleNameserver{}, false
 	}
 
@@ -148,6 +148,9 @@ func (v *Nameservers) judgeHost(n policy.Nameserver, host string, listed []strin
 	switch {
 	case err != nil: // a hostname, which may have followed its node
 		return stale, !present && len(v.Behind(n)) == 0
+	case former.Kind == policy.FormerShared: // anycast, or a floating address that two nodes claimed for a while
+		stale.Severity = policy.SeverityNote
+		return stale, true
 	case former.Kind == policy.FormerRestored:
 		return v.judgeRestored(stale, n, old, listed), true
 	}

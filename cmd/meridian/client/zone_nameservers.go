@@ -132,16 +132,18 @@ func (j *nameserverJob) apply(cmd *cobra.Command, conn *apiClient) error {
 		return err
 	}
 
-	for _, host := range j.outline.Keep {
+	if len(j.Changes) > 0 {
+		result, _, err := decode[api.ChangesResult](readResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
+		if err != nil {
+			return withoutPositions(err)
+		}
+		j.Result = &result
+	}
+
+	for _, host := range j.outline.Keep { // last, because no undo brings the warning back
 		if _, err := readResponse(conn.KeepFormerAddress(cmd.Context(), host, nil)); err != nil {
 			return err
 		}
 	}
-	if len(j.Changes) == 0 {
-		return nil
-	}
-
-	result, _, err := decode[api.ChangesResult](readResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
-	j.Result = &result
-	return withoutPositions(err)
+	return nil
 }
