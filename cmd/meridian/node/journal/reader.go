@@ -42,7 +42,7 @@ func (j *Journal) read() (*policy.State, error) {
 		}
 
 		for k := i; k >= 0; k-- { // replay its log, then later logs while there is no gap
-			if s.Index != bases[k] {
+			if s.Index < bases[k] {
 				break
 			}
 			if s, err = j.readLog(s, bases[k]); err != nil {
