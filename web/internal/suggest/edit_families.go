@@ -57,7 +57,7 @@ func passedOver(s *policy.State, svc *policy.Service) (list []string) {
 
 // keepFamilies keeps a region's new or lost address family from moving the clients of the other family.
 func (ed *editor) keepFamilies() {
-	var separated []string
+	var separated, lone []string
 	for _, id := range ed.affectedServices() {
 		if !ed.next.Services.Has(id) {
 			continue
@@ -65,6 +65,9 @@ func (ed *editor) keepFamilies() {
 
 		old, svc := &ed.State.Services.Ref(id).Spec, ed.service(id)
 		ed.checkLostFamily(old, svc)
+		if _, had := familiesOf(ed.State, old); !had.ipv6 && hasIPv6InOneRegion(ed.next, svc) {
+			lone = append(lone, id)
+		}
 		if svc.Families == "independent" {
 			continue
 		}
@@ -85,9 +88,25 @@ func (ed *editor) keepFamilies() {
 		}
 	}
 
+	if len(lone) > 0 {
+		ed.warn("only one region has IPv6 for %s, so IPv6 clients cannot fail over, and that region cannot be drained; "+
+			"add IPv6 in a second region", brief(lone))
+	}
 	if len(separated) > 0 {
 		ed.note("Sets families: independent on %s, so that regions with both IPv4 and IPv6 take no clients from the others.", brief(separated))
 	}
+}
+
+// hasIPv6InOneRegion reports whether exactly one of a service's several regions can answer IPv6 clients.
+func hasIPv6InOneRegion(s *policy.State, svc *policy.Service) bool {
+	regions, all := familiesOf(s, svc)
+	n := 0
+	for _, f := range regions {
+		if f.ipv6 {
+			n++
+		}
+	}
+	return n == 1 && len(regions) > 1 && !all.alias && !all.flattened
 }
 
 // checkLostFamily objects if a service loses its last address of a family.
