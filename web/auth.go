@@ -30,7 +30,7 @@ var publicRoutes = map[string]bool{
 }
 
 // tokenHint is the advice in the response to a request without a valid token.
-const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; root on any node needs none, and can create one with sudo meridian token create"
+const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERIDIAN_TOKEN for the CLI; root on any node needs none, and can create one with sudo meridian token create (if root has a context with this token, add --addr unix:DATA-DIR/api.sock)"
 
 // authenticate is middleware that identifies the caller by session cookie or bearer token and checks its role. It
 // rejects requests without valid credentials, unless the route is public.

@@ -87,7 +87,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 	case len(review) > 0:
 		fmt.Fprintln(progress, "The servers were not probed, because the change needs a review first.")
 	default:
-		if err := e.probe(ctx, progress, "changed", "the address or the check"); err != nil {
+		if err := e.probe(ctx, progress, "changed", "the address or the check, drain a server that is down anyway"); err != nil {
 			return err
 		}
 	}

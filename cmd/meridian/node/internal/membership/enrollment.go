@@ -41,7 +41,7 @@ type Enrollment struct {
 func ClusterID(dataDir string) (string, error) {
 	dir := datadir.New(dataDir)
 	if dir.ReadID(datadir.RemovedFile) != "" {
-		return "", fmt.Errorf("this node was removed from its cluster; stop it, empty %s, and run meridian join", dataDir)
+		return "", fmt.Errorf("this node was removed from its cluster; stop it, move the content of %s away, and run meridian join", dataDir)
 	}
 
 	id, err := dir.Read(datadir.ClusterIDFile)

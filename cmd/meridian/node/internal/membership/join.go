@@ -109,7 +109,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 		return err
 	}
 	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
-		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but the data on this node's disk belongs to cluster %s; to join the other cluster, empty this node's data directory", addr, reply.ClusterID, was)
+		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but the data on this node's disk belongs to cluster %s; to join the other cluster, empty this node's data directory, after copying any backups out of it", addr, reply.ClusterID, was)
 	}
 	if err := m.Dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
 		return err
