@@ -44,6 +44,8 @@ every zone that lists a node or its former address.`,
 	f.StringSliceVar(&job.outline.Remove, "remove", nil, "drop a nameserver, by its `NAME` or its node's; repeatable")
 	f.StringSliceVar(&job.outline.Keep, "keep", nil, "confirm that a former `ADDRESS` is still right; repeatable")
 	f.BoolVar(&job.DryRun, "dry-run", false, "preview the changes, here and at the parent zones")
+	f.BoolVar(&job.draft, "draft", false, "propose the change as a draft for review, instead of making it")
+	c.MarkFlagsMutuallyExclusive("draft", "keep")
 	addYesFlag(c, &job.yes)
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
@@ -58,6 +60,7 @@ type nameserverJob struct {
 
 	outline api.NameserverOutline
 	yes     bool
+	draft   bool
 	batch   api.Changes
 	plan    api.ConfigResult
 }
@@ -67,11 +70,22 @@ func (j *nameserverJob) run(cmd *cobra.Command, g *globalFlags, conn *apiClient)
 		return err
 	}
 
+	if review := warningsWithCode(message.NeedsReview, j.plan); len(review) > 0 && !j.draft && !j.DryRun {
+		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
+	}
+
 	out := cmd.OutOrStdout()
 	if g.output == "table" {
 		j.printPreview(out)
 	} else if !j.yes && !j.DryRun {
 		j.printPreview(cmd.ErrOrStderr())
+	}
+
+	if j.draft && !j.DryRun && len(j.Changes) > 0 {
+		if g.output == "table" {
+			printProviderSteps(out, j.Steps)
+		}
+		return sendDraft(cmd, g, &dryRunner{}, "", map[string]any{"title": j.batch.Reason, "changes": j.Changes})
 	}
 
 	if !j.DryRun {
