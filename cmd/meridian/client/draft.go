@@ -378,11 +378,12 @@ func draftPublishCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "publish ID", Short: "Publish a draft to all nodes", Example: "  meridian draft publish d17"}
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
-	var keys bool
+	var keys, empty bool
 	return draftActionCommand(g, c, "the objects in the draft (see meridian draft show)",
 		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
 			shown, _, err := decode[api.DraftShown](readResponse(conn.GetDraft(cmd.Context(), id)))
 			keys = err == nil && slices.ContainsFunc(shown.Changes, startsDNSSECSteps) // publishing reports its own errors
+			empty = err == nil && len(shown.Changes) == 0
 			return conn.PublishDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, w api.WriteResult) {
@@ -391,6 +392,10 @@ func draftPublishCommand(g *globalFlags) *cobra.Command {
 			g.printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			if keys {
 				printNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
+				return
+			}
+			if empty { // the revision may be somebody else's
+				printNoUndo(out, "the draft changed neither the configuration nor a zone")
 				return
 			}
 			printUndo(out, "undo", strconv.FormatUint(w.Revision, 10))
