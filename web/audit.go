@@ -52,7 +52,7 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 
 	err = change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		switch {
-		case !wanted(e):
+		case !wanted(e, after):
 		case len(page.Items) == limit:
 			page.Next = page.Items[limit-1].Seq
 			return false
@@ -74,14 +74,17 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 	s.writeJSON(c, http.StatusOK, page)
 }
 
+// An entryFilter selects audit entries. after holds the new values of the edited objects.
+type entryFilter func(e auditlog.Entry, after map[string]json.RawMessage) bool
+
 // auditFilter returns a function that reports whether an entry matches the query parameters.
-func (s *server) auditFilter(p api.ListAuditParams) func(auditlog.Entry) bool {
-	return func(e auditlog.Entry) bool {
+func (s *server) auditFilter(p api.ListAuditParams) entryFilter {
+	return func(e auditlog.Entry, after map[string]json.RawMessage) bool {
 		at := time.Unix(0, e.Clock)
 		request, _, _ := strings.Cut(e.Request, "#")
 		return (p.Before == 0 || e.Seq < p.Before) && (p.Actor == "" || e.Actor == p.Actor || e.Actor == "user/"+p.Actor || s.actorName(e.Actor) == p.Actor) && (p.Kind == "" || e.Kind == p.Kind) &&
 			(p.Request == "" || request == p.Request) && (p.Since.IsZero() || !at.Before(p.Since)) && (p.Until.IsZero() || at.Before(p.Until)) &&
-			(p.Refused == nil || (e.Refused != "") == *p.Refused) && (p.Object == "" || entryAffects(e, p.Object))
+			(p.Refused == nil || (e.Refused != "") == *p.Refused) && (p.Object == "" || entryAffects(e, p.Object) || changesEndpoint(e, after, p.Object))
 	}
 }
 
@@ -97,10 +100,10 @@ func entryAffects(e auditlog.Entry, object string) bool {
 }
 
 // exportAudit writes the matching entries as NDJSON in their stored form, oldest first.
-func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted func(auditlog.Entry) bool) {
+func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted entryFilter) {
 	var lines []auditlog.Line
 	err := change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
-		if wanted(e) {
+		if wanted(e, after) {
 			prev := state.AuditHead.Base
 			if before, ok := state.Audit.Get(auditlog.Key(r.Seq - 1)); ok {
 				prev = before.Hash

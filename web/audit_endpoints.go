@@ -3,8 +3,10 @@ package web
 import (
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
@@ -40,4 +42,23 @@ func poolOfEndpoints(list []json.RawMessage) json.RawMessage {
 	list = slices.DeleteFunc(list, func(v json.RawMessage) bool { return v == nil })
 	pool, _ := json.Marshal(map[string]any{"endpoints": list}) // the values are valid JSON
 	return pool
+}
+
+// changesEndpoint reports whether object is the ID of an endpoint that an entry changed by writing its whole pool.
+func changesEndpoint(e auditlog.Entry, after map[string]json.RawMessage, object string) bool {
+	pool, name, ok := auditlog.Edit{Object: object}.Endpoint()
+	if !ok {
+		return false
+	}
+
+	endpointIn := func(value json.RawMessage) *policy.Endpoint {
+		var p policy.Pool
+		if json.Unmarshal(value, &p) != nil || p.EndpointIndex(name) < 0 {
+			return nil
+		}
+		return &p.Endpoints[p.EndpointIndex(name)]
+	}
+	return slices.ContainsFunc(e.Edits, func(edit auditlog.Edit) bool {
+		return edit.Object == "pool/"+pool && !reflect.DeepEqual(endpointIn(edit.Before), endpointIn(after[edit.Object]))
+	})
 }

@@ -32,6 +32,17 @@ func TestAuditShowsARegistrationAsThePools(t *testing.T) {
 	}
 }
 
+func TestAuditOfOneEndpoint(t *testing.T) {
+	r := newLoadedRig(t)
+	r.register(1)
+	r.call("DELETE", "/pools/web-eu/endpoints/a", "").wantStatus(200)
+
+	got := decode[api.AuditPage](r.call("GET", "/audit?object=endpoint/web-eu/a", "").wantStatus(200)).Items
+	if len(got) != 2 || got[0].Kind != "endpoint.delete" || got[1].Kind != "config.put" {
+		t.Errorf("want its deletion and its creation, got %+v", got)
+	}
+}
+
 func TestAuditSaysWhereItBegins(t *testing.T) {
 	r := newLoadedRig(t)
 	begins := func(query string) time.Time {
