@@ -2827,7 +2827,7 @@ paths:
   /cluster/former-addresses/{host}/keep:
     post:
       operationId: keepFormerAddress
-      tags: [cluster]
+      tags: [zones]
       summary: Confirm that a node's former address is still right
       description: Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
       parameters:
