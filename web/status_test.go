@@ -22,7 +22,9 @@ import (
 
 // newStatusRig returns a loaded rig whose endpoints are all up.
 func newStatusRig(t *testing.T) *rig {
-	r := newLoadedRig(t)
+	r := newRig(t)
+	r.call("PUT", "/zones/example.com", webtest.Zone+"@ NS ns3\nns3 A 192.0.2.3\n", "Content-Type", "text/dns").wantStatus(201)
+	r.call("PUT", "/config", webtest.Document, "Content-Type", "application/yaml").wantStatus(200)
 	r.merge("notifications: [{name: pager, webhook: {url: 'https://pager.example.net/'}}]")
 	r.merge("safetyRules: [{name: keep-names, maxRemoved: 20%}]")
 	for _, check := range []string{"web-eu/a@web", "web-us-east/a@web", "web-us-east/b@web"} {

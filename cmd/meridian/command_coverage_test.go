@@ -26,7 +26,7 @@ func scriptedCommands(t *testing.T) (commands []string) {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(string(a.Comment)) {
-			line = strings.TrimSpace(line)
+			line = strings.TrimPrefix(strings.TrimSpace(line), "exec ")
 			if strings.HasPrefix(line, "meridian ") {
 				commands = append(commands, line)
 			}
