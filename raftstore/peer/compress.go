@@ -66,6 +66,7 @@ func (c *compressedConn) Write(b []byte) (written int, err error) {
 	defer c.writeMu.Unlock()
 
 	for block := range slices.Chunk(b, maxBlock) {
+		//lint:ignore SA1019 S2's successor, MinLZ, has no dictionaries. ALPN lets a later release choose another format.
 		c.encoded = c.sent.Encode(c.encoded, block)
 		c.sent.add(block)
 
