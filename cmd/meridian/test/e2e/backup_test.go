@@ -119,7 +119,7 @@ func enableScheduledBackups(c *harness.Cluster, i int, dir string) {
 	var line string
 	for l := range strings.Lines(harness.DocFiles(c.T)[filepath.Join(harness.Root, "docs", backupPage)]) {
 		if strings.HasPrefix(l, "backup: ") {
-			line = strings.NewReplacer("/var/backups/meridian", filepath.Join(dir, "nightly"), "/etc/meridian/passphrase", filepath.Join(dir, "passphrase")).Replace(l)
+			line = strings.NewReplacer("/var/lib/meridian/backups", filepath.Join(dir, "nightly"), "/var/lib/meridian/backup.passphrase", filepath.Join(dir, "passphrase")).Replace(l)
 		}
 	}
 
