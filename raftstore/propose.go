@@ -205,9 +205,6 @@ func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Out
 
 	select {
 	case <-lt.ready:
-		if o, ok := e.Repeats(s.State()); ok && !s.Held() && inst.fsm.stopped.Load() == nil {
-			return confirmLead(ctx, inst, o)
-		}
 		return s.commit(ctx, inst, lt, e)
 	case <-lt.ctx.Done():
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "this node is no longer the leader")
@@ -216,27 +213,23 @@ func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Out
 	}
 }
 
-// confirmLead returns the outcome of a write that changes nothing, once a majority has confirmed that this node still
-// leads. The state that the outcome is from then had every acknowledged write.
-func confirmLead(ctx context.Context, inst *instance, o policy.Outcome) (policy.Outcome, error) {
-	o, err := await(ctx, inst, func() (policy.Outcome, error) { return o, inst.raft.VerifyLeader().Error() })
-	if err != nil {
-		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "%v", err)
-	}
-	return o, nil
-}
-
-// commit stamps an entry with the State clock, appends it to the log and waits for its outcome.
+// commit stamps an entry with the State clock, appends it to the log and waits for its outcome. A registration that
+// changes nothing is not appended.
 func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e change.Entry) (policy.Outcome, error) {
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "the leader is not accepting changes: %v", stopped)
 	}
 
+	repeated, isRepeat := e.Repeats(s.State())
 	data := e.Stamped(lt.clock())
 	select {
 	case s.proposalSlots <- struct{}{}:
 	case <-ctx.Done():
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "the leader is too busy to accept this change: %d writes are waiting to be committed", maxInFlight)
+	}
+
+	if isRepeat && !s.Held() {
+		return repeated, s.confirmLead(ctx, inst)
 	}
 
 	inst.inFlight.Add(1)
@@ -260,6 +253,19 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 		return policy.Outcome{}, fmt.Errorf("applying the change returned a result of unexpected type %T, which is a bug", future.Response())
 	})
 	return o, classifyRaftError(err)
+}
+
+// confirmLead waits until a majority has confirmed that this node still leads, and frees the caller's proposal slot. A
+// state that was read before the call then had every acknowledged write.
+func (s *Store) confirmLead(ctx context.Context, inst *instance) error {
+	_, err := await(ctx, inst, func() (struct{}, error) {
+		defer func() { <-s.proposalSlots }()
+		return struct{}{}, inst.raft.VerifyLeader().Error()
+	})
+	if err != nil {
+		return apierr.Errorf(apierr.NotLeader, "%v", err)
+	}
+	return nil
 }
 
 // commitDone records that a proposal has finished. After the last one in flight, it requests a barrier to notify the

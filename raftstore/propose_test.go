@@ -3,12 +3,15 @@ package raftstore
 import (
 	"bytes"
 	"fmt"
+	"net/netip"
 	"slices"
 	"sync"
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -189,5 +192,29 @@ func TestEveryRequestTakesEffectOnce(t *testing.T) {
 			t.Errorf("%s and %s claim entry %d", id, other, o.Index)
 		}
 		seen[o.Index] = id
+	}
+}
+
+func TestRepeatedRegistrationSkipsTheLog(t *testing.T) {
+	c := newCluster(t, 2)
+	leader, follower := c.leader().store, c.followers()[0].store
+	write := func(request string, b change.Body) {
+		must(follower.Propose(t.Context(), change.Change{Request: request, Body: b}))
+	}
+
+	for _, m := range leader.State().Members.All {
+		m.Feature = feature.Latest
+		write("upgrade-"+m.ID, change.PutMember{Member: m})
+	}
+	write("raise", change.RaiseFeature{Level: feature.Latest})
+
+	e := policy.Endpoint{Name: "a", Address: netip.MustParseAddr("192.0.2.1")}
+	write("pool", change.PutObject{Config: policy.Config{Pools: []policy.Pool{{Name: "web", Endpoints: []policy.Endpoint{e}}}}})
+
+	for range maxInFlight + 1 { // each must free its slot
+		write("repeat", change.PutEndpoint{Pool: "web", Endpoint: e})
+	}
+	if s := c.leader().store.State(); s.Requests.Has("repeat") || !s.Requests.Has("pool") {
+		t.Error("want only the write that changed the pool to be stored")
 	}
 }
