@@ -13,7 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	// Raft never completes a future that is still queued at its shutdown, so the store abandons that call.
+	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"))
+}
 
 // startNode starts a node with the test token, and returns it with a function that stops it. In the quick suite, it
 // skips the test.
