@@ -167,3 +167,17 @@ func TestNameserversAfterRestore(t *testing.T) {
 		r.run("status", "!nameserver")
 	}
 }
+
+func TestNameserversAreCorrectedByDraft(t *testing.T) {
+	r := newZoneRig(t)
+	r.load("example.com", threeNameservers)
+	r.place(3, "192.0.2.63")
+
+	r.run("zone nameservers --draft", "parent of example.com", "!Error")
+	r.run("get records example.com ns3", "192.0.2.3 ")
+
+	for id := range r.node.State().Drafts.All {
+		r.run("draft publish --yes "+id, "!Error")
+	}
+	r.run("get records example.com ns3", "192.0.2.63")
+}
