@@ -2,6 +2,7 @@ package policy
 
 import (
 	"net/netip"
+	"regexp"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -37,3 +38,8 @@ func (s *State) Nameservers(z *dnszone.Zone, at dnszone.Name) (list []Nameserver
 	}
 	return list
 }
+
+var numberedLabel = regexp.MustCompile(`^ns\d+$`)
+
+// IsNumberedLabel reports whether a label is one of ns1, ns2 and so on, which a new zone gives its nameservers.
+func IsNumberedLabel(label string) bool { return numberedLabel.MatchString(label) }

@@ -2,7 +2,6 @@ package assess
 
 import (
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -126,13 +125,10 @@ func (v *Nameservers) hostsWithGlue(n policy.Nameserver) []string {
 	return slices.Compact(hosts)
 }
 
-// numberedLabel matches the first label of the nameservers that a new zone gets.
-var numberedLabel = regexp.MustCompile(`^ns\d+$`)
-
 // namedLikeNode reports whether a nameserver in the cluster's zones has a node's label, or one that new zones use.
 func (v *Nameservers) namedLikeNode(n policy.Nameserver) bool {
-	_, named := v.nodes[firstLabel(n.Name)]
-	return len(n.Addresses) > 0 && (named || numberedLabel.MatchString(firstLabel(n.Name)))
+	_, named := v.nodes[n.Name.FirstLabel()]
+	return len(n.Addresses) > 0 && (named || policy.IsNumberedLabel(n.Name.FirstLabel()))
 }
 
 // judgeHost reports whether a host of a nameserver is stale. listed holds the nodes to which its zone leads.
@@ -165,14 +161,14 @@ func (v *Nameservers) judgeHost(n policy.Nameserver, host string, listed []strin
 // judgeRestored is judgeHost for an address that may never have been a node's, so only the nameserver's name can tell.
 func (v *Nameservers) judgeRestored(stale StaleNameserver, n policy.Nameserver, old netip.Addr, listed []string) StaleNameserver {
 	stale.Guessed = true
-	label := firstLabel(n.Name)
+	label := n.Name.FirstLabel()
 	m, named := v.nodes[label]
 
 	switch {
 	case named && !slices.Contains(listed, label) && !mayHide(m, old):
 		stale.Node = label
 		stale.To = v.successor(m, old, true)
-	case named || len(listed) > 0 || !numberedLabel.MatchString(label):
+	case named || len(listed) > 0 || !policy.IsNumberedLabel(label):
 		stale.Severity = policy.SeverityNote
 	}
 	return stale
@@ -219,7 +215,7 @@ func (v *Nameservers) findUnlisted(zone dnszone.Name, servers []policy.Nameserve
 			continue
 		}
 		if len(n.Addresses) == 0 {
-			labels = append(labels, firstLabel(n.Name))
+			labels = append(labels, n.Name.FirstLabel())
 		}
 
 		for _, a := range n.Addresses {
@@ -249,11 +245,6 @@ func (v *Nameservers) findUnlisted(zone dnszone.Name, servers []policy.Nameserve
 		o.sole = mentioned[0]
 	}
 	v.unlisted[o] = append(v.unlisted[o], zone)
-}
-
-func firstLabel(n dnszone.Name) string {
-	label, _, _ := strings.Cut(n.String(), ".")
-	return label
 }
 
 // ZonesOnOneNode returns, by node, the zones whose nameservers lead only to that one of several nodes.

@@ -71,7 +71,7 @@ func (v *Nameservers) staleFinding(s StaleNameserver, names []dnszone.Name) Name
 		Next:    "Correct it", Command: nameserversCommand,
 	}
 	if !s.To.IsValid() {
-		label := firstLabel(names[0])
+		label := names[0].FirstLabel()
 		f.Next = fmt.Sprintf("Drop it (--remove %s), confirm the address (--keep %s), or point it at a node that has joined", label, s.Host)
 		f.Command += " --add " + wording.ShellQuote(label) + "=NODE"
 	}

@@ -200,6 +200,12 @@ func (n Name) Labels() int {
 	return k
 }
 
+// FirstLabel returns the name's text up to its first dot.
+func (n Name) FirstLabel() string {
+	label, _, _ := strings.Cut(n.String(), ".")
+	return label
+}
+
 // Parent returns the name without its first label. The root's parent is "".
 func (n Name) Parent() Name {
 	if n == Root || n == "" {

@@ -12,10 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-var (
-	numberedLabel = regexp.MustCompile(`^ns\d+$`)
-	hostname      = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)*$`)
-)
+var hostname = regexp.MustCompile(`^[a-z0-9-]+(\.[a-z0-9-]+)*$`)
 
 // add makes a node a nameserver of the zones, given NODE or NAME=NODE.
 func (p *planner) add(item string) error {
@@ -75,7 +72,7 @@ func (p *planner) nameFor(zone dnszone.Name, m policy.Member, given string) (dns
 	if _, err := netip.ParseAddr(host); err != nil {
 		return parseHostname(host)
 	}
-	if numberedLabel.MatchString(m.Node) {
+	if policy.IsNumberedLabel(m.Node) {
 		return parseHostname(m.Node + "." + domain.String())
 	}
 	return p.freeName(domain, m)
@@ -142,7 +139,7 @@ func (p *planner) point(zone, name dnszone.Name, m policy.Member, named bool) er
 		}
 		if !named {
 			return invalidf("%s is at %s; to move it to node %s at %s, pass --add %s=%[3]s, or give another name",
-				name, have[0], m.Node, to, firstLabel(name))
+				name, have[0], m.Node, to, name.FirstLabel())
 		}
 		if len(old) == 0 {
 			old = slices.DeleteFunc(have, func(a netip.Addr) bool { return a.Is4() != to.Is4() })
@@ -190,9 +187,4 @@ func parseHostname(text string) (dnszone.Name, error) {
 	return name, nil
 }
 
-func firstLabel(n dnszone.Name) string {
-	label, _, _ := strings.Cut(n.String(), ".")
-	return label
-}
-
-func hasLabel(n dnszone.Name, label string) bool { return strings.EqualFold(firstLabel(n), label) }
+func hasLabel(n dnszone.Name, label string) bool { return strings.EqualFold(n.FirstLabel(), label) }

@@ -114,10 +114,7 @@ func parseNameservers(apex dnszone.Name, items []string, p *apierr.Problems) (li
 	return list
 }
 
-var (
-	numberedLabel = regexp.MustCompile(`^ns\d+$`)
-	carrierNAT    = netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
-)
+var carrierNAT = netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
 
 // nameserverLabels returns ns1, ns2 and so on, because a node's label need not be a DNS label, and may be wanted for a
 // service. A node that has such a label keeps it.
@@ -127,7 +124,7 @@ func nameserverLabels(nodes []policy.MemberStatus) (labels []string) {
 	}
 
 	for i := range labels {
-		for n := 1; !numberedLabel.MatchString(labels[i]); n++ {
+		for n := 1; !policy.IsNumberedLabel(labels[i]); n++ {
 			if label := fmt.Sprint("ns", n); !slices.Contains(labels, label) {
 				labels[i] = label
 			}
