@@ -116,7 +116,11 @@ func TestCompressionIsNegotiated(t *testing.T) {
 			t.Errorf("%s: compressed is %v", name, compressed)
 		}
 
-		conn := withCompression(raw)
+		var conn net.Conn = raw
+		if name == "a node" {
+			conn = newCompressedConn(raw)
+		}
+
 		must(io.WriteString(conn, "POST /call/echo HTTP/1.1\r\nHost: n1\r\n\r\n"))
 		if res, err := http.ReadResponse(bufio.NewReader(conn), nil); err != nil || res.StatusCode != http.StatusOK {
 			t.Errorf("%s: got %v, %v", name, res, err)
