@@ -2,6 +2,7 @@ package acme
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -29,6 +30,9 @@ const (
 	requestTimeout   = 30 * time.Second
 	maxProblemLength = 2000 // characters
 )
+
+var errFailedElsewhere = errors.New("the last order failed to obtain a TLS certificate from the ACME certificate authority; " +
+	"the cause is in the log of the node that placed the order, so search each node's log for the certificate error")
 
 // Node holds the functions and values that a Manager needs from its node.
 type Node struct {
@@ -123,10 +127,16 @@ func (m *Manager) Problem() error {
 	stored, _ := m.node.State().Certificates.Get(m.want.ID)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if m.problem == nil && stored.Failures > 0 {
-		return errors.New("the last order failed to obtain a TLS certificate from the ACME certificate authority; the cause is in the log of the node that placed the order, so search each node's log for the certificate error")
+
+	if stored.Failures == 0 {
+		return m.problem
 	}
-	return m.problem
+
+	err := cmp.Or(m.problem, errFailedElsewhere)
+	if next := time.Unix(0, stored.Until); stored.Holder == "" && next.After(time.Now()) {
+		return fmt.Errorf("%w; the next attempt is after %s", err, next.UTC().Format(time.RFC3339))
+	}
+	return err
 }
 
 // LoadCertificate starts using the certificate stored in s, if it differs from the one in use.

@@ -75,5 +75,10 @@ func TestOrdersWaitForRetryAfter(t *testing.T) {
 		if shared := stored.Until == start.Add(time.Hour).UnixNano(); shared != (c.level >= feature.Backoff) {
 			t.Errorf("%+v: the other nodes wait for %v", c, time.Duration(stored.Until-start.UnixNano()))
 		}
+
+		next := start.Add(time.Hour).UTC().Format(time.RFC3339)
+		if problem := fmt.Sprint(m.Problem()); c.level >= feature.Backoff && !strings.HasSuffix(problem, next) {
+			t.Errorf("%+v: %q does not give the time of the next attempt", c, problem)
+		}
 	}
 }
