@@ -188,5 +188,10 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 	if !p.Since.IsZero() && p.Control == "" {
 		fmt.Fprintf(w, "Since %s. ", p.Since.UTC().Format("Jan 2 15:04:05Z"))
 	}
-	fmt.Fprintf(w, "See %s%s\n", base, p.Manual)
+
+	if base == "" { // a Unix socket has no URL for a browser
+		fmt.Fprintf(w, "See %s in the web UI\n", p.Manual)
+	} else {
+		fmt.Fprintf(w, "See %s%s\n", base, p.Manual)
+	}
 }
