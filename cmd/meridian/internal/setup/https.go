@@ -9,9 +9,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 )
@@ -104,19 +106,42 @@ func (m *machine) checkCertificate() error {
 	}
 
 	for _, file := range []string{h.TLS.Cert, h.TLS.Key, h.ACME.CA} {
-		if file != "" && m.systemd && !unitMayRead(file) {
-			return fmt.Errorf("the systemd unit cannot read %s; put it in /etc/meridian, readable by the group meridian", file)
+		if file == "" || !m.systemd {
+			continue
+		}
+		if err := checkUnitAccess(file); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
-// unitMayRead reports whether the systemd unit can read a file. If in doubt, as with a dynamic user, it reports true.
-func unitMayRead(file string) bool {
-	readable := func(path string) bool {
-		return exec.Command("runuser", "-u", "meridian", "--", "test", "-r", path).Run() == nil
+// checkUnitAccess returns an error if the systemd unit cannot read a file. If in doubt, as with a dynamic user, it
+// returns nil.
+func checkUnitAccess(file string) error {
+	target, err := filepath.EvalSymlinks(file)
+	if err != nil {
+		return err
 	}
-	return !hiddenFromUnit.MatchString(file) && (readable(file) || !readable("/"))
+
+	const copyIt = "copy it to /etc/meridian, readable by the group meridian, now and after each renewal"
+	for _, path := range []string{file, target} {
+		if dir := hiddenFromUnit.FindString(path); dir != "" {
+			return fmt.Errorf("the systemd unit cannot read %s, because %s is hidden from it; %s", path, dir, copyIt)
+		}
+	}
+
+	permits := func(access, path string) bool {
+		return exec.Command("runuser", "-u", "meridian", "--", "test", access, path).Run() == nil
+	}
+	switch {
+	case permits("-r", file) || !permits("-r", "/"):
+		return nil
+	case permits("-e", file):
+		return fmt.Errorf("the systemd unit cannot read %s; run sudo chgrp meridian %[2]s && sudo chmod g+r %[2]s",
+			file, client.ShellQuote(target))
+	}
+	return fmt.Errorf("the systemd unit cannot enter a directory on the way to %s; %s", file, copyIt)
 }
 
 // describeHTTPS says where other machines reach the API, if they do.
@@ -128,7 +153,8 @@ func (m *machine) describeHTTPS() {
 
 	addr := net.JoinHostPort(m.settings.reachedAt().String(), strconv.Itoa(int(h.Port)))
 	m.say("The web UI and API are served over HTTPS at %s. Open that port to those who need them.", addr)
-	if len(h.ACME.Names) > 0 {
+	if len(h.ACME.Names) > 0 && (m.old == nil || !slices.Equal(h.ACME.Names, httpsOf(m.old).ACME.Names)) {
 		m.say("The certificate is self-signed until the cluster serves a delegated zone with %s.", strings.Join(h.ACME.Names, " and "))
+		m.say("Failed orders are retried less and less often; meridian cluster status shows the next attempt.")
 	}
 }
