@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -68,7 +69,7 @@ addresses in each node's cluster.join and start them. Nothing is lost.`,
 				return err
 			}
 
-			fmt.Fprintf(out, "Recovered. Start the node now: meridian serve --config %s\n", file)
+			fmt.Fprintf(out, "Recovered. Start the node now: %s\n", setup.StartCommand(cmd.Context(), file))
 			return nil
 		},
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
@@ -75,6 +76,8 @@ binary and configuration file, and takes over once it is serving.`,
 				return err
 			}
 
+			warnOfOwner(log, cfg.DataDir)
+
 			resolver.Install()
 			memory := availableMemory(os.DirFS("/"))
 			heapCtx, stopHeap := context.WithCancel(cmd.Context())
@@ -118,6 +121,18 @@ binary and configuration file, and takes over once it is serving.`,
 	c.Flags().StringVarP(&file, "config", "c", "/etc/meridian/node.yaml", "the node's configuration file")
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	return c
+}
+
+// warnOfOwner warns if root runs a node on another user's data. That is no error, because it is usual in a container.
+func warnOfOwner(log *slog.Logger, dir string) {
+	var stat syscall.Stat_t
+	if os.Geteuid() != 0 || syscall.Stat(dir, &stat) != nil || stat.Uid == 0 {
+		return
+	}
+
+	log.Warn("this node runs as root, so the owner of its data directory cannot use the files that it writes; "+
+		"repair them before systemd starts the node as that user",
+		"repair", fmt.Sprintf("chown -R %d:%d %s", stat.Uid, stat.Gid, client.ShellQuote(dir+"/")))
 }
 
 // uiAddress returns the URL at which a browser on this machine reaches the web UI.

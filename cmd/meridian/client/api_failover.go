@@ -240,7 +240,7 @@ func unreachableError(base *url.URL, err error) error {
 
 	switch {
 	case errors.Is(err, syscall.ECONNREFUSED), errors.Is(err, syscall.ENOENT):
-		return fmt.Errorf("nothing is listening at %s: start a node (meridian serve or meridian demo), or set --addr or MERIDIAN_ADDR", base)
+		return fmt.Errorf("nothing is listening at %s: start a node (systemctl start meridian, meridian serve or meridian demo), or set --addr or MERIDIAN_ADDR", base)
 	case errors.Is(err, context.Canceled):
 		return err
 	}

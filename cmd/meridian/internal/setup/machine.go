@@ -75,7 +75,7 @@ func (m *machine) inspect() error {
 		m.say("warning: remove bootstrap: true from %s, because it could create a second cluster if the disk is lost.", m.file)
 	}
 
-	m.systemd = m.file == defaultConfigFile && hasUnit(m.cmd.Context())
+	m.systemd = hasUnit(m.cmd.Context(), m.file)
 	return m.unlessHidden(err)
 }
 

@@ -8,6 +8,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"time"
 
@@ -23,10 +24,24 @@ const (
 	quietWait    = 10 * time.Second // before saying what the command is waiting for
 )
 
-// hasUnit reports whether systemd runs, has Meridian's unit and takes this user's orders.
-func hasUnit(ctx context.Context) bool {
+// hasUnit reports whether systemd runs, has a unit for the node with a configuration file, and takes this user's orders.
+func hasUnit(ctx context.Context, file string) bool {
+	path, _ := filepath.Abs(file)
 	_, err := os.Stat("/run/systemd/system")
-	return err == nil && os.Geteuid() == 0 && systemctl(ctx, "cat") == nil
+	return path == defaultConfigFile && err == nil && os.Geteuid() == 0 && systemctl(ctx, "cat") == nil
+}
+
+// StartCommand returns the shell command that starts the node with a configuration file.
+func StartCommand(ctx context.Context, file string) string {
+	command := "meridian serve --config " + client.ShellQuote(file)
+	if hasUnit(ctx, file) {
+		command = "systemctl start meridian"
+	}
+
+	if sudoUser() != "" {
+		return "sudo " + command
+	}
+	return command
 }
 
 // systemctl runs a command of systemctl on Meridian's unit.
@@ -41,10 +56,7 @@ func systemctl(ctx context.Context, args ...string) error {
 // start starts the node and waits until it is ready, or prints how to start it. It reports whether the node runs with
 // its present settings. nodes is the size of a new node's cluster.
 func (m *machine) start(nodes int) (running bool, err error) {
-	serve := "meridian serve --config " + client.ShellQuote(m.file)
-	if sudoUser() != "" {
-		serve = "sudo " + serve
-	}
+	serve := StartCommand(m.cmd.Context(), m.file)
 
 	switch {
 	case m.systemd:
@@ -113,6 +125,10 @@ func (m *machine) awaitReady() error {
 		}
 	}
 
+	if m.cfg.HTTPS() && !accepts(m.cfg.API.Listen) {
+		m.say("warning: HTTPS is not served at %s. To see why, run sudo meridian cluster check.", m.cfg.API.Listen)
+	}
+
 	m.say("%s is ready. The cluster has %s", m.cfg.Node, describeTolerance(nodes, status.Spare.Voters))
 	return nil
 }
@@ -120,7 +136,8 @@ func (m *machine) awaitReady() error {
 // checkVoting returns an error unless the cluster has a leader, and every node that can be reached is a voter.
 func checkVoting(status policy.ClusterStatus) error {
 	if status.Leader == "" {
-		return errors.New("the cluster has no leader; most nodes must run and reach each other's cluster ports")
+		return errors.New("the cluster has no leader; most nodes must run and reach each other's cluster ports " +
+			"(if they are lost for good, see meridian recover --help)")
 	}
 
 	listed := false

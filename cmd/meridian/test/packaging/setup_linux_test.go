@@ -1,6 +1,7 @@
 package packaging
 
 import (
+	"os"
 	"strings"
 	"testing"
 
@@ -61,8 +62,35 @@ func initAndJoin(t *testing.T, base, packages string) {
 	ns1.expect("before="+mainProcess+"; meridian init --region us-east; test $before = "+mainProcess, "1 may fail")
 	ns2.expect("before="+mainProcess+"; meridian join --allow 10.0.0.0/8 --yes; test $before != "+mainProcess, "1 may fail")
 
+	serveHTTPS(ns3, "203.0.113.53")
+
 	ns1.expect("systemctl stop meridian; rm -r /var/lib/meridian/*; systemctl start meridian", "")
 	ns1.expect("! meridian init --yes", "no second one was created")
 	ns1.expect(join+" --peer 198.51.100.53", "3 nodes, and 1 may fail")
 	ns1.expect(asAlice("meridian get config -o yaml"), "keep-names")
+
+	for _, d := range []*debian{ns1, ns2, ns3} {
+		d.expect("systemctl stop meridian", "")
+	}
+	ns1.expect(asAlice("sudo meridian recover --yes"), "sudo systemctl start meridian")
+	ns1.expect("systemctl start meridian; "+awaitReady+"! meridian serve", "chown -R")
+}
+
+// serveHTTPS gives a node a key that its unit cannot read, and follows the advice of the refusal.
+func serveHTTPS(d *debian, address string) {
+	c := &harness.Cluster{T: d.t, Dir: d.t.TempDir()}
+	cert, key := c.WriteSelfSignedCert(address)
+	for name, file := range map[string]string{"cert.pem": cert, "key.pem": key} {
+		data, err := os.ReadFile(file)
+		c.Must(err)
+		d.expect("echo '"+string(data)+"' >/etc/meridian/"+name, "")
+	}
+
+	const cd, join = "cd /etc/meridian; ", "meridian join --yes --https-cert cert.pem --https-key "
+	d.expect(cd+"cp key.pem /home; ln -s /home/key.pem link.pem; ! "+join+"link.pem", "/home/ is hidden")
+	d.expect(cd+"mkdir -m 700 live; cp key.pem live; ! "+join+"live/key.pem", "cannot enter a directory")
+	d.expect(cd+"chmod 600 key.pem; "+join+"key.pem 2>&1 | grep -o 'sudo chgrp.*' >advice; sh advice", "")
+	d.expect(cd+join+"key.pem 2>log; test -z \"$(grep 'not served' log)\"; curl -fs --cacert cert.pem https://"+address, "/assets/")
+
+	d.expect(cd+"chmod 600 key.pem; systemctl restart meridian; meridian join", "HTTPS is not served")
 }
