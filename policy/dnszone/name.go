@@ -200,10 +200,12 @@ func (n Name) Labels() int {
 	return k
 }
 
-// FirstLabel returns the name's text up to its first dot.
+// FirstLabel returns the name's first label as text, or "" for the root.
 func (n Name) FirstLabel() string {
-	label, _, _ := strings.Cut(n.String(), ".")
-	return label
+	if n == Root || n == "" {
+		return ""
+	}
+	return (n[:1+int(n[0])] + Root).String()
 }
 
 // Parent returns the name without its first label. The root's parent is "".

@@ -233,3 +233,11 @@ func FuzzParseName(f *testing.F) {
 		}
 	})
 }
+
+func TestFirstLabel(t *testing.T) {
+	for name, want := range map[string]string{"ns1.example.com": "ns1", `a\.b.example.com`: `a\.b`, "com": "com", ".": ""} {
+		if got := MustName(name).FirstLabel(); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
