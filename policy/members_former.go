@@ -58,3 +58,9 @@ func (m Member) DNSHosts() (hosts []string) {
 	}
 	return hosts
 }
+
+// carrierNAT is the shared address space of RFC 6598, which some VPNs and clouds use too.
+var carrierNAT = netip.MustParsePrefix("100.64.0.0/10")
+
+// IsPrivateAddress is like [netip.Addr.IsPrivate], but includes the range of carrier-grade NAT.
+func IsPrivateAddress(a netip.Addr) bool { return a.IsPrivate() || carrierNAT.Contains(a) }

@@ -184,17 +184,17 @@ func (v *Nameservers) successor(m policy.Member, old netip.Addr, wasAdvertised b
 		case err != nil || a.Is4() != old.Is4() || a.IsGlobalUnicast() != old.IsGlobalUnicast():
 		case host == policy.HostOf(m.DNSAddress):
 			main = a
-		case a.IsPrivate() == old.IsPrivate() && len(v.holders[host]) == 1:
+		case policy.IsPrivateAddress(a) == policy.IsPrivateAddress(old) && len(v.holders[host]) == 1:
 			others = append(others, a)
 		}
 	}
 
 	switch {
-	case wasAdvertised && main.IsValid() && main.IsPrivate() == old.IsPrivate():
+	case wasAdvertised && main.IsValid() && policy.IsPrivateAddress(main) == policy.IsPrivateAddress(old):
 		return main
 	case len(others) == 1:
 		return others[0]
-	case wasAdvertised && !main.IsPrivate():
+	case wasAdvertised && !policy.IsPrivateAddress(main):
 		return main
 	}
 	return netip.Addr{}
@@ -203,7 +203,7 @@ func (v *Nameservers) successor(m policy.Member, old netip.Addr, wasAdvertised b
 // mayHide reports whether an address may lead to a node that does not declare it, through its hostname or NAT.
 func mayHide(m policy.Member, a netip.Addr) bool {
 	own, err := netip.ParseAddrPort(m.DNSAddress)
-	return err != nil || (own.Addr().IsPrivate() && !a.IsPrivate())
+	return err != nil || (policy.IsPrivateAddress(own.Addr()) && !policy.IsPrivateAddress(a))
 }
 
 // findUnlisted records the nodes to which none of a zone's nameservers can lead, apart from those mentioned.

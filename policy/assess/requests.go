@@ -6,6 +6,8 @@ import (
 	"net/netip"
 	"slices"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // The evidence that an endpoint fails most of its requests.
@@ -66,12 +68,9 @@ func (r *RequestCounter) Record(client netip.Prefix, count, errors int64) {
 	}
 }
 
-// sharedAddresses is the range of RFC 6598, which some clouds use for their load balancers.
-var sharedAddresses = netip.MustParsePrefix("100.64.0.0/10")
-
 // mayBeProxy reports whether the first address of a client network is unknown, private or that of localhost.
 func mayBeProxy(network netip.Addr) bool {
-	return network.IsUnspecified() || network.IsPrivate() || sharedAddresses.Contains(network) || network == netip.AddrFrom4([4]byte{127})
+	return network.IsUnspecified() || policy.IsPrivateAddress(network) || network == netip.AddrFrom4([4]byte{127})
 }
 
 // Add adds the requests of another log or period.

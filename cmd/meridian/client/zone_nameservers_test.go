@@ -181,3 +181,14 @@ func TestNameserversAreCorrectedByDraft(t *testing.T) {
 	}
 	r.run("get records example.com ns3", "192.0.2.63")
 }
+
+func TestPublicNameserverGetsNoPrivateAddress(t *testing.T) {
+	for _, private := range []string{"10.0.0.3", "100.64.0.3"} {
+		r := newZoneRig(t)
+		r.load("example.com", threeNameservers)
+		r.place(3, private)
+
+		r.run("zone nameservers --yes", "No changes", "a former address of node ns3")
+		r.run("zone nameservers --add ns3=ns3 --dry-run", "public resolvers cannot query")
+	}
+}

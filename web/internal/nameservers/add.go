@@ -151,7 +151,7 @@ func (p *planner) point(zone, name dnszone.Name, m policy.Member, named bool) er
 	}
 	p.setAddress(home.Name, name, to, true)
 
-	if !to.IsGlobalUnicast() || to.IsPrivate() || !strings.HasSuffix(m.DNSAddress, ":53") {
+	if !to.IsGlobalUnicast() || policy.IsPrivateAddress(to) || !strings.HasSuffix(m.DNSAddress, ":53") {
 		p.warnf("public resolvers cannot query node %s at %s; unless the zone is internal, set its dns.advertise first", m.Node, m.DNSAddress)
 	}
 	return nil

@@ -114,8 +114,6 @@ func parseNameservers(apex dnszone.Name, items []string, p *apierr.Problems) (li
 	return list
 }
 
-var carrierNAT = netip.MustParsePrefix("100.64.0.0/10") // RFC 6598
-
 // nameserverLabels returns ns1, ns2 and so on, because a node's label need not be a DNS label, and may be wanted for a
 // service. A node that has such a label keeps it.
 func nameserverLabels(nodes []policy.MemberStatus) (labels []string) {
@@ -148,7 +146,7 @@ func nodeNameservers(apex dnszone.Name, members []policy.MemberStatus, p *apierr
 		public := false
 		if a, ok := parseAddress(host); ok {
 			items = append(items, labels[i]+"="+host)
-			public = a.IsGlobalUnicast() && !a.IsPrivate() && !carrierNAT.Contains(a)
+			public = a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
 		} else if name, ok := parseHostname(host); ok && !name.Under(apex) {
 			items = append(items, name.FQDN())
 			public = isPublic(name)

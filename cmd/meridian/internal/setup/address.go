@@ -11,6 +11,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // candidate is an address of this machine.
@@ -25,12 +27,9 @@ func (c candidate) String() string { return fmt.Sprintf("%s (%s)", c.addr, c.dev
 // virtual machines.
 var internalDevice = regexp.MustCompile(`^(lo\d*$|anycast|docker|br-[0-9a-f]{12}$|podman|virbr|lx[cd]br|cni|flannel|kube-)`)
 
-// carrierNAT is the shared address space of RFC 6598, which some VPNs use too.
-var carrierNAT = netip.MustParsePrefix("100.64.0.0/10")
-
 // isPublic reports whether the Internet may be able to reach an address.
 func isPublic(a netip.Addr) bool {
-	return a.IsGlobalUnicast() && !a.IsPrivate() && !carrierNAT.Contains(a)
+	return a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
 }
 
 // localAddresses returns the addresses of the interfaces that are up.
