@@ -137,6 +137,8 @@ func checkUnitAccess(file string) error {
 	switch {
 	case permits("-r", file) || !permits("-r", "/"):
 		return nil
+	case permits("-e", file) && filepath.Dir(target) != filepath.Dir(defaultConfigFile): // other services may need its group
+		return fmt.Errorf("the systemd unit cannot read %s; %s", file, copyIt)
 	case permits("-e", file):
 		return fmt.Errorf("the systemd unit cannot read %s; run sudo chgrp meridian %[2]s && sudo chmod g+r %[2]s",
 			file, client.ShellQuote(target))

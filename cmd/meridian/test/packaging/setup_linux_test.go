@@ -89,6 +89,7 @@ func serveHTTPS(d *debian, address string) {
 	const cd, join = "cd /etc/meridian; ", "meridian join --yes --https-cert cert.pem --https-key "
 	d.expect(cd+"cp key.pem /home; ln -s /home/key.pem link.pem; ! "+join+"link.pem", "/home/ is hidden")
 	d.expect(cd+"mkdir -m 700 live; cp key.pem live; ! "+join+"live/key.pem", "cannot enter a directory")
+	d.expect(cd+"install -m 600 key.pem /etc/shared.pem; ! "+join+"/etc/shared.pem", "copy it")
 	d.expect(cd+"chmod 600 key.pem; "+join+"key.pem 2>&1 | grep -o 'sudo chgrp.*' >advice; sh advice", "")
 	d.expect(cd+join+"key.pem 2>log; test -z \"$(grep 'not served' log)\"; curl -fs --cacert cert.pem https://"+address, "/assets/")
 
