@@ -123,7 +123,7 @@ binary and configuration file, and takes over once it is serving.`,
 	return c
 }
 
-// warnOfOwner warns if root runs a node on another user's data. That is no error, because it is usual in a container.
+// warnOfOwner warns if root runs a node on another user's data. That is common in containers, so it is allowed.
 func warnOfOwner(log *slog.Logger, dir string) {
 	var stat syscall.Stat_t
 	if os.Geteuid() != 0 || syscall.Stat(dir, &stat) != nil || stat.Uid == 0 {

@@ -108,7 +108,7 @@ func TestNameserversAreAddedAndRemovedByName(t *testing.T) {
 	r.run("status", "node ns1, which is not in the cluster", "leave out node ns4", "!example.org")
 	r.run("zone nameservers", "No changes", "--remove ns1", "--add ns4")
 	r.run("zone nameservers --add ns9", "there is no node")
-	r.run("zone nameservers --add www=ns4", "is no nameserver")
+	r.run("zone nameservers --add www=ns4", "is not a nameserver")
 	r.run("zone nameservers --remove ns1,ns2,ns3", "last nameserver of example.net")
 	r.run("zone nameservers --add ns1=ns4 --dry-run", "ns1.example.com. 300 A 192.0.2.4", "! NS ", "!warning")
 

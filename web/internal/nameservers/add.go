@@ -135,7 +135,7 @@ func (p *planner) point(zone, name dnszone.Name, m policy.Member, named bool) er
 	old := slices.DeleteFunc(slices.Clone(have), func(a netip.Addr) bool { return !p.isStale(zone, a) })
 	if len(have) > 0 && !slices.Contains(have, to) {
 		if !lists(p.before, zone, name) {
-			return invalidf("%s has other addresses and is no nameserver of %s; choose another name with --add NAME=%s", name, zone, m.Node)
+			return invalidf("%s has other addresses and is not a nameserver of %s; choose another name with --add NAME=%s", name, zone, m.Node)
 		}
 		if !named {
 			return invalidf("%s is at %s; to move it to node %s at %s, pass --add %s=%[3]s, or give another name",

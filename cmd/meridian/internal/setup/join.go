@@ -110,7 +110,7 @@ func runJoin(m *machine) error {
 		m.say("Commands need no token here, as in: %s", m.asAdmin("status"))
 		m.say("If the cluster has zones, correct their nameservers, and then your DNS provider's records:")
 		m.say("  %s    # if this node replaces one at another address", m.asAdmin("zone nameservers"))
-		m.say("  %s    # if it is a further one", m.asAdmin("zone nameservers --add "+m.cfg.Node))
+		m.say("  %s    # if it is an additional node", m.asAdmin("zone nameservers --add "+m.cfg.Node))
 	}
 	return nil
 }

@@ -24,14 +24,14 @@ const (
 	quietWait    = 10 * time.Second // before saying what the command is waiting for
 )
 
-// hasUnit reports whether systemd runs, has a unit for the node with a configuration file, and takes this user's orders.
+// hasUnit reports whether a systemd unit runs the node that file configures, and this user can control it.
 func hasUnit(ctx context.Context, file string) bool {
 	path, _ := filepath.Abs(file)
 	_, err := os.Stat("/run/systemd/system")
 	return path == defaultConfigFile && err == nil && os.Geteuid() == 0 && systemctl(ctx, "cat") == nil
 }
 
-// StartCommand returns the shell command that starts the node with a configuration file.
+// StartCommand returns the shell command that starts the node that file configures.
 func StartCommand(ctx context.Context, file string) string {
 	command := "meridian serve --config " + client.ShellQuote(file)
 	if hasUnit(ctx, file) {

@@ -59,7 +59,7 @@ func AddNameservers(s *policy.State, a *policy.Alarms) {
 		alarm := policy.Alarm{Code: string(f.Code), Severity: f.Severity, Text: f.String()}
 		count[f.Severity]++
 		if count[f.Severity] > maxFindings {
-			alarm.Text = "there is more about nameservers; see meridian zone nameservers --dry-run"
+			alarm.Text = "more nameservers need attention; see meridian zone nameservers --dry-run"
 		}
 		if count[f.Severity] <= maxFindings+1 {
 			a.Raise(alarm)
