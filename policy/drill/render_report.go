@@ -104,6 +104,21 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	return list
 }
 
+// uncheckedRows returns the row of a report's summary that says what the drill did not check, if it has one.
+func uncheckedRows(v *policy.EvacuationReport) [][2]string {
+	var texts []string
+	for _, c := range v.Checks {
+		if c.Name == CheckUnmonitored || c.Name == CheckUnreported || c.Name == CheckUnseen {
+			texts = append(texts, c.Text)
+		}
+	}
+
+	if texts == nil {
+		return nil
+	}
+	return [][2]string{{"Not checked", strings.Join(texts, "; ")}}
+}
+
 // unconfirmedText explains why a report is incomplete.
 func unconfirmedText(v *policy.EvacuationReport) string {
 	var unreachable, behind, parts []string

@@ -315,6 +315,26 @@ func RejectStep(s *policy.State, r policy.Drill, now int64, step int, problem me
 	return v
 }
 
+// RecordFindings returns the transition that stores checks which the leader made during a run, in place of those with the
+// same names. The first that failed ends the run.
+func RecordFindings(s *policy.State, r policy.Drill, now int64, checks []policy.DrillCheck) Transition {
+	rn := newRunner(s, r, now)
+	for _, c := range checks {
+		c.Text = truncate(c.Text)
+		others := slices.DeleteFunc(slices.Clone(rn.Run.Checks), func(old policy.DrillCheck) bool { return old.Name == c.Name })
+		rn.Run.Checks = append(others, c)
+
+		if failed(c) && !rn.Run.Ended() {
+			rn.end(c.Name, message.Coded(c.Name, "%s", c.Text))
+		}
+	}
+
+	m, _ := rn.result()
+	return m
+}
+
+func failed(c policy.DrillCheck) bool { return c.Result == policy.CheckFail }
+
 // SkipWithMessage returns a scheduled run, ended with the reason why it does not start.
 func SkipWithMessage(s *policy.State, r policy.Drill, now int64, code string, problem message.Text) policy.Drill {
 	m := newRunner(s, r, now)
