@@ -2,6 +2,7 @@ package zonefile
 
 import (
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // ParseRR parses one record in presentation form, such as "www 300 IN A 192.0.2.1". Relative names are completed with
@@ -62,3 +63,8 @@ func PlainValues(typ string, texts []string) { NormalizeValues(typ, texts) }
 
 // Deprecated: Use [MaxSafeResponse].
 const SafeAnswer = MaxSafeResponse
+
+// IsSignatureWarning reports whether text contains a SignatureWarning.
+//
+// Deprecated: Compare with SignatureWarning.
+func IsSignatureWarning(text string) bool { return message.LegacyCode(text) == message.SignedImport }
