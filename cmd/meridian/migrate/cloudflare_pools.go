@@ -228,7 +228,7 @@ func (c *cloudflareImporter) httpCheck(from *cfMonitor, o cfOrigin) *monitor.HTT
 			case strings.EqualFold(name, "Host"):
 				web.Host = cmp.Or(value, web.Host)
 			case credentialHeader.MatchString(name):
-				c.noteSkipped(from.at, `monitor %s: the header %s may be a credential, so it was not copied; if probes need it, add it to the imported monitor's "authorization" or "requestHeaders" field`, from.ID, name)
+				c.noteSkipped(from.at, `monitor %s: the header %s may be a credential, so it was not copied; if probes need it, put it in a secret and refer to it in the monitor's "authorization" or "secretHeaders" field`, from.ID, name)
 			case strings.EqualFold(name, "User-Agent"):
 				c.note(from.at, "monitor %s: the custom User-Agent header is not imported, because Meridian's probes send their own User-Agent", from.ID)
 			default:
