@@ -59,6 +59,12 @@ func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
 		if !strings.Contains(rules, link) || !strings.Contains(runbook, "\n### `"+m[1]+"`\n") {
 			t.Errorf("%s needs a runbook_url that leads to its heading in docs/alerts.md", m[1])
 		}
+
+		_, rule, _ := strings.Cut(rules, m[0]+"\n")
+		rule, _, _ = strings.Cut(rule, "- alert:")
+		if strings.Contains(rule, "severity: critical") != strings.Contains(runbook, m[1]+"`\n\n**Critical.**") {
+			t.Errorf("docs/alerts.md gives %s the wrong severity", m[1])
+		}
 	}
 }
 
