@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"slices"
@@ -9,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/internal/auditscan"
 )
 
 // poolWrites holds the newest writes to a pool. Servers may register many times after the edit that broke it.
@@ -35,7 +35,7 @@ func (x *Suspects) revisionsOf(o *policy.Object[policy.Pool], endpoint string) [
 	numbers = append(numbers, x.revisionOf(writes.whole))
 	for _, e := range o.Spec.Endpoints {
 		record, ok := writes.endpoints[e.Name]
-		if ok && (e.Name == endpoint || (endpoint == "" && bytes.Contains(record.Entry, []byte(`"before":`)))) {
+		if ok && (e.Name == endpoint || (endpoint == "" && auditscan.Replaces(record))) {
 			numbers = append(numbers, x.revisionOf(record))
 		}
 	}
@@ -44,7 +44,7 @@ func (x *Suspects) revisionsOf(o *policy.Object[policy.Pool], endpoint string) [
 
 // revisionOf returns the revision that a record created, or 0, and spares find the search for it.
 func (x *Suspects) revisionOf(record auditlog.Record) uint64 {
-	e := withoutEdits(record)
+	e := auditscan.WithoutEdits(record)
 	if x.revisions[e.Revision] == nil {
 		x.revisions[e.Revision] = &revision{Entry: e}
 	}
@@ -56,7 +56,7 @@ func (x *Suspects) writesOf(pool string) *poolWrites {
 	r := x.find(x.state.Pools.Ref(pool).Rev)
 	if r.writesEndpoints == nil {
 		record, _ := x.state.Audit.Get(auditlog.Key(r.Seq))
-		r.writesEndpoints = new(bytes.Contains(record.Entry, []byte(editStart+"endpoint/")))
+		r.writesEndpoints = new(auditscan.Count(record, "endpoint/") > 0)
 	}
 	if !*r.writesEndpoints {
 		return nil
@@ -73,9 +73,8 @@ func findPoolWrites(s *policy.State) map[string]*poolWrites {
 	found := map[string]*poolWrites{}
 	whole := map[string]auditlog.Record{}
 	for _, record := range s.Audit.All {
-		for text := range bytes.SplitSeq(record.Entry, []byte(editStart)) {
-			object, _, _ := bytes.Cut(text, []byte(`"`))
-			edit := auditlog.Edit{Object: string(object)}
+		for object := range auditscan.Objects(record) {
+			edit := auditlog.Edit{Object: object}
 			if pool, ok := strings.CutPrefix(edit.Object, "pool/"); ok {
 				whole[pool] = record
 				delete(found, pool)
@@ -126,7 +125,7 @@ func (x *Suspects) poolWithout(pool *policy.Pool, number uint64, before map[stri
 		}
 
 		written = true
-		r.routine = bytes.Count(record.Entry, []byte(editStart)) == 1
+		r.routine = auditscan.Count(record, "") == 1
 		value := before[policy.EndpointID(pool.Name, name)]
 		if i := pool.EndpointIndex(name); value == nil && i >= 0 && pool.Endpoints[i].RemoveAfter != 0 {
 			continue // a registration that ends by itself needs no undo

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/internal/auditscan"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -58,7 +59,7 @@ func (q search) edits(number uint64) map[string]json.RawMessage {
 
 	if r.before == nil {
 		record, _ := q.state.Audit.Get(auditlog.Key(r.Seq))
-		r.before = earlierValues(record)
+		r.before = auditscan.EarlierValues(record)
 	}
 	return r.before
 }

@@ -1,0 +1,46 @@
+package auditscan
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+)
+
+// reason imitates the JSON that the package searches for.
+const reason = `,"edits":[{"object":"endpoint/x/y","before":1}]`
+
+func recordOf(t *testing.T, edits ...auditlog.Edit) auditlog.Record {
+	t.Helper()
+	entry, err := json.Marshal(auditlog.Entry{Seq: 3, Revision: 7, Reason: reason, Edits: edits})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return auditlog.Record{Seq: 3, Entry: entry}
+}
+
+func TestScanMatchesEncoding(t *testing.T) {
+	const zone, created, changed = "example.com", "rrset/a.example.com/2", "rrset/b.example.com/2"
+	added := auditlog.Edit{Object: "endpoint/web/a", After: "1"}
+	record := recordOf(t, added,
+		auditlog.Edit{Object: created, Zone: zone, After: "2"},
+		auditlog.Edit{Object: changed, Zone: zone, Before: json.RawMessage(`{"ttl":5}`), After: "3"})
+
+	for name, c := range map[string]struct{ got, want any }{
+		"entry":          {WithoutEdits(record), auditlog.Entry{Seq: 3, Revision: 7, Reason: reason}},
+		"objects":        {slices.Collect(Objects(record)), []string{added.Object, created, changed}},
+		"all edits":      {Count(record, ""), 3},
+		"endpoints":      {Count(record, "endpoint/"), 1},
+		"replaces":       {Replaces(record), true},
+		"only adds":      {Replaces(recordOf(t, added)), false},
+		"new RRset":      {CreatesRRset(record, zone, created), true},
+		"changed RRset":  {CreatesRRset(record, zone, changed), false},
+		"earlier values": {EarlierValues(record), map[string]json.RawMessage{created: nil, changed: []byte(`{"ttl":5}`)}},
+	} {
+		if !reflect.DeepEqual(c.got, c.want) {
+			t.Errorf("%s: got %v, want %v", name, c.got, c.want)
+		}
+	}
+}
