@@ -83,7 +83,7 @@ func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
 		}
 
 		v.addService(svc, all)
-		states[i] = svc.state(all.diverted)
+		states[i] = stateOf(svc.Outage, svc.Usage, all.diverted)
 	}
 
 	for _, c := range v.causes {
@@ -92,18 +92,19 @@ func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
 	return states, slices.Collect(maps.Values(v.causes))
 }
 
-// state returns the state of a service. diverted is true if some clients are away from their first choice.
-func (svc Service) state(diverted bool) State {
+// stateOf returns the state of a service with an outage, which may be nil. diverted is true if some clients are away from
+// their first choice.
+func stateOf(o *Outage, u *Usage, diverted bool) State {
 	switch {
-	case svc.Outage.Down():
+	case o.Down():
 		return StateDown
-	case svc.Errors:
+	case u.Errors:
 		return StateDegraded
-	case diverted, svc.Outage != nil && svc.Outage.Code != NoPrimary:
+	case diverted, o != nil && o.Code != NoPrimary:
 		return StateFallback
-	case svc.ServesUnknown():
+	case u.ServesUnknown():
 		return StateUnknown
-	case svc.has(Unmonitored):
+	case u.has(Unmonitored):
 		return StateUnmonitored
 	}
 	return StateUp

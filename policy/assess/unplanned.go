@@ -76,7 +76,7 @@ func (t *Tracer) Impacts(a *Assessment) (states []State, list []*Impact) {
 // impactOn returns the part of a service's trouble that nobody planned.
 func (a *Assessment) impactOn(svc Service, all *consequences, regional map[Fault]bool) *Impact {
 	all = a.unplanned(svc.Service, all, svc.Outage == nil || svc.Outage.Planned)
-	x := &Impact{State: StateUp, Moves: all.diversions}
+	x := &Impact{Moves: all.diversions}
 	if svc.Outage != nil && !svc.Outage.Planned {
 		x.Outage = svc.Outage
 	}
@@ -102,14 +102,8 @@ func (a *Assessment) impactOn(svc Service, all *consequences, regional map[Fault
 		}
 	}
 
-	switch {
-	case x.Outage.Down():
-		x.State = StateDown
-	case slices.ContainsFunc(x.Failures, func(f Failure) bool { return f.Effect == ServesErrors }):
-		x.State = StateDegraded
-	case len(x.Moves) > 0, x.Outage != nil && x.Outage.Code != NoPrimary:
-		x.State = StateFallback
-	}
+	errors := slices.ContainsFunc(x.Failures, func(f Failure) bool { return f.Effect == ServesErrors })
+	x.State = stateOf(x.Outage, &Usage{Errors: errors}, len(x.Moves) > 0)
 	return x
 }
 
