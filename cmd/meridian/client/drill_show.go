@@ -1,0 +1,132 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func drillListCommand(g *globalFlags) *cobra.Command {
+	return &cobra.Command{
+		Use:     "list",
+		Short:   "List drill runs",
+		Example: "  meridian drill list",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				return conn.ListDrills(ctx)
+			}, func(out io.Writer, list api.DrillList) {
+				var rows [][]string
+				for _, r := range list.Items {
+					phase := markPractice(string(r.Phase), r.Practice)
+					rows = append(rows, []string{
+						r.Id, r.Plan.Name, formatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, orDash(r.Code),
+						orDash(r.Achieved), orDash(r.TargetResult),
+					})
+				}
+				printTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
+			})
+		},
+	}
+}
+
+func drillShowCommand(g *globalFlags) *cobra.Command {
+	var follow drillFollower
+	c := &cobra.Command{
+		Use:     "show ID",
+		Short:   "Show a drill's steps, checks and timeline",
+		Example: "  meridian drill show d17\n  meridian drill show d17 --wait",
+		Args:    exactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if follow.enabled() {
+				conn, err := g.connect()
+				if err != nil {
+					return err
+				}
+				return follow.run(cmd.Context(), cmd.OutOrStdout(), conn, args[0])
+			}
+
+			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				return conn.GetDrill(ctx, args[0])
+			}, printDrill)
+		},
+	}
+
+	follow.addFlags(c)
+	return c
+}
+
+// markPractice appends " (practice)" to text if practice is set.
+func markPractice(text string, practice bool) string {
+	if practice {
+		return text + " (practice)"
+	}
+	return text
+}
+
+func printDrill(out io.Writer, r api.Drill) {
+	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), formatTime(r.CreatedAt))
+	if r.Practice {
+		fmt.Fprint(out, " (practice run)")
+	}
+	fmt.Fprintln(out)
+
+	if r.Problem != "" {
+		fmt.Fprintf(out, "%s: %s\n", r.Code, r.Problem)
+	}
+
+	if r.Met != nil && !r.Practice {
+		fmt.Fprintf(out, "Recovery target of %s: %s", r.Plan.Rto, strings.ReplaceAll(r.TargetResult, "-", " "))
+		if r.Achieved != "" {
+			fmt.Fprintf(out, " (new connections moved in %s)", r.Achieved)
+		}
+		fmt.Fprintln(out)
+	}
+
+	if !r.Over {
+		fmt.Fprintf(out, "Times out at %s.\n", formatTimeMillis(r.ExpiresAt))
+	}
+
+	fmt.Fprintln(out)
+	printDrillSteps(out, r)
+	if len(r.Checks) > 0 {
+		fmt.Fprintln(out)
+		printPreflightChecks(out, r.Checks)
+	}
+
+	fmt.Fprintln(out)
+	for _, n := range r.Timeline {
+		printTimelineEntry(out, n.At, 16, string(n.Phase), n.Text)
+	}
+}
+
+func printDrillSteps(out io.Writer, r api.Drill) {
+	var rows [][]string
+	for _, st := range r.Steps {
+		from, to := "-", "-"
+		if !st.StartedAt.IsZero() {
+			from = st.StartedAt.UTC().Format("15:04:05")
+		}
+		if !st.EndedAt.IsZero() {
+			to = st.EndedAt.UTC().Format("15:04:05")
+		}
+		rows = append(rows, []string{st.Name, strings.TrimSpace(string(st.Kind) + " " + st.Text), string(st.State), from, to, orDash(st.Problem)})
+	}
+	printTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
+}
+
+// printTimelineEntry prints a line of a drill's timeline. It omits text that only repeats the phase.
+func printTimelineEntry(out io.Writer, at time.Time, width int, phase, text string) {
+	if text == phase {
+		width, text = 0, ""
+	}
+	fmt.Fprintln(out, strings.TrimSpace(fmt.Sprintf("%s  %-*s %s", at.UTC().Format("15:04:05.0"), width, phase, text)))
+}

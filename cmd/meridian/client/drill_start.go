@@ -1,0 +1,197 @@
+package client
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// drillOptions selects the drill to run: a stored plan, or a simulated outage.
+type drillOptions struct {
+	plan      string
+	outage    []string
+	rto, hold string
+	practice  bool
+}
+
+// request returns the body of the request that starts the drill.
+func (o drillOptions) request() api.DrillStart {
+	body := api.DrillStart{Plan: o.plan, Rto: o.rto, Hold: o.hold, Practice: o.practice}
+	if len(o.outage) > 0 {
+		body.Outage = &o.outage
+	}
+
+	return body
+}
+
+func drillPreflightCommand(g *globalFlags) *cobra.Command {
+	var start drillOptions
+	c := &cobra.Command{
+		Use:     "preflight {PLAN | --outage TARGET}",
+		Short:   "Check whether a drill can start now",
+		Example: "  meridian drill preflight weekly\n  meridian drill preflight --outage region/us-east --rto 1m",
+		Args:    planOrOutage(&start), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			name := cmp.Or(start.plan, "for "+strings.Join(start.outage, ", "))
+			failed := ""
+			err := callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+				if len(start.outage) > 0 {
+					return conn.PreflightOutage(ctx, &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto})
+				}
+				return conn.PreflightDrill(ctx, start.plan)
+			}, func(out io.Writer, v api.Preflight) {
+				printPreflightChecks(out, v.Checks)
+				for _, c := range v.Checks {
+					if c.Result == "fail" && failed == "" {
+						failed = c.Name
+					}
+				}
+				if v.Ok {
+					fmt.Fprintf(out, "\nDrill %s is ready to start.\n", name)
+				}
+			})
+			if err == nil && failed != "" {
+				return fmt.Errorf("drill %s cannot start: the %s check failed", name, failed)
+			}
+
+			return err
+		},
+	}
+
+	addOutageFlags(c, &start)
+	return c
+}
+
+// addOutageFlags adds the flags that take the place of a stored plan.
+func addOutageFlags(c *cobra.Command, start *drillOptions) {
+	c.Flags().StringArrayVar(&start.outage, "outage", nil, "simulate an outage of this `target`, such as region/us-east (repeatable)")
+	c.Flags().StringVar(&start.rto, "rto", "", "with --outage: the `duration` within which clients must have moved")
+}
+
+// planOrOutage accepts either --outage or the name of a plan, which it stores in start.
+func planOrOutage(start *drillOptions) cobra.PositionalArgs {
+	return func(cmd *cobra.Command, args []string) error {
+		switch {
+		case len(start.outage) > 0 && len(args) > 0:
+			return fmt.Errorf("give either a plan or --outage, not both; if %s is another target, repeat --outage", args[0])
+		case len(start.outage) > 0:
+			return nil
+		case start.rto != "" || start.hold != "":
+			return errors.New("--rto and --hold apply only with --outage; a stored plan sets its own")
+		case len(args) == 1:
+			start.plan = args[0]
+		}
+		return exactlyOneArg("PLAN", "a plan's name from meridian drill plans, or --outage TARGET")(cmd, args)
+	}
+}
+
+func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
+	var rows [][]string
+	for _, c := range checks {
+		rows = append(rows, []string{string(c.Result), c.Name, c.Text})
+	}
+	printTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
+}
+
+func drillStartCommand(g *globalFlags) *cobra.Command {
+	var start drillOptions
+	var follow drillFollower
+	var dryRun *dryRunner
+	c := &cobra.Command{
+		Use:   "start {PLAN | --outage TARGET}",
+		Short: "Start a drill",
+		Long: `Start a drill from a plan. It waits for any required approvals and runs the preflight
+checks before its first step.
+
+--outage needs no plan, but the editor role. Every vantage treats its probes of the target as
+timed out, and the drill measures how long new connections would have failed.
+
+--practice runs the checks and shows when each step would happen, without moving traffic.
+
+--wait follows the drill and exits with 1 if it fails or is aborted. Ctrl-C only stops
+watching. To stop the drill, run meridian drill abort.
+
+--fail-on-missed-target waits too, and exits with 2 if the drill completes but its recovery
+time is over the plan's rto, or could not be measured. Use it in a CI job.`,
+		Example: "  meridian drill start --outage region/us-east --rto 1m --wait\n" +
+			"  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
+		Args: planOrOutage(&start), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			conn, err := g.connect()
+			if err != nil {
+				return err
+			}
+			if err := follow.checkPlan(cmd.Context(), conn, start); err != nil {
+				return err
+			}
+
+			impact := "the plan's targets (see meridian drill preflight)"
+			if len(start.outage) > 0 {
+				impact = "the clients of " + strings.Join(start.outage, ", ")
+				dryRun.validate = func() error { return checkOutage(cmd.Context(), conn, start) }
+			}
+
+			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, start.request()) }
+			if done, err := dryRun.preview(cmd, g, conn, send, impact); done || err != nil {
+				return err
+			}
+
+			created, r, err := decode[api.DraftWritten](readResponse(send()))
+			if err != nil {
+				return err
+			}
+
+			out := cmd.OutOrStdout()
+			if done, err := g.printStructured(out, r.body); err != nil {
+				return err
+			} else if done {
+				out = cmd.ErrOrStderr() // standard output stays one document
+				if !follow.enabled() {
+					return nil
+				}
+			}
+
+			what := "from plan " + start.plan
+			if len(start.outage) > 0 {
+				what = "to simulate an outage of " + strings.Join(start.outage, ", ")
+			}
+
+			fmt.Fprintf(out, "Started drill %s %s.\n", markPractice(created.Id, start.practice), what)
+			if !follow.enabled() {
+				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
+				printUndo(out, "drill", "abort", created.Id)
+				return nil
+			}
+			return follow.run(cmd.Context(), out, conn, created.Id)
+		},
+	}
+
+	dryRun = addDryRunFlag(c)
+	addReasonFlag(c, g)
+	addOutageFlags(c, &start)
+	c.Flags().StringVar(&start.hold, "hold", "", "with --outage: the `duration` for which it goes on after new connections have moved (default 1m)")
+	c.Flags().BoolVar(&start.practice, "practice", false, "run the checks and show the schedule without moving traffic")
+	follow.addFlags(c)
+	return c
+}
+
+// checkOutage returns an error unless a simulated outage passes its preflight.
+func checkOutage(ctx context.Context, conn *apiClient, start drillOptions) error {
+	params := &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto}
+	v, _, err := decode[api.Preflight](readResponse(conn.PreflightOutage(ctx, params)))
+	for _, c := range v.Checks {
+		if c.Result == "fail" {
+			return fmt.Errorf("the drill cannot start: the %s check failed: %s", c.Name, c.Text)
+		}
+	}
+	return err
+}
