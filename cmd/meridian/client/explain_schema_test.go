@@ -64,3 +64,8 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 		}
 	}
 }
+
+func TestExplainFieldOfEndpoint(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	expectLine(t, addr, "explain endpoint.addresses", "", 0, "list of")
+}

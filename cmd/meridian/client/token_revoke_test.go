@@ -19,3 +19,9 @@ func TestRevokeRefusesAmbiguousName(t *testing.T) {
 		t.Errorf("got exit code %d: %s", code, out)
 	}
 }
+
+func TestRevokeByName(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	expectLine(t, addr, "token create join --role node", "", 0, "Created")
+	expectLine(t, addr, "token revoke join -y", "", 0, "Revoked")
+}

@@ -1,0 +1,8 @@
+package client
+
+import "testing"
+
+func TestHealthFilterWithoutMatches(t *testing.T) {
+	addr := apiServer(t, loadedNode(t)).URL
+	expectLine(t, addr, "get health --state degraded", "", 0, "There are no matching endpoints.")
+}
