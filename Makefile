@@ -1,4 +1,4 @@
-# make build | ui | run | test | test-all | test-unprivileged | fuzz | sim | sim-clients | check | ui-stories | bench | bench-everything | soak | e2e | faults | traffic | roles | current | dnssec | kubernetes | anycast | geo | packages | packages-test
+# `make help` lists the targets that have a ## comment.
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
@@ -23,11 +23,18 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build ui run test test-all test-pure test-unprivileged fuzz sim sim-clients check ui-stories bench e2e faults traffic roles current dnssec geo packages packages-test clean peers
+.PHONY: build help ui run test test-all test-pure compile-race test-unprivileged fuzz sim sim-clients e2e peers check
+.PHONY: check-go check-ui bench bench-everything soak faults harm bench-age bench-drills real-clients brownouts oceans
+.PHONY: certificates anycast traffic roles current dnssec kubernetes ui-stories terraform packages packages-test site
+.PHONY: geo clean
 
 build: ## build bin/meridian
 	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
 	$(GO) build $(LAZY_GC) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
+
+help: ## list the targets
+	@echo 'Usage: make [TARGET]. The default is build.'
+	@sed -n 's/^\([a-z0-9-]*\):.* ## /\1 /p' Makefile | while read -r target text; do printf '  %-18s %s\n' "$$target" "$$text"; done
 
 ui: web/ui/node_modules/.installed ## rebuild web/ui/dist.zip after a change to the UI or to web/openapi.yaml (needs npm)
 	cd web/ui && npm run --silent types && npm run --silent tsc && npm run --silent build
@@ -84,7 +91,6 @@ test-pure:
 	$(GO_TEST_RACE) -short $(PURE)
 
 # CI calls this while its cores would otherwise be idle. It links and runs nothing.
-.PHONY: compile-race
 compile-race:
 	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
 
@@ -116,20 +122,19 @@ sim-clients: ## only the 1,000 schedules against what clients get, and 20 of par
 
 e2e: PEERS += $(E2E_PEERS)
 
-peers:
+peers: ## name the programs that some tests need and that are not installed
 	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
 	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
 
-.PHONY: check-go check-ui
 check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
 
-check-go:
+check-go: ## only the checks of the Go code
 	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
 	$(GO) vet ./...
 	$(GO) tool staticcheck ./...
 	$(GO) mod tidy -diff
 
-check-ui: $(if $(NPM),web/ui/node_modules/.installed)
+check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
 bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
@@ -137,7 +142,6 @@ bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and Po
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian/test/bench ./cmd/meridian/node
 	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian/test/bench
 
-.PHONY: bench-everything soak
 bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/meridian/test/bench
 
@@ -153,36 +157,28 @@ faults: ## check clients' answers while machines die, lose their disks and come 
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
 	MERIDIAN_FAULTS=oceans $(GO) test -count 1 -v -run TestFault -timeout 90m ./cmd/meridian/test/faults
 
-.PHONY: harm
 harm: ## failed requests with and without maxFailureRate and confirm, in 320 simulated worlds; takes four minutes
 	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
 
-.PHONY: bench-age
 DAYS ?= 365
 bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling
 	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/meridian/test/bench
 
-.PHONY: bench-drills
 bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
 
-.PHONY: real-clients
 real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound and nftables)
 	MERIDIAN_CLIENTS=$${MERIDIAN_CLIENTS:-1} $(GO) test -count 1 -v -run TestRealClients -timeout 120m ./cmd/meridian/test/clients
 
-.PHONY: brownouts
 brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/meridian/test/bench
 
-.PHONY: oceans
 oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2)
 	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
 
-.PHONY: certificates
 certificates: bin/tools/pebble ## certbot and lego in two regions, in the layout of docs/production.md (as root, with nsd and unbound)
 	MERIDIAN_CERTIFICATES=1 $(GO) test -count 1 -v -run TestProductionPage ./cmd/meridian/test/docs
 
-.PHONY: anycast
 anycast: ## the recipe in deploy/anycast against a real router (as root, with bird2, iproute2 and dig)
 	MERIDIAN_ANYCAST=1 $(GO) test -count 1 -v -run TestAnycast -timeout 15m ./cmd/meridian/test/faults
 
@@ -200,7 +196,6 @@ current: ## the probes and the recipes against current servers, whose bin direct
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian/test/dnssec
 
-.PHONY: kubernetes
 kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs kube-apiserver, etcd and helm)
 	MERIDIAN_KUBERNETES=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/kubernetes
 
@@ -208,7 +203,6 @@ ui-stories: build web/ui/node_modules/.installed ## a short set of stories of th
 	cd web/ui && node stories/run.mjs --short
 
 TF ?= tofu
-.PHONY: terraform
 terraform: ## the provider under OpenTofu, or Terraform with TF=terraform: every example in docs/ (as root), and 1,000 resources while the leader dies
 	MERIDIAN_TERRAFORM=1 MERIDIAN_TF=$(TF) $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/terraform
 
@@ -235,7 +229,6 @@ bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-
 	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
 	mv $@.tmp/external-dns $@ && rmdir $@.tmp
 
-.PHONY: site
 site: ## the manual as a static website, in bin/site
 	rm -rf bin/site
 	$(GO) run ./cmd/meridian/internal/manual/export -version '$(VERSION)' -out bin/site
@@ -243,5 +236,5 @@ site: ## the manual as a static website, in bin/site
 geo: ## rebuild the embedded country data (needs npm)
 	policy/geo/gen/rebuild.sh
 
-clean:
+clean: ## remove bin, and the UI's dependencies and unpacked build
 	rm -rf bin web/ui/node_modules web/ui/dist
