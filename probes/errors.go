@@ -41,6 +41,9 @@ func explainError(err error, t *Target) failure {
 	if f.cause == monitor.CauseTLS {
 		f = t.adviseTLS(f)
 	}
+	if t.mayLackTLS(f) {
+		f.text = adviseDisablingTLS(f.text)
+	}
 	if f.cause == monitor.CauseTimeout && t.Trace != nil && t.Trace.accepted {
 		f.detail = health.TimeoutConnected
 	}
@@ -71,6 +74,24 @@ func classifyError(err error, t *Target) failure {
 func mayNeedTLS(m monitor.Monitor) bool {
 	conn := m.Connection()
 	return conn.Cleartext && conn.ClosesWithoutTLS
+}
+
+// mayLackTLS reports whether f could come from a database server without TLS. Where the protocol does not negotiate
+// TLS, such a server closes the connection, waits for more, or replies in its own protocol.
+func (t *Target) mayLackTLS(f failure) bool {
+	if t.stage != helloSent || !t.Check.Monitor.Connection().ClosesWithoutTLS {
+		return false
+	}
+	return f.cause == monitor.CauseReset || f.cause == monitor.CauseTimeout || (f.cause == monitor.CauseTLS && f.detail == health.TLSNotSpoken)
+}
+
+// adviseDisablingTLS adds that advice to a message, ahead of any that it has.
+func adviseDisablingTLS(text string) string {
+	const advice = "; if the server does not use TLS, set tls: disable in the monitor"
+	if problem, other, ok := strings.Cut(text, "; "); ok {
+		return problem + advice + "; otherwise " + other
+	}
+	return text + advice
 }
 
 // sanitizeError returns err if recognizeError can describe it without quoting the target, and otherwise a failure with
