@@ -61,13 +61,14 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	}
 }
 
-// TestHungAddressIsSkipped uses a server that accepts connections but never responds.
-func TestHungAddressIsSkipped(t *testing.T) {
+// connectWithHungNode returns a client whose first address accepts connections but never responds.
+func connectWithHungNode(t *testing.T) *apiClient {
+	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
+	t.Cleanup(func() { l.Close() })
 
 	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
 	c, err := g.connect()
@@ -76,6 +77,11 @@ func TestHungAddressIsSkipped(t *testing.T) {
 	}
 
 	c.transport.headerTimeout = time.Second
+	return c
+}
+
+func TestHungAddressIsSkipped(t *testing.T) {
+	c := connectWithHungNode(t)
 	if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
 		t.Error(err)
 	}
@@ -83,19 +89,7 @@ func TestHungAddressIsSkipped(t *testing.T) {
 
 // TestExtendTimeoutSkipsHungNode checks that the client finds a responsive node before it raises its timeout.
 func TestExtendTimeoutSkipsHungNode(t *testing.T) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-
-	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
-	c, err := g.connect()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	c.transport.headerTimeout = time.Second
+	c := connectWithHungNode(t)
 	c.extendTimeout(t.Context(), time.Hour)
 	if _, err := readResponse(c.GetCluster(t.Context())); err != nil || c.transport.headerTimeout != time.Hour {
 		t.Error(c.transport.headerTimeout, err)

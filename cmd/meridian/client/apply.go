@@ -86,11 +86,15 @@ change.`,
   meridian get config | sed s/30/20/ | meridian apply -f - --if-revision 17`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			o.hasRevision = cmd.Flags().Changed("if-revision")
-			if dryRun {
-				return o.dryRun(cmd, g)
+			conn, text, err := o.load(cmd, g)
+			if err != nil {
+				return err
 			}
-			return o.apply(cmd, g, yes)
+
+			if dryRun {
+				return o.previewDocument(cmd, g, conn, text)
+			}
+			return o.applyDocument(cmd, g, conn, text, yes)
 		},
 	}
 
@@ -102,17 +106,16 @@ change.`,
 	return c
 }
 
-// dryRun reads the document and prints its plan, for apply --dry-run.
-func (o *applyOptions) dryRun(cmd *cobra.Command, g *globalFlags) error {
+// load connects to the cluster and reads the document of the command line.
+func (o *applyOptions) load(cmd *cobra.Command, g *globalFlags) (*apiClient, []byte, error) {
+	o.hasRevision = cmd.Flags().Changed("if-revision")
 	conn, err := g.connect()
 	if err != nil {
-		return err
+		return nil, nil, err
 	}
+
 	text, err := o.read(cmd, conn)
-	if err != nil {
-		return err
-	}
-	return o.previewDocument(cmd, g, conn, text)
+	return conn, text, err
 }
 
 // previewDocument prints the changes that a document would make.
@@ -130,19 +133,6 @@ func (o *applyOptions) preview(cmd *cobra.Command, g *globalFlags, conn *apiClie
 
 	trial, err := o.tryChecks(cmd.Context(), conn, text)
 	return plan, errors.Join(printPreview(cmd, g, plan, r, trial), err)
-}
-
-// apply reads the document and applies it.
-func (o *applyOptions) apply(cmd *cobra.Command, g *globalFlags, yes bool) error {
-	conn, err := g.connect()
-	if err != nil {
-		return err
-	}
-	text, err := o.read(cmd, conn)
-	if err != nil {
-		return err
-	}
-	return o.applyDocument(cmd, g, conn, text, yes)
 }
 
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.

@@ -111,7 +111,7 @@ drains would no longer wait for it. Use --force if another server has taken that
 			}
 
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], &params) }
-			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
+			status, err := fetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -241,4 +241,10 @@ func certificateExpiryText(c *api.NodeCertificate) string {
 		return "-"
 	}
 	return "expires " + c.Expires.UTC().Format(time.DateOnly)
+}
+
+// fetchCluster returns the cluster's status, as the connected node sees it.
+func fetchCluster(ctx context.Context, conn *apiClient) (api.ClusterStatus, error) {
+	status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(ctx)))
+	return status, err
 }

@@ -48,7 +48,7 @@ cluster could not be queried.`,
 				return unknown(err)
 			}
 
-			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
+			status, err := fetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return unknown(err)
 			}

@@ -33,7 +33,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 				return err
 			}
 
-			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
+			status, err := fetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}

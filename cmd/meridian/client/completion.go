@@ -127,7 +127,7 @@ func tokenNames(ctx context.Context, c *apiClient) []string {
 
 // memberNames returns the sorted names of the cluster's members, for shell completion.
 func memberNames(ctx context.Context, c *apiClient) []string {
-	s, _, err := decode[api.ClusterStatus](readResponse(c.GetCluster(ctx)))
+	s, err := fetchCluster(ctx, c)
 	if err != nil {
 		return nil
 	}

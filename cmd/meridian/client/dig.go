@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -24,7 +23,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // digQuery holds the question and flags of the dig command.
@@ -114,11 +112,7 @@ func (q *digQuery) run(cmd *cobra.Command, g *globalFlags) error {
 	all.Wait()
 	out := cmd.OutOrStdout()
 	if g.output != "table" {
-		body, err := json.MarshalIndent(list, "", "  ")
-		if err != nil {
-			return err
-		}
-		if _, err := g.printStructured(out, append(body, '\n')); err != nil {
+		if _, err := g.printStructuredValue(out, list); err != nil {
 			return err
 		}
 	} else {
@@ -179,7 +173,7 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 		return nil, err
 	}
 
-	status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(ctx)))
+	status, err := fetchCluster(ctx, conn)
 	if err != nil {
 		return nil, err
 	}

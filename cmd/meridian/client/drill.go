@@ -135,20 +135,7 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 				return err
 			}
 
-			w, r, err := decode[api.WriteResult](readResponse(send()))
-			if err != nil {
-				return err
-			}
-
-			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); done || err != nil {
-				return err
-			}
-
-			fmt.Fprintf(out, "%s drill %s.\n", done, args[0])
-			g.printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
-			printNoUndo(out, undoHint)
-			return nil
+			return sendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) { printNoUndo(out, undoHint) })
 		},
 	}
 

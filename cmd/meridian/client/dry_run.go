@@ -80,14 +80,11 @@ func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient,
 
 	out, sent := cmd.OutOrStdout(), conn.transport.captured
 	if g.output != "table" {
-		body, err := json.MarshalIndent(struct {
+		_, err := g.printStructuredValue(out, struct {
 			DryRun  bool             `json:"dryRun"`
 			Request *capturedRequest `json:"request"`
 			Touches []string         `json:"touches"`
-		}{true, sent, impact}, "", "  ")
-		if err == nil {
-			_, err = g.printStructured(out, append(body, '\n'))
-		}
+		}{true, sent, impact})
 		if err == nil && d.validate != nil {
 			err = d.validate()
 		}

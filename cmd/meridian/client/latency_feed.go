@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -205,11 +204,7 @@ func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string,
 	}
 
 	out := cmd.OutOrStdout()
-	if g.output != "table" {
-		body, err := json.MarshalIndent(all, "", "  ")
-		if err == nil {
-			_, err = g.printStructured(out, append(body, '\n'))
-		}
+	if done, err := g.printStructuredValue(out, all); done || err != nil {
 		return err
 	}
 

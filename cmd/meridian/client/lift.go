@@ -91,7 +91,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		}
 
 		if len(found) == 0 {
-			if cluster, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context()))); err == nil && cluster.Leader == "" {
+			if cluster, err := fetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
 			if ended, ok := findEndedDrain(cmd, conn, args[0]); ok {
@@ -246,12 +246,7 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 		return nil
 	}
 
-	all, err := json.MarshalIndent(bodies, "", "  ")
-	if err != nil {
-		return err
-	}
-
-	_, err = g.printStructured(out, append(all, '\n'))
+	_, err := g.printStructuredValue(out, bodies)
 	return err
 }
 

@@ -202,7 +202,7 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 
 // laggingNode looks for a reachable node whose answers may differ from those of the responding one.
 func (r *readiness) laggingNode(ctx context.Context) (string, error) {
-	cluster, _, err := decode[api.ClusterStatus](readResponse(r.conn.GetCluster(ctx)))
+	cluster, err := fetchCluster(ctx, r.conn)
 	if err != nil {
 		return "", err
 	}

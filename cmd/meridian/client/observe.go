@@ -135,7 +135,7 @@ func (o *observer) readProbeTraits(ctx context.Context) error {
 		}
 	}
 
-	cluster, _, err := decode[api.ClusterStatus](readResponse(o.conn.GetCluster(ctx)))
+	cluster, err := fetchCluster(ctx, o.conn)
 	for _, m := range cluster.Members {
 		if at, err := netip.ParseAddrPort(m.Cluster); err == nil {
 			o.Probers = append(o.Probers, at.Addr())

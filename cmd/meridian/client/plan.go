@@ -27,13 +27,7 @@ if a new or changed health check fails whose endpoint would get clients.`,
 		Example: "  meridian plan -f meridian.yaml\n  meridian plan -f meridian.yaml --prune -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			o.hasRevision = cmd.Flags().Changed("if-revision")
-			conn, err := g.connect()
-			if err != nil {
-				return err
-			}
-
-			text, err := o.read(cmd, conn)
+			conn, text, err := o.load(cmd, g)
 			if err != nil {
 				return err
 			}

@@ -3,6 +3,7 @@ package client
 import (
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"strings"
 
@@ -47,22 +48,12 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 				return err
 			}
 
-			result, r, err := decode[api.WriteResult](readResponse(call()))
-			if err != nil {
-				return err
-			}
-
-			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); done || err != nil {
-				return err
-			}
-
 			name := strings.TrimPrefix(args[0], "endpoint/")
-			fmt.Fprintf(out, "Resumed %s. It returns to service once the vantages agree it is up. Reason: %s\n", name, reason)
-			g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-			fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", ShellQuote(name))
-			printNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
-			return nil
+			done := fmt.Sprintf("Resumed %s. It returns to service once the vantages agree it is up. Reason: %s", name, reason)
+			return sendWrite(cmd, g, call, done, func(out io.Writer) {
+				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", ShellQuote(name))
+				printNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
+			})
 		},
 	}
 

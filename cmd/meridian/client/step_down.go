@@ -33,7 +33,7 @@ not caught up, and during a database switchover.`,
 				return err
 			}
 
-			status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
+			status, err := fetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}

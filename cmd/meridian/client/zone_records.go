@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -291,11 +290,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 	}
 
 	out := cmd.OutOrStdout()
-	if g.output != "table" {
-		body, err := json.MarshalIndent(all, "", "  ")
-		if err == nil {
-			_, err = g.printStructured(out, append(body, '\n'))
-		}
+	if done, err := g.printStructuredValue(out, all); done || err != nil {
 		return err
 	}
 
