@@ -20,19 +20,6 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// zoneFromPath returns the zone that the path names. If there is none, it responds with an error and returns nil.
-func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *dnszone.Zone {
-	apex, ok := s.apexFromPath(c)
-	if !ok {
-		return nil
-	}
-	z, ok := state.Zones.Get(apex.Key())
-	if !ok {
-		s.writeError(c, errNoZone(apex))
-	}
-	return z
-}
-
 // proposeSigning decodes the request body into in, unless that is nil, proposes the change that build returns, and
 // responds.
 func (s *server) proposeSigning(c *gin.Context, ifMatch, key string, in any, build func(*policy.State, *dnszone.Zone) (change.Body, error)) {

@@ -39,9 +39,8 @@ func (s *server) ListRRsets(c *gin.Context, _ string, params api.ListRRsetsParam
 	}
 
 	state := s.cfg.Node.State()
-	z, ok := state.Zones.Get(apex.Key())
-	if !ok {
-		s.writeError(c, errNoZone(apex))
+	z := s.zoneFromPath(c, state)
+	if z == nil {
 		return
 	}
 

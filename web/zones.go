@@ -56,15 +56,9 @@ func (s *server) GetZone(c *gin.Context, _ string) {
 		return
 	}
 
-	apex, ok := s.apexFromPath(c)
-	if !ok {
-		return
-	}
-
 	state := s.cfg.Node.State()
-	z, ok := state.Zones.Get(apex.Key())
-	if !ok {
-		s.writeError(c, errNoZone(apex))
+	z := s.zoneFromPath(c, state)
+	if z == nil {
 		return
 	}
 
@@ -94,6 +88,19 @@ func (s *server) streamZone(c *gin.Context, media string, z *dnszone.Zone, write
 		s.cfg.Log.Debug("zone download was interrupted", "zone", z.Name.String(), "error", err)
 		panic(http.ErrAbortHandler) // a truncated zone must not look complete
 	}
+}
+
+// zoneFromPath returns the zone that the path names. If there is none, it responds with an error and returns nil.
+func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *dnszone.Zone {
+	apex, ok := s.apexFromPath(c)
+	if !ok {
+		return nil
+	}
+	z, ok := state.Zones.Get(apex.Key())
+	if !ok {
+		s.writeError(c, errNoZone(apex))
+	}
+	return z
 }
 
 func errNoZone(apex dnszone.Name) error {
