@@ -11,7 +11,7 @@ PEERS += prometheus promtool prometheus-alertmanager fstrm_capture dnstap-read s
 # Further programs for `make e2e` and `make faults`, which run resolvers and nodes in network namespaces, as root.
 E2E_PEERS = kresd ip nft external-dns
 export PATH := $(CURDIR)/bin/tools:$(PATH)
-VERSION ?= $(shell git describe --tags --always --dirty 2>/dev/null || echo dev)
+VERSION ?= $(shell sh deploy/version.sh)
 # Every step compiles with the flags in deploy/goflags, so that the steps share Go's build cache. They leave out debug
 # information, which the linker would strip, and gin's msgpack support, which is unused and slow to compile.
 FLAGS := $(shell cat deploy/goflags)

@@ -6,10 +6,8 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"os"
-	"runtime/debug"
 
 	"github.com/spf13/cobra"
 
@@ -25,26 +23,4 @@ func main() {
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
 	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), serveCommand(), recoverCommand(), demoCommand())
-}
-
-// version is set by the linker in `make build`. If it is empty, the build information is used.
-var version string
-
-// buildVersion returns the program's version and its commit, which is empty if unknown.
-func buildVersion() (name, commit string) {
-	if version != "" {
-		return version, ""
-	}
-
-	info, ok := debug.ReadBuildInfo()
-	if !ok {
-		return "(unknown version)", ""
-	}
-
-	for _, s := range info.Settings {
-		if s.Key == "vcs.revision" && len(s.Value) >= 12 {
-			commit = s.Value[:12]
-		}
-	}
-	return cmp.Or(info.Main.Version, "(devel)"), commit
 }

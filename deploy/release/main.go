@@ -37,7 +37,7 @@ type release struct {
 func main() {
 	log.SetFlags(0)
 	var r release
-	version := flag.String("version", "dev", "a version such as v1.2.3, or the output of git describe")
+	version := flag.String("version", "dev", "a version such as v1.2.3, or the output of deploy/version.sh")
 	arches := flag.String("arches", "amd64 arm64", "the architectures to build for")
 	formats := flag.String("formats", "deb rpm image", "what to build; deb and rpm need nfpm in PATH")
 	providers := flag.String("providers", "", "the platforms to build the Terraform provider for, such as linux_amd64")
@@ -208,10 +208,16 @@ func sourceDate() time.Time {
 // gitDescribePattern splits the output of git describe into a version, a pre-release, and the suffix for later commits.
 var gitDescribePattern = regexp.MustCompile(`^v?(\d+(?:\.\d+)+)(-.+?)??((?:-\d+-g[0-9a-f]+)?(?:-dirty)?)$`)
 
+// untaggedMark precedes the time in the version of a build that has no tag to count its commits from.
+const untaggedMark = "+git"
+
 // packageVersion returns a version that dpkg and rpm both accept, and sort in the order of the commits.
 func packageVersion(name string, date time.Time) string {
-	version := "0.0.0+git" + date.Format("20060102150405") + "." + name
-	if m := gitDescribePattern.FindStringSubmatch(name); m != nil {
+	stamp := untaggedMark + date.Format("20060102150405") + "."
+	version := "0.0.0" + stamp + name
+	if last, commit, ok := strings.Cut(name, "+"); ok && gitDescribePattern.MatchString(last) {
+		version = packageVersion(last, date) + stamp + commit
+	} else if m := gitDescribePattern.FindStringSubmatch(name); m != nil {
 		version = m[1] + strings.Replace(m[2], "-", "~", 1) + strings.Replace(m[3], "-", "+", 1)
 	}
 	return strings.ReplaceAll(version, "-", ".")

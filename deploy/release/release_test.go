@@ -15,6 +15,11 @@ func TestVersionsSortInCommitOrder(t *testing.T) {
 	for day, c := range []struct{ described, want string }{
 		{"f017181", "0.0.0+git20260101000000.f017181"},
 		{"1234567-dirty", "0.0.0+git20260102000000.1234567.dirty"},
+		{"v1.1.0-rc.1+f0171810", "1.1.0~rc.1+git20260103000000.f0171810"},
+		{"v1.1.0", "1.1.0"},
+		{"v1.1.0+unknown", "1.1.0+git20260105000000.unknown"},
+		{"v1.1.0+f0171810", "1.1.0+git20260106000000.f0171810"},
+		{"v1.1.0+12345678-dirty", "1.1.0+git20260107000000.12345678.dirty"},
 		{"v1.2.0-rc.1", "1.2.0~rc.1"},
 		{"v1.2.0-rc.1-3-gabc1234", "1.2.0~rc.1+3.gabc1234"},
 		{"1.2.0", "1.2.0"},
@@ -115,6 +120,7 @@ func TestProviderVersionIsSemantic(t *testing.T) {
 	date := time.Unix(1700000000, 0)
 	for name, want := range map[string]string{
 		"v1.2.3": "1.2.3", "v1.2": "1.2.0", "v1.2.3-rc.1": "1.2.3-rc.1", "v1.2.3-4-gabcdef0-dirty": "1.2.3", "abcdef0": "0.0.1700000000",
+		"v1.2.3+abcdef01": "0.0.1700000000",
 	} {
 		r := release{version: packageVersion(name, date), date: date}
 		if got := r.providerVersion(); got != want {

@@ -100,11 +100,11 @@ func (r *release) zipProvider(file string) ([]byte, error) {
 // releasePattern splits the result of packageVersion into three numbers and a pre-release.
 var releasePattern = regexp.MustCompile(`^(\d+\.\d+)(\.\d+)?[\d.]*(?:~([^+]+))?`)
 
-// providerVersion returns the release's version as a semantic version. Terraform rejects 0.0.0, so a build from before
-// the first tag is numbered by its time.
+// providerVersion returns the release's version as a semantic version. A build without a tag is numbered by its time:
+// Terraform would ignore a "+" suffix and take the build for the release, and it rejects 0.0.0.
 func (r *release) providerVersion() string {
 	m := releasePattern.FindStringSubmatch(r.version)
-	if m == nil || m[0] == "0.0.0" {
+	if m == nil || m[0] == "0.0.0" || strings.Contains(r.version, untaggedMark) {
 		return fmt.Sprint("0.0.", r.date.Unix())
 	}
 	return strings.TrimSuffix(m[1]+cmp.Or(m[2], ".0")+"-"+m[3], "-")
