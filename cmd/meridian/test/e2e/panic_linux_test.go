@@ -1,63 +1,75 @@
 package e2e
 
 import (
-	"bytes"
-	"debug/elf"
-	"debug/gosym"
+	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
 	"slices"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// startWithPanic starts a cluster from a copy of the program in which a function begins by reading through a nil pointer.
-func startWithPanic(t *testing.T, function string) *harness.Cluster {
-	readNil, ok := map[string]string{
-		"amd64": "\x48\x8b\x04\x25\x00\x00\x00\x00", // MOVQ 0, AX
-		"arm64": "\x00\x00\x80\xd2\x00\x00\x40\xf9", // MOVD $0, R0; MOVD (R0), R0
-	}[runtime.GOARCH]
-	if !ok {
-		t.Skip("no instructions for " + runtime.GOARCH)
+// panicking lists, by file, the functions that buildWithPanics breaks. Only the change of one test reaches each.
+var panicking = map[string]string{
+	"policy/snapshot/zone_wildcards.go": "func (z *Zone) addWildcardCopies() {",
+	"policy/change/safety_switch.go":    "func (b PutSwitch) apply(tx *txn) error {",
+}
+
+// buildWithPanics builds the program with a panic at the start of each function in panicking, and returns its path.
+// Every test gets the same panics, so that only the first has to compile.
+func buildWithPanics(t *testing.T) string {
+	harness.SkipInQuickSuite(t)
+	if os.Getenv("MERIDIAN_TEST_BINARY") != "" {
+		t.Skip("this test builds its own program, so it says nothing about MERIDIAN_TEST_BINARY")
 	}
+
+	dir := t.TempDir()
+	write := func(name, text string) string {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		return path
+	}
+
+	replace := map[string]string{}
+	for file, function := range panicking {
+		before, after, ok := strings.Cut(harness.ReadRepoFile(t, file), function)
+		if !ok {
+			t.Fatalf("%s has no %q; name another function that only the test's change reaches", file, function)
+		}
+		replace[file] = write(filepath.Base(file), before+function+`panic("injected fault")`+after)
+	}
+
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	program := filepath.Join(dir, "meridian")
+	build := harness.GoCommand("build", "-overlay", write("overlay.json", string(overlay)), "-ldflags=-s -w", "-o", program, "./cmd/meridian")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("building with panics: %v\n%s", err, out)
+	}
+	return program
+}
+
+// startWithPanics starts a cluster from the program of buildWithPanics. It makes the test parallel only after the build,
+// which would otherwise slow the clusters of other tests.
+func startWithPanics(t *testing.T) *harness.Cluster {
+	program := buildWithPanics(t)
+	t.Parallel()
 
 	c := harness.NewCluster(t)
-	path, err := harness.Binary()
-	c.Must(err)
-	program, err := os.ReadFile(path)
-	c.Must(err)
-
-	file, err := elf.NewFile(bytes.NewReader(program))
-	c.Must(err)
-	lines, err := file.Section(".gopclntab").Data()
-	c.Must(err)
-	text := file.Section(".text")
-	table, err := gosym.NewTable(nil, gosym.NewLineTable(lines, text.Addr))
-	c.Must(err)
-
-	found := table.LookupFunc("github.com/meridian-gtm/meridian/" + function)
-	if found == nil {
-		t.Fatalf("the program has no function %s; name another that only the test's change reaches", function)
-	}
-	copy(program[found.Entry-text.Addr+text.Offset:], readNil)
-
-	path = filepath.Join(c.Dir, "meridian")
-	syscall.ForkLock.RLock() // a child of another test would keep the file open for writing
-	err = os.WriteFile(path, program, 0o700)
-	syscall.ForkLock.RUnlock()
-	c.Must(err)
-
 	for _, p := range c.Nodes {
-		p.Binary = path
+		p.Binary = program
 	}
 	c.StartAndConfigure(harness.FastMonitor, 5)
 	return c
@@ -102,12 +114,11 @@ func awaitCommand(c *harness.Cluster, args ...string) {
 
 // After a panic in the compiler, the nodes fail over, also after a restart, and the command in the alarm mends them (I-13).
 func TestE2EPanicInCompiler(t *testing.T) {
-	t.Parallel()
-	c := startWithPanic(t, "policy/snapshot.(*Zone).addWildcardCopies")
+	c := startWithPanics(t)
 	config := c.DefaultConfig(harness.FastMonitor, 5) + "  - {name: '*.example.com', steer: {pool: web-" + c.Regions[0].Name + "}}\n"
 	_ = c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil) // it is committed, but not published
 
-	const alarm = `nil pointer.*? is at fault: take it back with meridian undo (\d+)`
+	const alarm = `injected fault.*? is at fault: take it back with meridian undo (\d+)`
 	awaitProblem(c, alarm)
 	c.Regions[0].Fail(t) // the new service has changed its check, whose Host header it provides
 	awaitRegionLeft(c, c.Regions[0])
@@ -139,8 +150,7 @@ func TestE2EPanicInCompiler(t *testing.T) {
 
 // After a panic in change.Apply, the nodes fail over, and recovering one mends all while the others keep serving.
 func TestE2EPanicInApply(t *testing.T) {
-	t.Parallel()
-	c := startWithPanic(t, "policy/change.PutSwitch.apply")
+	c := startWithPanics(t)
 	if out, err := c.RunCLI(0, "switch", "on", "window", "--reason", "test"); err == nil {
 		t.Fatalf("the change succeeded: %s", out)
 	}
