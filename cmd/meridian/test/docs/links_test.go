@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,14 +30,36 @@ func TestDocsLinks(t *testing.T) {
 				t.Errorf("%s: %v", file, err)
 			}
 
-			found := anchor == ""
-			for _, s := range headingPattern.FindAllStringSubmatch(string(b), -1) {
-				slug := strings.ReplaceAll(strings.ToLower(regexp.MustCompile(`[^\w -]`).ReplaceAllString(s[1], "")), " ", "-")
-				found = found || slug == anchor
-			}
-
-			if !found {
+			if !hasSection(string(b), anchor) {
 				t.Errorf("%s: %s has no section %q", file, path, anchor)
+			}
+		}
+	}
+}
+
+// notInAnchor matches the characters of a heading that its anchor leaves out.
+var notInAnchor = regexp.MustCompile(`[^\w -]`)
+
+// hasSection reports whether a page has a heading with an anchor. Every page has the empty one.
+func hasSection(page, anchor string) bool {
+	return anchor == "" || slices.ContainsFunc(headingPattern.FindAllStringSubmatch(page, -1), func(heading []string) bool {
+		return anchor == strings.ReplaceAll(strings.ToLower(notInAnchor.ReplaceAllString(heading[1], "")), " ", "-")
+	})
+}
+
+// TestDocsStatusLinks checks the sections that the status points to for problems other than findings.
+func TestDocsStatusLinks(t *testing.T) {
+	const dir = "web/internal/status"
+	files, err := os.ReadDir(filepath.Join(harness.Root, dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	link := regexp.MustCompile(`"/docs/([\w/-]+)#?(.*?)"`)
+	for _, file := range files {
+		for _, m := range link.FindAllStringSubmatch(harness.ReadRepoFile(t, dir+"/"+file.Name()), -1) {
+			if !hasSection(harness.ReadRepoFile(t, "docs/"+m[1]+".md"), m[2]) {
+				t.Errorf("%s: the manual has no %s", file.Name(), m[0])
 			}
 		}
 	}
