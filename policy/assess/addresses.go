@@ -19,6 +19,18 @@ type AddressFinding struct {
 // but no endpoint that is drained or that no service uses. The caller must not modify them.
 func (a *Assessment) AddressFindings() []AddressFinding { return a.addresses() }
 
+// addressFinder returns the finder of the address findings with a code.
+func addressFinder(code Code) finder {
+	return func(a *Assessment) (list []Finding) {
+		for _, f := range a.addresses() {
+			if f.Code == code {
+				list = append(list, f.Finding)
+			}
+		}
+		return list
+	}
+}
+
 func (a *Assessment) findAddresses() (list []AddressFinding) {
 	controls := a.state.ActiveControls("")
 	byPool := map[string][]int{} // positions in list
@@ -65,7 +77,7 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 	}
 
 	if down != nil {
-		f := Finding{Code: AddressDown, Severity: policy.SeverityWarning, Target: policy.EndpointID(pool.Name, e.Name)}
+		f := newFinding(AddressDown, policy.EndpointID(pool.Name, e.Name))
 		f.Text = f.Target + " is up, but " + snapshot.DeadAddresses(down)
 		if since := down[0].Since; !since.IsZero() {
 			f.Since = since.UnixNano()
@@ -74,7 +86,7 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 	}
 
 	if unverified != nil {
-		f := Finding{Code: AddressUnverified, Severity: policy.SeverityNote, Target: policy.EndpointID(pool.Name, e.Name)}
+		f := newFinding(AddressUnverified, policy.EndpointID(pool.Name, e.Name))
 		f.Text = "the address " + unverified[0].Address.String() + " of " + f.Target + " is served unchecked, because " + unverified[0].Cause
 		list = append(list, AddressFinding{f, unverified})
 	}

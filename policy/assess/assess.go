@@ -3,7 +3,7 @@
 // and drills only present its results.
 //
 // It is pure, but nothing that is hashed may use it, so its rules can change without a feature level. Start reading at
-// finding.go, then endpoint.go and service.go.
+// finding.go and kinds.go, then endpoint.go and service.go.
 package assess
 
 import (
@@ -25,7 +25,8 @@ type Assessment struct {
 	selectsOne bool // some monitor passes only one server of a pool
 	undrains   []undrain
 	incidents  func() map[string]bool // the pools with an endpoint that is unreliable or on probation
-	overloads  func() overloads
+	places     func() placeFindings
+	risks      func() []Finding
 	services   func() []Service
 	addresses  func() []AddressFinding
 }
@@ -43,7 +44,8 @@ func WithLogs(snap *snapshot.Snapshot, now int64, logs Logs) *Assessment {
 
 	a.undrains = a.findUndrains()
 	a.incidents = sync.OnceValue(a.findIncidents)
-	a.overloads = sync.OnceValue(a.findOverloads)
+	a.places = sync.OnceValue(a.findPlaces)
+	a.risks = sync.OnceValue(a.findRisks)
 	a.services = sync.OnceValue(a.judgeServices)
 	a.addresses = sync.OnceValue(a.findAddresses)
 	return a

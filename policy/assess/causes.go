@@ -100,11 +100,11 @@ func stateOf(o *Outage, u *Usage, diverted bool) State {
 		return StateDown
 	case u.Errors:
 		return StateDegraded
-	case diverted, o != nil && o.Code != NoPrimary:
+	case diverted, o != nil && o.Code.Kind().State == StateFallback:
 		return StateFallback
 	case u.ServesUnknown():
 		return StateUnknown
-	case u.has(Unmonitored):
+	case u.has(StateUnmonitored):
 		return StateUnmonitored
 	}
 	return StateUp

@@ -10,17 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// serves says what the clients of a service with an outage get, in the terms of querystats.
-var serves = map[Code]string{
-	ZoneExpired:  querystats.ServesNothing,
-	NameHidden:   querystats.ServesNothing,
-	NoAnswer:     querystats.ServesNothing,
-	NoPrimary:    querystats.ServesLastResort,
-	NothingWorks: querystats.ServesLastResort,
-	OnLastResort: querystats.ServesLastResort,
-	OnDrained:    querystats.ServesDrained,
-}
-
 // Counts counts the endpoints by effective status, and lists the services that have unavailable endpoints, worst first.
 func (a *Assessment) Counts() (querystats.EndpointCount, querystats.ServiceCount) {
 	list := querystats.ServiceCount{All: a.snap.Services.Len(), Items: a.shortServices()}
@@ -28,12 +17,12 @@ func (a *Assessment) Counts() (querystats.EndpointCount, querystats.ServiceCount
 	for _, o := range a.Outages() {
 		switch id := o.Detail.Service; {
 		case o.Code == OnDrained:
-			drained = append(drained, querystats.FailingService{Service: id, Serves: serves[o.Code]})
+			drained = append(drained, querystats.FailingService{Service: id, Serves: o.Code.Kind().serves})
 		case o.Severity != policy.SeverityCritical:
 		case o.Tier == steer.DrainedDown:
 			down = append(down, querystats.FailingService{Service: id, Serves: querystats.ServesDrainedDown})
 		default:
-			down = append(down, querystats.FailingService{Service: id, Serves: serves[o.Code]})
+			down = append(down, querystats.FailingService{Service: id, Serves: o.Code.Kind().serves})
 		}
 	}
 

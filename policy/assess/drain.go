@@ -97,8 +97,10 @@ func (d *drainSurvey) addService(svc *snapshot.Service) {
 			if depleted {
 				troubles = append(troubles, trouble{site, Depleted, m})
 			}
-			if slices.Contains(d.conditions, Overloaded) && d.overloadsAt(p.Name, m.Region) != nil {
-				troubles = append(troubles, trouble{site, Overloaded, m})
+			for _, f := range d.places().at(p, m) {
+				if slices.Contains(d.conditions, f.Code) {
+					troubles = append(troubles, trouble{site, f.Code, m})
+				}
 			}
 		}
 	}
@@ -120,14 +122,22 @@ func (d *drainSurvey) addService(svc *snapshot.Service) {
 		}
 
 		key := [2]string{t.site.Pool, string(t.condition)}
-		harmless := t.condition == Unmonitored || t.condition == Depleted
-		suffers := t.condition == Overloaded || t.condition == Down || t.condition == FailingRequests || (!harmless && !working)
 		helps := slices.Contains(spareRoles, t.member.Role) || (t.condition != Unknown && slices.Contains(frozenRoles, t.member.Role))
 		d.found[key] = Destination{
 			Pool: t.site.Pool, Condition: t.condition, Rate: max(d.found[key].Rate, t.member.Failures.Rate),
-			Needs: d.found[key].Needs || (suffers && helps),
+			Needs: d.found[key].Needs || (helps && clientsSuffer(t.condition, working)),
 		}
 	}
+}
+
+// clientsSuffer reports whether a condition harms the clients of a site. working is true if the site also serves a
+// working endpoint.
+func clientsSuffer(condition Code, working bool) bool {
+	state := condition.Kind().State
+	if condition == Unreliable || state == StateUnknown {
+		return !working
+	}
+	return state == StateDegraded
 }
 
 // addUnanswered records the drained sites of a service whose clients now get no address.
@@ -172,24 +182,21 @@ func (d *drainSurvey) sitesAfter(svc *snapshot.Service, left []snapshot.Site, se
 	return sites
 }
 
-// destinationPhrases describes the conditions of destinations. The argument lists the pools.
-var destinationPhrases = map[Code]string{
-	NoAnswer:    "the clients of %s get no address",
-	Down:        "its clients get endpoints of %s that are down",
-	Unreliable:  "its clients get unreliable endpoints of %s",
-	Overloaded:  "its clients get overloaded endpoints of %s",
-	Depleted:    "its clients go to %s, where too many servers are down (see meridian status)",
-	Unknown:     "its clients get endpoints of %s that have no verdict yet",
-	Unmonitored: "its clients get endpoints of %s that are not monitored",
-
-	FailingRequests: "its clients get endpoints of %s that fail most of their requests",
+// destinationCodes returns the kinds of finding that matter where the clients of a drain go.
+func destinationCodes() (codes []Code) {
+	for _, k := range kinds {
+		if k.afterDrain != "" {
+			codes = append(codes, k.Code)
+		}
+	}
+	return codes
 }
 
 // AddDrainFacts adds the condition of the clients' new places to the facts about some drained endpoints. Trouble there
 // is an obstacle only if those endpoints could help, so a broken server can always be powered off.
 func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
 	const maxPools = 3
-	conditions := []Code{NoAnswer, Down, Unreliable, FailingRequests, Overloaded, Depleted, Unknown, Unmonitored}
+	conditions := destinationCodes()
 	all := a.Destinations(endpoints, conditions...)
 
 	for _, condition := range conditions {
@@ -207,11 +214,12 @@ func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
 			names += fmt.Sprintf(" and %d more", more)
 		}
 
-		switch text := fmt.Sprintf(destinationPhrases[condition], names); {
+		k := condition.Kind()
+		switch text := fmt.Sprintf(k.afterDrain, names); {
 		case pools == nil:
 		case needed:
 			facts.Obstacles = append(facts.Obstacles, text+", and may need these servers again (see meridian status)")
-		case condition == Depleted, condition == Unknown, condition == Unmonitored:
+		case k.State != StateDown && k.State != StateDegraded:
 			facts.Notes = append(facts.Notes, text)
 		default:
 			facts.Caveats = append(facts.Caveats, text+" (see meridian status)")

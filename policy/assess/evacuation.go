@@ -2,7 +2,6 @@ package assess
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"sync/atomic"
@@ -27,9 +26,10 @@ type Evacuation struct {
 // Evacuation assesses the services whose clients have to leave some endpoints. With everywhere, its Failures cover all
 // other services too.
 func (a *Assessment) Evacuation(endpoints []string, everywhere bool) (ev Evacuation) {
+	troubles := slices.DeleteFunc(destinationCodes(), func(c Code) bool { return c.Kind().IsOutage() }) // those are Stranded
 	d := drainSurvey{
 		Assessment: a, drained: map[string]bool{}, found: map[[2]string]Destination{},
-		conditions: []Code{Down, Unreliable, FailingRequests, Overloaded, Depleted, Unknown, Unmonitored, Working},
+		conditions: append(troubles, Working),
 	}
 	for _, id := range endpoints {
 		d.drained[id] = true
@@ -124,7 +124,7 @@ func servedSites(svc *snapshot.Service) map[snapshot.Site]bool {
 
 // failureAt returns a finding about target if member i of a pool is down or unreliable.
 func (a *Assessment) failureAt(p *steer.Pool, i int, target string) (f Finding, ok bool) {
-	f = Finding{Code: a.Endpoint(p, i), Severity: policy.SeverityWarning, Target: target, Since: p.Members[i].Since}
+	f = Finding{Code: a.Endpoint(p, i), Target: target, Since: p.Members[i].Since}
 	switch f.Code {
 	case Down:
 	case Unreliable:
@@ -133,7 +133,8 @@ func (a *Assessment) failureAt(p *steer.Pool, i int, target string) (f Finding, 
 		return f, false
 	}
 
-	f.Text = fmt.Sprintf("%s is %s", target, f.Code)
+	k := f.Code.Kind()
+	f.Severity, f.Text = k.Severity, target+" "+k.Singular
 	return f, true
 }
 

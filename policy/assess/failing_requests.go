@@ -1,9 +1,6 @@
 package assess
 
 import (
-	"fmt"
-	"slices"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -24,13 +21,17 @@ func (a *Assessment) unnoticed(p *steer.Pool, i int) bool {
 	return p.Members[i].Measured != policy.Down && !failsPartly(p.Members[i])
 }
 
-// requestsFinding returns the finding about an endpoint that fails most of its requests.
-func (a *Assessment) requestsFinding(endpoint string) Finding {
-	l := a.logs.Endpoints[endpoint]
-	return Finding{
-		Code: FailingRequests, Severity: policy.SeverityCritical, Target: endpoint, Since: l.FailingSince,
-		Text: fmt.Sprintf("%s fails most of its requests: %s", endpoint, l.Describe()),
+// findFailingRequests returns the endpoints that fail most of their requests.
+func findFailingRequests(a *Assessment) (list []Finding) {
+	for _, p := range a.snap.PoolsOf(a.logs.Failing) {
+		for i := range p.Members {
+			if id := p.Members[i].ID; a.failsRequests(p, i) {
+				l := a.logs.Endpoints[id]
+				list = append(list, Finding{Target: id, Since: l.FailingSince, Cause: l.Describe()})
+			}
+		}
 	}
+	return list
 }
 
 // MarkFailing shows an endpoint that is up as degraded, if it fails most of its requests.
@@ -38,16 +39,6 @@ func (logs Logs) MarkFailing(h *policy.EndpointHealth) {
 	if l := logs.Endpoints[h.Endpoint]; l.FailingSince != 0 && h.State == policy.Up.String() {
 		h.State, h.Why = string(StateDegraded), "it fails most of its requests"
 	}
-}
-
-// RequestFailures returns the findings with the code FailingRequests. It evaluates only the pools that have it.
-func (a *Assessment) RequestFailures() []Finding {
-	if len(a.logs.Failing) == 0 {
-		return nil
-	}
-
-	failing := func(m steer.Member) bool { return a.logs.Endpoints[m.ID].FailingSince != 0 }
-	return a.findingsIn(FailingRequests, func(p *steer.Pool) bool { return slices.ContainsFunc(p.Members, failing) })
 }
 
 // Unobserved returns those of the endpoints that still have clients and are not measured because a log is silent.

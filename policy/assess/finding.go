@@ -3,6 +3,7 @@ package assess
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -10,43 +11,64 @@ import (
 // A Code names a kind of finding, or the condition of an endpoint. Codes appear in the API and in metrics.
 type Code string
 
-// The conditions of endpoints and places.
+// The codes that are not findings. The others are in kinds.go.
 const (
-	Working     Code = "working"
-	Standby     Code = "standby"     // it works, but its monitor selects another server
-	Unmonitored Code = "unmonitored" // a failure would go unnoticed
-	Unknown     Code = "unknown"     // it is monitored, but has no verdict, or one that too few vantages can renew
-	Depleted    Code = "depleted"    // a pool has lost most of its servers, or is below minAvailable, and keeps its clients
-	Overloaded  Code = "overloaded"
-	Unreliable  Code = "unreliable"
-	Down        Code = "down"
-
-	FailingRequests Code = "failing-requests" // access logs show errors for most requests, and the probes do not notice
-)
-
-// The codes about single addresses of an endpoint that is up.
-const (
-	AddressDown       Code = "address-down"
-	AddressUnverified Code = "address-unverified" // it has never passed a probe or cannot be probed, so its failure would go unnoticed
-)
-
-// The other reasons why clients leave a place.
-const (
+	Working    Code = "working"
+	Standby    Code = "standby"    // it works, but its monitor selects another server
 	Recovering Code = "recovering" // it regains its weight, or is still down just after its drain
 	Controlled Code = "control"
 )
 
-// The codes of outages.
-const (
-	ZoneExpired  Code = "zone-expired"  // a name of the service gets SERVFAIL
-	NameHidden   Code = "name-hidden"   // a delegation or DNAME takes precedence over a name of the service
-	NoPrimary    Code = "no-primary"    // database writers have no server
-	NoAnswer     Code = "no-answer"     // clients get no address
-	NothingWorks Code = "nothing-works" // clients get only endpoints that are down
-	OnLastResort Code = "last-resort"   // clients get a last resort that is not known to be down
-	OnDrained    Code = "on-drained"    // clients get drained endpoints, because nothing else is undrained
-	GaveWay      Code = "gave-way"      // clients get drained endpoints, because their drain gives way
-)
+// A Kind declares one kind of finding. Every view takes its severity and words from here.
+type Kind struct {
+	Code     Code
+	Severity policy.Severity // the usual one
+	State    State           // of the services that it affects; StateUp if it is only a risk
+
+	// NoticeKey precedes the target in the key of its notification. Only kinds with a finder have one, and notes do not.
+	NoticeKey string
+	// Delay is how long it must last to be notified with its severity. With a NoticeKey, it must also be gone for that
+	// long to resolve.
+	Delay time.Duration
+
+	Singular, Plural string // they follow the names of the targets, as in "is down" and "are down"
+	Cause            string // why, unless the finding has its own; optional
+	Next             string // what to do, ending in words that introduce Command
+	Command          string // {target} stands for a target such as "pool/web", and {name} for "web"
+	Manual           string // the path of its page, as a node serves it
+
+	Past       string // for an incident: what became of the clients in an outage, or otherwise of the target
+	afterDrain string // for a drain whose clients have moved to the pools %s, which have this finding
+	serves     string // for /stats: what clients get in an outage
+
+	// findPlaces returns findings about endpoints, pools or regions. Each counts only for the services that answer with
+	// that place, and sets their State. So it must not call Services or Findings.
+	findPlaces finder
+	// findRisks returns findings about services or places, with their Services. They count even without clients, and
+	// need StateUp. A kind with neither finder comes from evaluating services, or from [NameserversOf].
+	findRisks finder
+
+	order int // its position in kinds
+}
+
+// kindsByCode lets finders look up kinds without an initialization cycle.
+var kindsByCode = map[Code]Kind{}
+
+func init() {
+	for i := range kinds {
+		kinds[i].order = i
+		kindsByCode[kinds[i].Code] = kinds[i]
+	}
+}
+
+// Kinds returns every kind of finding, worst first.
+func Kinds() []Kind { return slices.Clone(kinds) }
+
+// Kind returns the declaration of a code, or the zero Kind if it is not the code of a finding.
+func (c Code) Kind() Kind { return kindsByCode[c] }
+
+// IsOutage reports whether the findings of a kind are each an [Outage].
+func (k Kind) IsOutage() bool { return k.State == StateDown || k.State == StateFallback }
 
 // A Finding is something that is wrong for clients, or puts them at risk.
 type Finding struct {
@@ -57,22 +79,29 @@ type Finding struct {
 	Planned  bool     // it follows from what an operator did, and not from a failure
 	Services []string // whose clients it affects, sorted
 	Text     string   // one line for a person
+	Cause    string   // the part of Text that says why; it may be empty
 }
 
-// Findings returns the outages, what is wrong with the places that have clients, and the findings about addresses. They
-// are sorted by code and target.
-func (a *Assessment) Findings() []Finding {
-	list := findingsOf(a.services())
-	for _, f := range a.AddressFindings() {
-		list = append(list, f.Finding)
-	}
+// newFinding returns a finding about a target, with the usual severity of its kind.
+func newFinding(code Code, target string) Finding {
+	return Finding{Code: code, Severity: code.Kind().Severity, Target: target}
+}
 
+// Findings returns the outages, what is wrong with the places that have clients, and the risks elsewhere. They are
+// sorted by code and target.
+func (a *Assessment) Findings() []Finding {
+	list := append(findingsOf(a.services()), a.risks()...)
 	slices.SortFunc(list, byCodeAndTarget)
 	return list
 }
 
 func byCodeAndTarget(x, y Finding) int {
 	return cmp.Or(cmp.Compare(x.Code, y.Code), cmp.Compare(x.Target, y.Target))
+}
+
+// withCode removes the findings with other codes from a list.
+func withCode(code Code, list []Finding) []Finding {
+	return slices.DeleteFunc(list, func(f Finding) bool { return f.Code != code })
 }
 
 func findingsOf(services []Service) (list []Finding) {

@@ -138,7 +138,7 @@ func (v *Nameservers) judgeHost(n policy.Nameserver, host string, listed []strin
 		return StaleNameserver{}, false
 	}
 
-	stale := StaleNameserver{Name: n.Name, Host: host, Node: former.Node, Severity: policy.SeverityWarning}
+	stale := StaleNameserver{Name: n.Name, Host: host, Node: former.Node, Severity: NameserverMoved.Kind().Severity}
 	m, present := v.nodes[former.Node]
 	old, err := netip.ParseAddr(host)
 	switch {

@@ -6,18 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
-
-// The codes about nameservers.
-const (
-	NameserverMoved Code = "nameserver-moved" // a nameserver is at a node's former address
-	NodeUnlisted    Code = "node-unlisted"    // a zone lists other nodes, but not this one
-)
-
-const nameserversCommand = "meridian zone nameservers"
 
 // A NameserverFinding is a finding with its remedy.
 type NameserverFinding struct {
@@ -66,9 +57,10 @@ func (v *Nameservers) staleFinding(s StaleNameserver, names []dnszone.Name) Name
 		what = fmt.Sprintf("a former address of node %s, which is now at %s", s.Node, m.DNSHosts()[0])
 	}
 
+	k := NameserverMoved.Kind()
 	f := NameserverFinding{
 		Finding: Finding{Code: NameserverMoved, Severity: s.Severity, Text: fmt.Sprintf("%s at %s, %s", subject, s.Host, what)},
-		Next:    "Correct it", Command: nameserversCommand,
+		Next:    k.Next, Command: k.Command,
 	}
 	if !s.To.IsValid() {
 		label := names[0].FirstLabel()
@@ -88,9 +80,10 @@ func (o omission) finding(zones []dnszone.Name) NameserverFinding {
 		what = "lead only to node " + o.sole + ", and " + what
 	}
 
+	k := NodeUnlisted.Kind()
 	text := fmt.Sprintf("The NS records of %s %s", dnszone.List(zones, len(zones)), what)
 	return NameserverFinding{
-		Finding: Finding{Code: NodeUnlisted, Severity: policy.SeverityNote, Text: text},
-		Next:    "Unless that is intended", Command: nameserversCommand + " --add " + strings.Join(nodes, " --add "),
+		Finding: Finding{Code: NodeUnlisted, Severity: k.Severity, Text: text},
+		Next:    k.Next, Command: k.Command + " --add " + strings.Join(nodes, " --add "),
 	}
 }

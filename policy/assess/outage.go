@@ -27,12 +27,9 @@ type Outage struct {
 	Side     string       // "inside" or "outside" if only that side of the service is down
 }
 
-// outageOrder lists the outages that follow from steering, worst first.
-var outageOrder = []Code{NoPrimary, NoAnswer, NothingWorks, OnLastResort, OnDrained, GaveWay}
-
 // Down reports whether nothing works for the clients. o may be nil.
 func (o *Outage) Down() bool {
-	return o != nil && o.Severity == policy.SeverityCritical && o.Code != OnLastResort
+	return o != nil && o.Severity == policy.SeverityCritical && o.Code.Kind().State != StateFallback
 }
 
 // Outages returns the worst outage of each service that has one, sorted by service.
@@ -91,7 +88,8 @@ func (a *Assessment) SteeringOutages() (list []*Outage) {
 // the zone of each name whose children queries are known to get to, which spares most services the lookups.
 func (a *Assessment) nameOutage(svc *snapshot.Service, reached map[dnszone.Name]*dnszone.Zone, dates *cutDates) *Outage {
 	outage := func(code Code, text string) *Outage {
-		f := Finding{Code: code, Severity: policy.SeverityCritical, Target: "service/" + svc.ID, Text: text}
+		f := newFinding(code, "service/"+svc.ID)
+		f.Text, f.Cause = text, text
 		return &Outage{Finding: f, Detail: safety.Outage{Service: svc.ID}}
 	}
 
@@ -141,7 +139,7 @@ func (a *Assessment) lostPrimary(p *steer.Pool) int64 {
 func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 	offers := slices.DeleteFunc(svc.Offers(), func(o snapshot.Offer) bool { return o.Tier == steer.Nothing })
 	if len(offers) == 0 { // it waits for endpoints
-		return &Outage{Finding: Finding{Code: NoAnswer, Severity: policy.SeverityCritical, Planned: true}, Tier: steer.Nothing}
+		return &Outage{Finding: Finding{Code: NoAnswer, Severity: NoAnswer.Kind().Severity, Planned: true}, Tier: steer.Nothing}
 	}
 
 	var worst *Outage
@@ -158,7 +156,7 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 		failing[offers[i].Kind] = true
 		down[offers[i].Inside] = down[offers[i].Inside] || o.Down()
 		planned = planned && o.Planned
-		if worst == nil || slices.Index(outageOrder, o.Code) < slices.Index(outageOrder, worst.Code) {
+		if worst == nil || o.Code.Kind().order < worst.Code.Kind().order {
 			worst, at = o, &offers[i]
 		}
 	}
@@ -222,7 +220,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 // offerOutage returns the outage of an offer's clients, or nil.
 func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *Outage {
 	got := a.answeredBy(svc, offer)
-	o := &Outage{Finding: Finding{Severity: policy.SeverityCritical}, Tier: offer.Tier}
+	o := &Outage{Tier: offer.Tier}
 	switch {
 	case offer.Tier == steer.Withheld:
 		o.Code = NoAnswer
@@ -231,9 +229,9 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	case offer.Tier == steer.LastResort:
 		o.Code = OnLastResort
 	case offer.Tier == steer.Drained:
-		o.Code, o.Severity = OnDrained, policy.SeverityWarning
+		o.Code = OnDrained
 	case got.gaveWay:
-		o.Code, o.Severity = GaveWay, policy.SeverityWarning
+		o.Code = GaveWay
 	case got.vacant == nil:
 		return nil
 	}
@@ -243,8 +241,8 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		o.Code, o.Since = NoPrimary, a.lostPrimary(p)
 		o.Detail = safety.Outage{Pool: p.Name, Since: o.Since}
 		o.Severity = policy.SeverityWarning
-		if o.Detail.Due(a.now) {
-			o.Severity = policy.SeverityCritical
+		if k := NoPrimary.Kind(); a.now-o.Since >= int64(k.Delay) {
+			o.Severity = k.Severity
 		}
 		return o
 	}
@@ -252,6 +250,7 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		return nil
 	}
 
+	o.Severity = o.Code.Kind().Severity
 	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
 	a.addControls(o, svc.ID, choices, offer.Kind, got)
 	return o

@@ -161,7 +161,7 @@ func (a *Assessment) Incidents() (list []Finding) {
 	}
 
 	critical := map[string]bool{}
-	for _, f := range a.findingsIn(Unreliable, func(p *steer.Pool) bool { return a.incidents()[p.Name] }) {
+	for _, f := range withCode(Unreliable, a.findingsInPools(func(p *steer.Pool) bool { return a.incidents()[p.Name] })) {
 		critical[f.Target] = f.Severity == policy.SeverityCritical && !f.Planned
 	}
 

@@ -32,13 +32,13 @@ type Usage struct {
 	places []Finding // about the places that have its clients
 }
 
-// has reports whether a place in use has a finding with a code.
-func (u *Usage) has(code Code) bool {
-	return slices.ContainsFunc(u.places, func(f Finding) bool { return f.Code == code })
+// has reports whether a place in use has a finding that puts services in a state.
+func (u *Usage) has(state State) bool {
+	return slices.ContainsFunc(u.places, func(f Finding) bool { return f.Code.Kind().State == state })
 }
 
 // ServesUnknown reports whether some clients get endpoints whose verdicts are pending or frozen, if only as a fallback.
-func (u *Usage) ServesUnknown() bool { return u.has(Unknown) }
+func (u *Usage) ServesUnknown() bool { return u.has(StateUnknown) }
 
 // Services returns the judgement of every service, in the snapshot's order. The caller must not modify it.
 func (a *Assessment) Services() []Service { return a.services() }
@@ -68,9 +68,9 @@ func (a *Assessment) judgeServices() []Service {
 	return list
 }
 
-// findingsIn returns the findings with a code about those pools in use that match selects, and about their regions. It
+// findingsInPools returns the findings about those pools in use that match selects, and about their regions. It
 // evaluates no other pool.
-func (a *Assessment) findingsIn(code Code, match func(*steer.Pool) bool) []Finding {
+func (a *Assessment) findingsInPools(match func(*steer.Pool) bool) []Finding {
 	var list []Service
 	known := map[*atomic.Value]*Usage{}
 	for _, svc := range a.snap.Services.All() {
@@ -90,7 +90,7 @@ func (a *Assessment) findingsIn(code Code, match func(*steer.Pool) bool) []Findi
 		list = append(list, Service{Service: svc, Usage: known[svc.Common]})
 	}
 
-	return slices.DeleteFunc(findingsOf(list), func(f Finding) bool { return f.Code != code })
+	return findingsOf(list)
 }
 
 // servedBy returns a function that reports whether a service answers with an endpoint. It does its work at the first
@@ -112,7 +112,7 @@ func (a *Assessment) addPool(u *Usage, p *steer.Pool, served func(string) bool) 
 	add := func(f Finding) {
 		if !slices.ContainsFunc(u.places[first:], func(g Finding) bool { return g.Code == f.Code && g.Target == f.Target }) {
 			u.places = append(u.places, f)
-			u.Errors = u.Errors || f.Code == Down || f.Code == Unreliable || f.Code == Overloaded || f.Code == FailingRequests
+			u.Errors = u.Errors || f.Code.Kind().State == StateDegraded
 		}
 	}
 
@@ -120,16 +120,13 @@ func (a *Assessment) addPool(u *Usage, p *steer.Pool, served func(string) bool) 
 	for i := range p.Members {
 		m, condition := &p.Members[i], a.Endpoint(p, i)
 		a.count(u, m, condition)
-		if a.failsRequests(p, i) && served(m.ID) {
-			add(a.requestsFinding(m.ID))
-		}
 
-		overloads := a.overloadsAt(p.Name, m.Region)
-		if (condition == Working && m.Status == policy.Up && overloads == nil) || !served(m.ID) {
+		detected := a.places().at(p, m)
+		if (condition == Working && m.Status == policy.Up && len(detected) == 0) || !served(m.ID) {
 			continue
 		}
 
-		for _, f := range overloads {
+		for _, f := range detected {
 			add(f)
 		}
 		if f, ok := a.findingInUse(p, i, condition); ok {
@@ -160,7 +157,12 @@ func (a *Assessment) count(u *Usage, m *steer.Member, condition Code) {
 // findingInUse returns the finding about a pool whose member i has clients, if the member's condition calls for one.
 func (a *Assessment) findingInUse(p *steer.Pool, i int, condition Code) (Finding, bool) {
 	m := &p.Members[i]
-	f := Finding{Code: condition, Severity: policy.SeverityWarning, Target: "pool/" + p.Name, Since: m.Since, Planned: m.Forced != ""}
+	if condition == Standby || (m.Status == policy.Down && condition != Unreliable) {
+		condition = Down
+	}
+
+	f := newFinding(condition, "pool/"+p.Name)
+	f.Since, f.Planned = m.Since, m.Forced != ""
 	switch {
 	case condition == Unreliable:
 		f.Since = m.Failures.Since
@@ -168,8 +170,7 @@ func (a *Assessment) findingInUse(p *steer.Pool, i int, condition Code) (Finding
 		if m.Drained == "" && a.PoolIncident(p).Unreliable() {
 			f.Severity = policy.SeverityCritical
 		}
-	case condition == Down, condition == Standby, m.Status == policy.Down:
-		f.Code = Down
+	case condition == Down:
 		f.Planned = f.Planned || a.returning(p, i)
 		f.Text = "clients get endpoints of pool " + p.Name + " that are down"
 	case a.frozen(m):
@@ -178,7 +179,6 @@ func (a *Assessment) findingInUse(p *steer.Pool, i int, condition Code) (Finding
 	case m.Pending:
 		f.Text = "clients get endpoints of pool " + p.Name + " that have no verdict"
 	case condition == Unmonitored:
-		f.Severity = policy.SeverityNote
 		f.Text = "clients get endpoints of pool " + p.Name + " that are not monitored"
 	default:
 		return f, false
@@ -189,13 +189,14 @@ func (a *Assessment) findingInUse(p *steer.Pool, i int, condition Code) (Finding
 // depletion returns the finding about a pool whose clients crowd on the servers that it has left. Databases and
 // exclusive pools are meant to serve from few.
 func (a *Assessment) depletion(p *steer.Pool, served func(string) bool) (f Finding, ok bool) {
+	var since int64
 	lost, left := 0, 0
 	for i := range p.Members {
 		switch m := &p.Members[i]; {
 		case m.Drained != "":
 		case m.Status == policy.Down && m.Forced == "":
 			lost++
-			f.Since = max(f.Since, m.Since)
+			since = max(since, m.Since)
 		case m.Status != policy.Down:
 			left++
 		}
@@ -208,7 +209,8 @@ func (a *Assessment) depletion(p *steer.Pool, served func(string) bool) (f Findi
 		return f, false
 	}
 
-	f.Code, f.Severity, f.Target = Depleted, policy.SeverityNote, "pool/"+p.Name
+	f = newFinding(Depleted, "pool/"+p.Name)
+	f.Since = since
 	f.Text = fmt.Sprintf("pool %s has lost %d of its %d servers", p.Name, lost, len(p.Members))
 	exclusive, _ := a.selection(p)
 	return f, !exclusive

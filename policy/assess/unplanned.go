@@ -21,7 +21,7 @@ type Impact struct {
 	Moves    []snapshot.Diversion
 }
 
-// A Failure is an endpoint, pool or region that is Down, Unreliable, Overloaded or FailingRequests.
+// A Failure is an endpoint, pool or region with a kind of finding that gives clients errors.
 type Failure struct {
 	Code     Code
 	Target   string
@@ -82,7 +82,7 @@ func (a *Assessment) impactOn(svc Service, all *consequences, regional map[Fault
 	}
 
 	for _, f := range svc.places {
-		if f.Code == Overloaded || f.Code == FailingRequests {
+		if k := f.Code.Kind(); k.findPlaces != nil && k.State == StateDegraded && !f.Planned {
 			x.Failures = append(x.Failures, Failure{Code: f.Code, Target: f.Target, Since: f.Since, Effect: ServesErrors})
 		}
 	}

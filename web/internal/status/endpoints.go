@@ -67,35 +67,33 @@ func (v *survey) describe(f *finding) problem {
 		return p
 	}
 
+	k := f.Code.Kind()
 	subject, several := v.subject(f, sample, &p)
-	is := "is"
+	is, state := "is", k.Singular
 	if several {
-		is = "are"
+		is, state = "are", k.Plural
 	}
-	state := cmp.Or(faultStates[f.Code], string(f.Code))
+
 	switch {
-	case f.regainsClients():
-		state = string(assess.Recovering)
 	case f.awaitsProbes():
-		state = "not up yet"
+		state = is + " not up yet"
+	case f.regainsClients(), f.Code == assess.Recovering:
+		state = is + " recovering"
 	}
-	p.Summary = fmt.Sprintf("%s %s %s; %s", subject, is, state, f.outcome(several))
+	p.Summary = fmt.Sprintf("%s %s; %s", subject, state, f.outcome(several))
+	p.Cause = k.Cause
 
 	if f.Code == assess.Overloaded {
-		p.Cause = "its load is above its capacity"
-		p.Next = "Add capacity. To see the loads"
-		p.Command = "meridian capacity"
-		p.Manual = manualCapacity
+		p.addRemedy(k, p.Target)
 		return p
 	}
 
 	p.sample = sample.ID
 	p.Since = clockTime(sample.Since)
-	p.Command = "meridian get health " + strings.TrimPrefix(sample.ID, "endpoint/")
+	p.addRemedy(k, sample.ID)
 	switch f.Code {
 	case assess.Down:
 		p.Tone = toneDown
-		p.Next, p.Manual = "Repair it; clients return by themselves. To see the probes", manualDown
 		if p.Target == "region/"+p.Region {
 			p.Manual = manualRegion
 		}
@@ -114,15 +112,14 @@ func (v *survey) describe(f *finding) problem {
 		}
 	case assess.Unknown:
 		p.Tone = toneUnknown
-		p.Cause = "too few probes have reported yet"
-		p.Next, p.Manual = "If this lasts, see why the probes give no result", manualUnknown
 		if v.snap.Frozen()[sample.ID] {
 			p.Cause, p.Since = "too few nodes and agents can probe it", time.Time{}
 		}
 	case assess.Recovering:
 		p.sample = ""
 		p.Cause = fmt.Sprintf("it has regained %d%% of its weight", sample.Ramp)
-		p.Next, p.Manual = "Wait for its ramp to end. To follow it", manualDown
+		p.addRemedy(assess.Down.Kind(), sample.ID)
+		p.Next = "Wait for its ramp to end. To follow it"
 		if sample.Status == policy.Down {
 			p.Cause, p.Next = "it was down when its drain ended, and is being probed again", "Wait a few seconds. To see the probes"
 		}
@@ -157,9 +154,6 @@ func compareSamples(a, b *steer.Member) int {
 	return 1
 }
 
-// faultStates holds the words that follow "is" for the kinds of fault whose names do not.
-var faultStates = map[assess.Code]string{assess.Unknown: "of unknown health"}
-
 // describeUnreliable adds the rate and the next step to the line of an unreliable pool or endpoint.
 func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem) {
 	rate, since := sample.Failures.Rate, sample.Failures.Since
@@ -169,9 +163,7 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	}
 
 	p.Since = clockTime(since)
-	p.Manual = manualUnreliable
 	p.Cause = fmt.Sprintf("%d%% of probes failed", rate)
-	p.Next = "Repair it; clients return by themselves. To see the probes"
 	switch {
 	case f.regainsClients():
 		p.Cause += fmt.Sprintf(" earlier, and it has regained %d%% of its clients", sample.Failures.Regained)

@@ -7,14 +7,11 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// restorePrimary is the next step for a database without a primary.
-const restorePrimary = "Bring the primary back, or make sure that it is stopped and promote a replica. To follow it"
 
 // awaitPromotion is the next step while a database's primary may be changing.
 const awaitPromotion = "A promotion may be under way. To follow it"
@@ -62,7 +59,7 @@ func (v *survey) primaryProblems() (list []problem) {
 // clock.
 func newPrimaryProblem(pool string, since int64) problem {
 	return problem{rank: rankSpare, StatusProblem: api.StatusProblem{
-		Kind: "primary", Tone: toneDegraded, Target: "pool/" + pool, Since: clockTime(since), Command: "meridian get primaries", Manual: manualDatabases,
+		Kind: "primary", Tone: toneDegraded, Target: "pool/" + pool, Since: clockTime(since), Command: "meridian get primaries", Manual: assess.NoPrimary.Kind().Manual,
 	}}
 }
 
@@ -107,8 +104,8 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 	p.Tone = toneDown
 	p.Summary = "Pool " + pool + " has no primary"
 
-	p.Next = restorePrimary
-	if v.clock()-primary.Lost < int64(safety.PrimaryGrace) {
+	p.Next = assess.NoPrimary.Kind().Next
+	if v.clock()-primary.Lost < int64(assess.NoPrimary.Kind().Delay) {
 		p.Next = awaitPromotion
 	}
 

@@ -113,7 +113,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 			report.DownSides = v.downSides()
 		}
 
-		problems = slices.Concat(v.primaryProblems(), v.serviceProblems(), v.endpointProblems(), v.placeProblems(), v.requestProblems(),
+		problems = slices.Concat(v.primaryProblems(), v.serviceProblems(), v.endpointProblems(), v.findingProblems(), v.requestProblems(),
 			v.addressProblems(), v.connectionProblems(from.WindowClosed), awaitRules())
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)

@@ -10,7 +10,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -52,16 +51,12 @@ func (v *survey) describeRequests(target string, pool *policy.Pool, findings ...
 	slices.Sort(all.Services)
 	all.Services = slices.Compact(all.Services)
 
-	p := newPlaceProblem(all, rankErrors)
-	p.Summary = targetName(target) + " fails most of its requests; clients are still sent there"
+	p := describeFinding(all)
 	p.Cause = requests.Describe()
-	p.Manual = manualRequests
 	if !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool { return e.RegionOr(pool) != pool.Region }) {
 		p.Region = pool.Region
 	}
 
-	p.Next = "Its probes do not notice, so nothing fails over. Repair it, or move its clients"
-	p.Command = "meridian drain " + wording.ShellQuote(target) + " --give-way --reason errors"
 	if c := v.snap.State.Controls.Ref(v.assessment.WithholdingDrain(endpoints)); c != nil {
 		p.Next = "Repair it, or bring " + c.Target + " back if that is ready (" + liftCommand(c) + "). To move the clients that remain"
 	}

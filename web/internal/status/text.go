@@ -10,30 +10,20 @@ import (
 // maxNames limits the services that a problem lists.
 const maxNames = 5
 
-// The sections of the manual that problems point to.
+// The sections of the manual that problems point to, apart from those of [assess.Kinds].
 const (
-	manualService     = "/docs/troubleshooting#a-service-is-down"
 	manualRegion      = "/docs/troubleshooting#a-region-is-down"
-	manualDown        = "/docs/troubleshooting#an-endpoint-is-down"
-	manualUnreliable  = "/docs/troubleshooting#a-pool-is-unreliable"
-	manualRequests    = "/docs/errors"
-	manualAddresses   = "/docs/health#several-addresses"
 	manualPrepare     = "/docs/prepare"
-	manualUnknown     = "/docs/troubleshooting#endpoints-stay-unknown"
 	manualDrain       = "/docs/troubleshooting#a-drain-was-forgotten"
 	manualCertificate = "/docs/troubleshooting#a-certificate-has-expired"
 	manualWrongName   = "/docs/monitors#a-certificate-for-another-name"
 	manualCutOff      = "/docs/troubleshooting#a-node-is-cut-off"
-	manualDatabases   = "/docs/databases"
 	manualConflict    = "/docs/databases#competing-primaries"
 	manualHandover    = "/docs/databases#drain-the-primary"
 	manualSafety      = "/docs/safety"
 	manualReceivers   = "/docs/notifications"
 	manualDelivery    = "/docs/notifications#delivery"
-	manualCapacity    = "/docs/capacity"
-	manualMonitors    = "/docs/monitors"
 	manualReference   = "/docs/health#reference-targets"
-	manualNameservers = "/docs/zones#change-the-ip-address-of-a-nameserver"
 	manualOther       = "/docs/troubleshooting"
 )
 

@@ -10,14 +10,14 @@ import (
 func nameserverProblems(s *policy.State) (list []problem) {
 	for _, f := range assess.NameserversOf(s).Findings() {
 		p := problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
-			Kind: "set-up", Tone: toneUnknown, Summary: f.Text, Next: f.Next, Command: f.Command, Manual: manualNameservers,
+			Kind: "set-up", Tone: toneUnknown, Summary: f.Text, Next: f.Next, Command: f.Command, Manual: f.Code.Kind().Manual,
 		}}
 
 		if f.Severity != policy.SeverityNote {
 			p.rank = rankWarning
 			p.Kind = "cluster"
 			p.Tone = toneDegraded
-			p.Cause = "lookups that go there are slow, or fail"
+			p.Cause = f.Code.Kind().Cause
 		}
 		list = append(list, p)
 	}

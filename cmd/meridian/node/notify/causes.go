@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -35,11 +36,11 @@ func (ev *evaluation) addCauses() {
 // groupOf returns the name that a problem shares with those that may have one page with it. place is that name for a
 // problem that belongs to a failed place, and otherwise "".
 func groupOf(v notification.Notice, place string) string {
-	switch kind, _, _ := strings.Cut(v.Key, "/"); kind {
-	case "service", "stranded":
+	if kind, _, _ := strings.Cut(v.Key, "/"); kind == "service" || kind == "stranded" {
 		return "services"
-	case "requests", "addresses":
-		return kind + "/" + strings.Join(v.Regions, ",")
+	}
+	if k, ok := findingKind(v); ok && k.Code != assess.Overloaded { // each overloaded place needs its own remedy
+		return k.NoticeKey + "/" + strings.Join(v.Regions, ",")
 	}
 	return cmp.Or(place, v.Key)
 }

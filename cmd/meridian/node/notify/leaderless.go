@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -21,9 +22,29 @@ const maxNamed = 10
 
 // A View is what a node without a leader finds wrong for its clients.
 type View struct {
-	Down       []string // services
-	Overloaded []string // pools and regions, as targets
-	Failing    []string // the endpoints that fail most of their requests
+	Down       []string         // services
+	Overloaded []string         // pools and regions, as targets, in addition to those in Findings
+	Findings   []assess.Finding // from [assess.Assessment.Detected]
+}
+
+// sentences returns the further sentences that list the services that are down, and the critical findings.
+func (v View) sentences() string {
+	targets := map[assess.Code][]string{assess.Overloaded: slices.Clone(v.Overloaded)}
+	for _, f := range v.Findings {
+		if f.Severity == policy.SeverityCritical && !f.Planned {
+			targets[f.Code] = append(targets[f.Code], f.Target)
+		}
+	}
+
+	text := listSentence("Services that are down in its view", v.Down)
+	for _, k := range assess.Kinds() {
+		title := "These " + k.Plural
+		if k.Code == assess.Overloaded { // loads cannot be reported without a leader
+			title = "Overloaded at the last load report"
+		}
+		text += listSentence(title, targets[k.Code])
+	}
+	return text
 }
 
 // listSentence returns a further sentence that lists some names, or "" if there are none.
@@ -74,8 +95,7 @@ func (l *Leaderless) Open() []string { return slices.Sorted(maps.Keys(l.told)) }
 func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 	s := l.n.cfg.State()
 	text := l.n.cfg.Node + " has no leader, so it takes no changes and sends no other notifications; see meridian status on that node" +
-		listSentence("Services that are down in its view", view.Down) + listSentence("Overloaded at the last load report", view.Overloaded) +
-		listSentence("Failing most of their requests", view.Failing)
+		view.sentences()
 
 	differs := text != l.notice.Text || !slices.Equal(view.Down, l.notice.Services)
 	if v := l.notice; !v.Firing || (differs && now.Sub(v.At) >= holdFor) {

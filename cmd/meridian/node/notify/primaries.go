@@ -7,7 +7,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
-	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
 // addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.
@@ -41,7 +40,7 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 
 // awaitElection lowers a missing primary to a warning while a promotion may be under way, unless that server has failed.
 func (conds conditions) awaitElection(s *policy.State, pool string, primary policy.Primary) {
-	due := primary.Lost + int64(safety.PrimaryGrace)
+	due := primary.Lost + int64(assess.NoPrimary.Kind().Delay)
 	if primary.Lost == 0 || s.Clock >= due {
 		return
 	}

@@ -13,24 +13,22 @@ import (
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
-// holdFor is how long an overload or an alarm must last to fire, and be gone to resolve.
+// holdFor is how long an alarm must last to fire, and be gone to resolve.
 const holdFor = 30 * time.Second
-
-// addressesKey precedes an endpoint's ID in the key of the notice about its dead addresses.
-const addressesKey = "addresses/"
 
 // Problems holds what the leader finds by looking, rather than by following the state.
 type Problems struct {
 	Alarms       []policy.Alarm
-	Silent       []string // the members that did not say which alarms they have, and the endpoints whose logs have stopped
-	Overloads    []assess.Finding
-	Requests     []assess.Finding // about endpoints that fail most of their requests
-	Addresses    []assess.AddressFinding
+	Silent       []string                 // the members that did not say which alarms they have, and the endpoints whose logs have stopped
+	Findings     []assess.Finding         // from [assess.Assessment.Detected]
 	Certificates []policy.SeenCertificate // those that are about to expire
 
 	Lost    map[string]time.Duration // by lost member: how long it has been silent
 	Unheard []string                 // the members without a current report, which have not come back if they were lost
 	Spare   policy.FailureTolerance  // of the members that are left
+
+	// Deprecated: Use Findings.
+	Overloads []assess.Finding
 }
 
 // watched is a problem that fires, or may soon.
@@ -45,7 +43,29 @@ func (w *watched) hold() time.Duration {
 	if w.notice.What == memberLost {
 		return 0
 	}
+	if k, ok := findingKind(w.notice); ok {
+		return k.Delay
+	}
 	return holdFor
+}
+
+// findingKind returns the kind of a notice that announces one of Problems.Findings, and reports whether it does.
+func findingKind(v notification.Notice) (assess.Kind, bool) {
+	k := assess.Code(v.What).Kind()
+	return k, k.NoticeKey != ""
+}
+
+// notifiable returns the findings that call for a notice.
+func (p Problems) notifiable() []assess.Finding {
+	list := slices.Clone(p.Findings)
+	for _, f := range p.Overloads {
+		f.Code = assess.Overloaded
+		list = append(list, f)
+	}
+
+	return slices.DeleteFunc(list, func(f assess.Finding) bool {
+		return f.Code.Kind().NoticeKey == "" || f.Severity == policy.SeverityNote || f.Planned
+	})
 }
 
 // recovery returns the notice that resolves a problem at a time.
@@ -99,27 +119,22 @@ func (p Problems) byCause(conds conditions) map[string]*watched {
 		}
 	}
 
-	for _, f := range p.Overloads {
-		kind, name, _ := strings.Cut(f.Target, "/")
-		w := add("overload/"+f.Target, kind, "overloaded", notification.Critical, f.Text)
-		w.notice.Services, w.notice.Regions = f.Services, conds[f.Target].regions
-		if kind == "region" {
-			w.notice.Regions = []string{name}
+	for _, f := range p.notifiable() {
+		k, target := f.Code.Kind(), f.Target
+		var witnesses []string
+		if f.Code == assess.FailingRequests { // a bad release breaks all servers of a pool
+			pool, _, _ := strings.Cut(strings.TrimPrefix(target, "endpoint/"), "/")
+			target, witnesses = "pool/"+pool, []string{f.Target}
+			f.Text += "; see meridian status"
 		}
-	}
 
-	for _, f := range p.Requests { // a bad release breaks all servers of a pool
-		pool, _, _ := strings.Cut(strings.TrimPrefix(f.Target, "endpoint/"), "/")
-		w := add("requests/pool/"+pool, "pool", string(f.Code), notification.Critical, f.Text+"; see meridian status")
-		w.witnesses = append(w.witnesses, f.Target)
-		w.notice.Regions = conds["pool/"+pool].regions
+		event, name, _ := strings.Cut(target, "/")
+		w := add(k.NoticeKey+"/"+target, event, string(f.Code), string(cmp.Or(f.Severity, k.Severity)), f.Text)
+		w.witnesses = append(w.witnesses, witnesses...)
 		w.notice.Services = append(w.notice.Services, f.Services...)
-	}
-
-	for _, f := range p.Addresses {
-		if f.Code == assess.AddressDown {
-			w := add(addressesKey+f.Target, "endpoint", string(f.Code), notification.Warning, f.Text)
-			w.notice.Services, w.notice.Regions = f.Services, conds[f.Target].regions
+		w.notice.Regions = conds[target].regions
+		if event == "region" {
+			w.notice.Regions = []string{name}
 		}
 	}
 
@@ -166,7 +181,7 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 			v, _ := s.Verdicts.Get(witness)
 			return v.Status == policy.Down || slices.Contains(p.Silent, witness)
 		})
-		if endpoint, ok := strings.CutPrefix(key, addressesKey); ok {
+		if endpoint, ok := strings.CutPrefix(key, assess.AddressDown.Kind().NoticeKey+"/"); ok {
 			unknown = n.conds[endpoint].down // the address has not recovered; the others have failed too
 		}
 		if node, ok := strings.CutPrefix(key, memberKey); ok {
@@ -201,7 +216,7 @@ func (n *Notifier) ProblemDue(now time.Time) bool {
 	defer n.mu.Unlock()
 
 	for _, w := range n.watched {
-		if !w.since.IsZero() && now.Sub(w.since) >= holdFor {
+		if !w.since.IsZero() && now.Sub(w.since) >= w.hold() {
 			return true
 		}
 	}

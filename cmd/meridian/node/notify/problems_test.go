@@ -89,9 +89,9 @@ func TestSharedCertificateWarnsOnce(t *testing.T) {
 func TestOnlyADeadAddressWarns(t *testing.T) {
 	n := newTestCluster(t, 2, webhookTo(newFakeReceiver(t))).addNotifier()
 	now := time.Unix(1000, 0)
-	p := Problems{Addresses: []assess.AddressFinding{
-		{Finding: assess.Finding{Code: assess.AddressDown, Target: "endpoint/us0/e0"}},
-		{Finding: assess.Finding{Code: assess.AddressUnverified, Target: "endpoint/us0/e1"}},
+	p := Problems{Findings: []assess.Finding{
+		{Code: assess.AddressDown, Target: "endpoint/us0/e0"},
+		{Code: assess.AddressUnverified, Target: "endpoint/us0/e1"},
 	}}
 
 	n.ObserveProblems(p, now)
@@ -312,7 +312,7 @@ func TestFailingRequestsPageOncePerPool(t *testing.T) {
 		found   Problems
 		notices int
 	}{
-		{Problems{Requests: both}, 0}, {Problems{Requests: both}, 1}, {Problems{Requests: both[1:]}, 1},
+		{Problems{Findings: both}, 0}, {Problems{Findings: both}, 1}, {Problems{Findings: both[1:]}, 1},
 		{silent, 1}, {silent, 1}, {Problems{}, 1}, {Problems{}, 2},
 	} {
 		n.ObserveProblems(step.found, time.Unix(1, 0).Add(time.Duration(i)*holdFor))

@@ -277,7 +277,7 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 	n := New(Config{State: func() *policy.State { return snap.State }})
 	n.conds, n.condsState = evaluate(snap, nil).conds, snap.State
 	for _, after := range []time.Duration{0, holdFor} {
-		n.ObserveProblems(Problems{Overloads: assess.Of(snap, 0).Overloads()}, webtest.Start.Add(after))
+		n.ObserveProblems(Problems{Findings: assess.Of(snap, 0).Detected()}, webtest.Start.Add(after))
 	}
 
 	keys := map[string]bool{}

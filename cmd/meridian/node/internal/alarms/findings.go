@@ -24,6 +24,12 @@ func PrependFindings(a *policy.Alarms, assessment *assess.Assessment) {
 		}
 	}
 
+	for _, f := range assessment.Detected() {
+		if f.Severity == policy.SeverityCritical && !f.Planned {
+			list = append(list, f)
+		}
+	}
+
 	type kind struct {
 		code     assess.Code
 		severity policy.Severity
@@ -32,7 +38,7 @@ func PrependFindings(a *policy.Alarms, assessment *assess.Assessment) {
 	var kinds []kind
 	var all policy.Alarms
 	count := map[kind]int{}
-	for _, f := range slices.Concat(list, assessment.Overloads(), assessment.RequestFailures(), assessment.Incidents()) {
+	for _, f := range slices.Concat(list, assessment.Incidents()) {
 		k := kind{f.Code, f.Severity}
 		count[k]++
 		if count[k] <= maxFindings {

@@ -49,12 +49,7 @@ func (w *Watcher) ownView() (view notify.View) {
 	}
 
 	a := assess.WithLogs(snap, time.Now().UnixNano(), w.Logs())
-	for _, f := range a.RequestFailures() {
-		view.Failing = append(view.Failing, f.Target)
-	}
-	for _, f := range a.Overloads() {
-		view.Overloaded = append(view.Overloaded, f.Target)
-	}
+	view.Findings = a.Detected()
 	if w.ProberStalled() || w.Vantage.References.Abstaining() {
 		return view
 	}

@@ -76,13 +76,16 @@ func poolsIn(ev assess.Evacuation, conditions ...assess.Code) (pools []string) {
 	return slices.Compact(pools)
 }
 
-// failurePhrases describes the conditions of a destination that stop a drill as a real failure.
-var failurePhrases = map[assess.Code]string{
-	assess.Down:       "is down",
-	assess.Unreliable: "is unreliable",
-	assess.Depleted:   "has lost too many of its servers",
-
-	assess.FailingRequests: "fails most of the requests at one or more endpoints",
+// failurePhrase describes the condition of a destination if that stops a drill as a real failure, and otherwise returns "".
+func failurePhrase(condition assess.Code) string {
+	switch k := condition.Kind(); {
+	case condition == assess.Overloaded: // it has a check of its own
+	case condition == assess.FailingRequests:
+		return "fails most of the requests at one or more endpoints"
+	case k.State == assess.StateDegraded, condition == assess.Depleted:
+		return k.Singular
+	}
+	return ""
 }
 
 // checkFailures returns the check for real failures. Of the drill's own endpoints, only the sorted ones in simulated
@@ -90,7 +93,7 @@ var failurePhrases = map[assess.Code]string{
 func checkFailures(ev assess.Evacuation, simulated []string, since int64) policy.DrillCheck {
 	var harmful, recent, earlier []string
 	for _, d := range ev.Destinations {
-		if phrase := failurePhrases[d.Condition]; phrase != "" {
+		if phrase := failurePhrase(d.Condition); phrase != "" {
 			harmful = append(harmful, "pool/"+d.Pool+" "+phrase)
 		}
 	}

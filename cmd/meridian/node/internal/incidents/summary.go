@@ -235,7 +235,7 @@ func (a *account) durationText(partial bool) string {
 func (a *account) effectText(e *phase) string {
 	var details []string
 	if e.Outage != "" {
-		details = append(details, cmp.Or(e.Clients, "clients")+" "+cmp.Or(outageTexts[e.Outage], string(e.Outage)))
+		details = append(details, cmp.Or(e.Clients, "clients")+" "+cmp.Or(e.Outage.Kind().Past, string(e.Outage)))
 	} else if e.State == assess.StateDegraded {
 		details = append(details, "some clients were still sent to servers that were failing or overloaded")
 	}

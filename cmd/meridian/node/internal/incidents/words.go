@@ -13,24 +13,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
-// causeVerbs says what happened to a target.
-var causeVerbs = map[assess.Code]string{
-	assess.Down: "went down", assess.Unreliable: "became unreliable", assess.Overloaded: "became overloaded",
-	assess.FailingRequests: "began to fail most requests",
-}
-
-// outageTexts says what became of the clients in an outage.
-var outageTexts = map[assess.Code]string{
-	assess.ZoneExpired:  "got SERVFAIL, because the secondary zone had expired",
-	assess.NameHidden:   "did not reach the service, because a delegation or DNAME hid its name",
-	assess.NoPrimary:    "had nowhere to write, because the database had no primary",
-	assess.NoAnswer:     "had nowhere to go, and got no address",
-	assess.NothingWorks: "had nowhere to go, and got the addresses of endpoints that were down",
-	assess.OnLastResort: "got the last resort",
-	assess.OnDrained:    "got drained endpoints, because there were no others",
-	assess.GaveWay:      "got drained endpoints, because the drain gave way",
-}
-
 // stateText says that services were in a state.
 func stateText(services []string, state assess.State) string {
 	was := " was "
@@ -141,7 +123,7 @@ func verbOf(causes []*failure) string {
 	if slices.ContainsFunc(causes, func(f *failure) bool { return f.Code != causes[0].Code }) {
 		return "failed"
 	}
-	return cmp.Or(causeVerbs[causes[0].Code], "failed")
+	return cmp.Or(causes[0].Code.Kind().Past, "failed")
 }
 
 // whenText says when something happened that took from first to last.

@@ -1,0 +1,91 @@
+package assess
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// A finder returns the findings of one kind, at most one for each target. It sets their Target, and their Cause and Since
+// if it knows them. Code, Severity and Text default to what the kind declares.
+type finder func(*Assessment) []Finding
+
+// run returns the complete findings of a kind's finder, which may be nil.
+func (a *Assessment) run(k Kind, find finder) []Finding {
+	if find == nil {
+		return nil
+	}
+
+	list := find(a)
+	for i := range list {
+		f := &list[i]
+		f.Code = k.Code
+		f.Severity = cmp.Or(f.Severity, k.Severity)
+		f.Cause = cmp.Or(f.Cause, k.Cause)
+
+		if f.Text == "" {
+			f.Text = f.Target + " " + k.Singular
+			if f.Cause != "" {
+				f.Text += ": " + f.Cause
+			}
+		}
+	}
+	return list
+}
+
+// findRisks returns the findings that count even without clients.
+func (a *Assessment) findRisks() (list []Finding) {
+	for _, k := range kinds {
+		list = append(list, a.run(k, k.findRisks)...)
+	}
+	return list
+}
+
+// placeFindings holds the findings about places, whether or not those have clients.
+type placeFindings struct {
+	endpoints      map[string][]Finding // by ID
+	pools, regions map[string][]Finding // by name
+}
+
+func (a *Assessment) findPlaces() placeFindings {
+	found := placeFindings{map[string][]Finding{}, map[string][]Finding{}, map[string][]Finding{}}
+	for _, k := range kinds {
+		for _, f := range a.run(k, k.findPlaces) {
+			switch object, name, _ := strings.Cut(f.Target, "/"); object {
+			case "endpoint":
+				found.endpoints[f.Target] = append(found.endpoints[f.Target], f)
+			case "pool":
+				found.pools[name] = append(found.pools[name], f)
+			case "region":
+				found.regions[name] = append(found.regions[name], f)
+			}
+		}
+	}
+	return found
+}
+
+// at returns the findings about a member, its pool and its region.
+func (found placeFindings) at(p *steer.Pool, m *steer.Member) []Finding {
+	return slices.Concat(found.endpoints[m.ID], found.pools[p.Name], found.regions[m.Region])
+}
+
+// Detected returns those of Findings that come from finders, such as overloads and dead addresses. Unlike Findings, it
+// evaluates only the pools that have one.
+func (a *Assessment) Detected() []Finding {
+	return append(a.detectedInUse(), a.risks()...)
+}
+
+// detectedInUse returns what the finders have found about the places that have clients.
+func (a *Assessment) detectedInUse() []Finding {
+	found := a.places()
+	if len(found.endpoints)+len(found.pools)+len(found.regions) == 0 {
+		return nil
+	}
+
+	list := a.findingsInPools(func(p *steer.Pool) bool {
+		return slices.ContainsFunc(p.Members, func(m steer.Member) bool { return len(found.at(p, &m)) > 0 })
+	})
+	return slices.DeleteFunc(list, func(f Finding) bool { return f.Code.Kind().findPlaces == nil })
+}

@@ -1,0 +1,114 @@
+package status
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// groupedElsewhere lists the kinds whose findings share lines, as outages do. See endpoints.go, requests.go and
+// addresses.go.
+var groupedElsewhere = []assess.Code{
+	assess.Down, assess.Unreliable, assess.Unknown, assess.FailingRequests, assess.AddressDown, assess.AddressUnverified,
+}
+
+// findingProblems returns the lines of all other findings.
+func (v *survey) findingProblems() (list []problem) {
+	var unmonitored []assess.Finding
+	for _, f := range v.findings {
+		switch {
+		case f.Code.Kind().IsOutage(), slices.Contains(groupedElsewhere, f.Code):
+		case f.Code == assess.Unmonitored:
+			unmonitored = append(unmonitored, f)
+		case f.Code == assess.Depleted:
+			list = append(list, describeDepleted(f))
+		default:
+			list = append(list, describeFinding(f))
+		}
+	}
+
+	if len(unmonitored) > 0 {
+		list = append(list, v.describeUnmonitored(unmonitored))
+	}
+	return list
+}
+
+// newProblem returns the line of a finding as its kind declares it, without a summary.
+func newProblem(f assess.Finding) problem {
+	k := f.Code.Kind()
+	p := problem{StatusProblem: api.StatusProblem{
+		Kind: string(f.Code), Tone: toneDegraded, Target: f.Target, Since: clockTime(f.Since), Cause: cmp.Or(f.Cause, k.Cause),
+		Services: f.Services[:min(len(f.Services), maxNames)], ServiceCount: len(f.Services),
+	}}
+	p.addRemedy(k, f.Target)
+	if region, ok := strings.CutPrefix(f.Target, "region/"); ok {
+		p.Region = region
+	}
+
+	switch severity := cmp.Or(f.Severity, k.Severity); {
+	case k.State == assess.StateDown:
+		p.rank, p.Kind, p.Tone = rankOutage, "outage", toneDown
+	case k.State == assess.StateFallback:
+		p.rank, p.Kind = rankResort, "last-resort"
+	case k.State == assess.StateDegraded, severity == policy.SeverityCritical:
+		p.rank = rankErrors
+	case k.State == assess.StateUnknown:
+		p.rank, p.Tone = rankUnknown, toneUnknown
+	case severity == policy.SeverityWarning:
+		p.rank = rankSpare
+	default:
+		p.rank, p.Tone = rankAdvice, toneUnknown
+	}
+	return p
+}
+
+// addRemedy adds the next step for a kind of finding about a target.
+func (p *problem) addRemedy(k assess.Kind, target string) {
+	_, name, _ := strings.Cut(target, "/")
+	arguments := strings.NewReplacer("{target}", wording.ShellQuote(target), "{name}", wording.ShellQuote(name))
+	p.Next, p.Command, p.Manual = k.Next, arguments.Replace(k.Command), k.Manual
+}
+
+// describeFinding returns the line of a finding that has one to itself.
+func describeFinding(f assess.Finding) problem {
+	k, p := f.Code.Kind(), newProblem(f)
+	p.Summary = targetName(f.Target) + " " + k.Singular
+	if k.State == assess.StateDegraded {
+		p.Summary += "; clients are still sent there"
+	}
+	return p
+}
+
+func describeDepleted(f assess.Finding) problem {
+	p := newProblem(f)
+	p.rank, p.Tone = rankDepleted, toneDegraded
+	p.Summary = strings.ToUpper(f.Text[:1]) + f.Text[1:]
+	return p
+}
+
+// describeUnmonitored returns one line for all the unmonitored pools in use.
+func (v *survey) describeUnmonitored(findings []assess.Finding) problem {
+	var pools []string
+	all := assess.Finding{Code: assess.Unmonitored}
+	for _, f := range findings {
+		pools = append(pools, strings.TrimPrefix(f.Target, "pool/"))
+		all.Services = append(all.Services, f.Services...)
+	}
+
+	slices.Sort(all.Services)
+	all.Services = slices.Compact(all.Services)
+
+	p := newProblem(all)
+	p.Summary = "Some clients get endpoints that are not monitored"
+	if v.unmonitored.count == p.ServiceCount {
+		p.Summary = v.describeServices(v.unmonitored, all.Code.Kind())
+	}
+
+	p.Cause = "a failure in " + verb(len(pools), "pool ", "pools ") + joinNames(pools) + " would go unnoticed"
+	return p
+}
