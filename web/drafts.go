@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
@@ -217,14 +218,15 @@ const maxDraftHealth = 100
 
 // compareHealth returns the endpoint health of each service that a draft changes, with and without the draft.
 func compareHealth(now, draft *snapshot.Snapshot) (list []api.DraftHealth) {
+	before, after := assess.Of(now, 0), assess.Of(draft, 0)
 	for _, id := range draft.ChangedServices(now) {
 		if len(list) == maxDraftHealth {
 			break
 		}
-		h := api.DraftHealth{Service: id}
-		h.Up, h.Endpoints = now.Healthy(id)
-		h.DraftUp, h.DraftEndpoints = draft.Healthy(id)
-		h.DraftDown, h.DraftUnknown = draft.Unhealthy(id)
+
+		all, up, n := after.CountsOf(id)
+		h := api.DraftHealth{Service: id, DraftEndpoints: all, DraftUp: up, DraftDown: n.Down, DraftUnknown: n.Unknown}
+		h.Endpoints, h.Up, _ = before.CountsOf(id)
 		list = append(list, h)
 	}
 

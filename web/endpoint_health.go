@@ -149,38 +149,6 @@ func counterFor(n *api.HealthCounts, state string) *int {
 	return &n.Unknown
 }
 
-// ListPoolHealth responds with the number of endpoints in each state, by pool and region.
-func (s *server) ListPoolHealth(c *gin.Context) {
-	state := s.cfg.Node.State()
-	list := []api.PoolHealth{}
-	first := 0 // index in list of the current pool's first item
-	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
-		if len(list) > 0 && list[first].Pool != h.Pool {
-			first = len(list)
-		}
-
-		at := first + slices.IndexFunc(list[first:], func(p api.PoolHealth) bool { return p.Region == h.Region })
-		if at < first {
-			at = len(list)
-			list = append(list, api.PoolHealth{Pool: h.Pool, Region: h.Region})
-		}
-
-		p := &list[at]
-		*counterFor(&p.Counts, h.State)++
-		if h.State == "unknown" && len(h.Checks) == 0 {
-			p.Unchecked++
-		}
-
-		if since := stateSince(state, h); h.State != "up" && since.After(p.Since) {
-			p.Since = since
-		}
-		return false
-	})
-
-	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
-	s.writeJSON(c, http.StatusOK, api.PoolHealthList{Items: list})
-}
-
 // GetHealth responds with one endpoint's health and the evidence for it from every vantage.
 func (s *server) GetHealth(c *gin.Context, _ string) {
 	h, err := s.cfg.Node.Evidence(c.Request.Context(), c.Param("endpoint"))

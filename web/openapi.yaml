@@ -7116,7 +7116,7 @@ components:
         addressHealth: {type: array, description: 'The health of each address, if the endpoint has several or flattens a hostname. Needs feature level 15.', items: {$ref: '#/components/schemas/AddressHealth'}}
         cause: {type: string, description: 'Why its probes fail. A list gives the kind of failure that most vantages report, and a single endpoint the latest error in full.', examples: [connection refused]}
         requests: {$ref: '#/components/schemas/LoggedRequests'}
-        degradedSince: {type: string, format: date-time, description: 'When it began to fail its requests or lost an address, if it is degraded for that.'}
+        degradedSince: {type: string, format: date-time, description: 'When it began to fail its requests, lost an address or was limited to a share, if it is degraded for that.'}
         drainedSince: {type: string, format: date-time, description: 'When its drain began, if it is drained.'}
         drainReason: {type: string, description: The reason given for that drain.}
       examples: [{"endpoint": "endpoint/web-us-east/a", "pool": "web-us-east", "region": "us-east", "measured": "down", "effective": "down", "state": "down", "checks": [{"check": "web-us-east/a@web", "monitor": "web", "verdict": {"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}, "reports": [{"vantage": "ns1", "status": "down", "fresh": true, "cause": "refused", "age": "1s"}]}]}]
@@ -7162,14 +7162,14 @@ components:
     EndpointState:
       type: string
       enum: [up, degraded, down, drained, unknown]
-      description: A more detailed form of `effective`. degraded means up with reduced weight, with a failing monitor, or unreliable. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+      description: A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
     HealthCounts:
       type: object
       description: How many endpoints are in each state.
       required: [up, degraded, down, drained, unknown]
       properties:
         up: {type: integer, description: Fully up.}
-        degraded: {type: integer, description: Up with reduced weight or with a failing monitor.}
+        degraded: {type: integer, description: 'Up, but impaired. See `EndpointState`.'}
         down: {type: integer, description: Down.}
         drained: {type: integer, description: Drained.}
         unknown: {type: integer, description: Health is unknown.}
@@ -7182,9 +7182,12 @@ components:
         pool: {type: string, description: The pool.}
         region: {type: string, description: The region. Empty if there is none.}
         counts: {$ref: '#/components/schemas/HealthCounts'}
+        state: {$ref: '#/components/schemas/EndpointState', description: 'The state of these endpoints together.'}
+        poolState: {$ref: '#/components/schemas/EndpointState', description: 'The state of the whole pool. It is down or drained if it has fewer usable endpoints than `minAvailable`.'}
+        regionState: {$ref: '#/components/schemas/EndpointState', description: 'The state of the whole region, over all pools.'}
         unchecked: {type: integer, description: The number of unknown endpoints that have no monitor.}
         since: {type: string, format: date-time, description: The latest status change among endpoints that are not up.}
-      examples: [{"pool": "web-us-east", "region": "us-east", "counts": {"up": 3, "degraded": 0, "down": 1, "drained": 0, "unknown": 0}, "unchecked": 0, "since": "2026-01-02T03:04:05Z"}]
+      examples: [{"pool": "web-us-east", "region": "us-east", "counts": {"up": 3, "degraded": 0, "down": 1, "drained": 0, "unknown": 0}, "state": "degraded", "poolState": "degraded", "regionState": "degraded", "unchecked": 0, "since": "2026-01-02T03:04:05Z"}]
     PoolHealthList: {description: The health of each pool., type: object, required: [items], properties: {items: {type: array, description: Sorted by pool., items: {$ref: '#/components/schemas/PoolHealth'}}}, examples: [{"items": [{"pool": "web-us-east", "region": "us-east", "counts": {"up": 3, "degraded": 0, "down": 1, "drained": 0, "unknown": 0}, "unchecked": 0}]}]}
     SeenCertificate:
       type: object
@@ -7703,7 +7706,7 @@ components:
       required: [up, degraded, down, drained, unknown]
       properties:
         up: {type: integer, description: Fully up.}
-        degraded: {type: integer, description: 'Served, but regaining weight, limited by a share, forced up, or in a pool that is served as if healthy.'}
+        degraded: {type: integer, description: 'Up, but impaired. See `EndpointState`.'}
         down: {type: integer, description: The effective status is down.}
         drained: {type: integer, description: 'Drained, regardless of health.'}
         unknown: {type: integer, description: 'Health is unknown, or there is no monitor.'}

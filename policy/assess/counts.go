@@ -60,29 +60,30 @@ func (a *Assessment) shortServices() []querystats.DegradedService {
 	return list
 }
 
-func (a *Assessment) countEndpoints() (n querystats.EndpointCount) {
+func (a *Assessment) countEndpoints() querystats.EndpointCount {
+	var t Tally
 	for _, p := range a.snap.Pools() {
 		for i := range p.Members {
-			m := &p.Members[i]
-			reduced := m.Ramp < 100 || m.Share < 100 || m.Measured != policy.Up || m.Failures.Impaired
-			inPanic := false
-			for k := range policy.AnswerKinds {
-				inPanic = inPanic || (m.Has[k] && p.ServesInPanic(m, k))
-			}
-
-			switch {
-			case m.Drained != "":
-				n.Drained++
-			case m.Status == policy.Up && reduced, inPanic:
-				n.Degraded++
-			case m.Status == policy.Up && !a.frozen(m), m.Forced == "" && a.Endpoint(p, i) == Standby:
-				n.Up++
-			case m.Status == policy.Down:
-				n.Down++
-			default:
-				n.Unknown++
-			}
+			t.AddMember(a, p, i)
 		}
 	}
-	return n
+	return t.count
+}
+
+// CountsOf counts the endpoints of one service: all, the available ones, and those in each state.
+func (a *Assessment) CountsOf(service string) (all, available int, byState querystats.EndpointCount) {
+	at, ok := a.snap.ServiceIndex(service)
+	if !ok {
+		return 0, 0, byState
+	}
+
+	var u Usage
+	var t Tally
+	for _, p := range a.snap.Services.At(at).Pools() {
+		for i := range p.Members {
+			a.count(&u, &p.Members[i], a.Endpoint(p, i))
+			t.AddMember(a, p, i)
+		}
+	}
+	return u.Endpoints, u.Available, t.count
 }

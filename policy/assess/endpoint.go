@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/internal/grade"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -70,8 +71,7 @@ func (a *Assessment) selection(p *steer.Pool) (exclusive, primary bool) {
 	return exclusive, primary
 }
 
-// failsPartly reports whether a member passes only some of its probes, even if it is forced up.
-func failsPartly(m steer.Member) bool { return m.Failures.Measured && m.Failures.Regained == 0 }
+func failsPartly(m steer.Member) bool { return grade.FailsPartly(&m) }
 
 func (a *Assessment) findIncidents() map[string]bool {
 	pools := map[string]bool{}

@@ -1,6 +1,8 @@
 package assess
 
 import (
+	"strings"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -36,9 +38,15 @@ func findFailingRequests(a *Assessment) (list []Finding) {
 
 // MarkFailing shows an endpoint that is up as degraded, if it fails most of its requests.
 func (logs Logs) MarkFailing(h *policy.EndpointHealth) {
-	if l := logs.Endpoints[h.Endpoint]; l.FailingSince != 0 && h.State == policy.Up.String() {
-		h.State, h.Why = string(StateDegraded), "it fails most of its requests"
+	if logs.degrade(h.Endpoint, State(h.State)) {
+		h.State = string(StateDegraded)
+		h.Why = strings.TrimSuffix("it fails most of its requests; "+h.Why, "; ")
 	}
+}
+
+// degrade reports whether an endpoint in a state counts as degraded because it fails most of its requests.
+func (logs Logs) degrade(endpoint string, state State) bool {
+	return (state == StateUp || state == StateDegraded) && logs.Endpoints[endpoint].FailingSince != 0
 }
 
 // Unobserved returns those of the endpoints that still have clients and are not measured because a log is silent.

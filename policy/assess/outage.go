@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/grade"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -205,8 +206,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 			}
 
 			got.someDown = got.someDown || (p.Panic == "" && (m.Status == policy.Down || m.Measured == policy.Down))
-			passes := m.Status != policy.Down || m.Fallback != steer.NoFallback || failsPartly(*m)
-			got.hopeful = got.hopeful || passes || (m.Primary && !vacant)
+			got.hopeful = got.hopeful || grade.MayServe(m) || (m.Primary && !vacant)
 			got.returning = got.returning && a.returning(p, i)
 			got.gaveWay = got.gaveWay || (m.Drained != "" && m.GivesWay && offer.Tier == steer.BelowMin)
 			if vacant && !slices.Contains(got.vacant, p) {

@@ -34,10 +34,19 @@ type Place struct {
 	Tie string
 
 	failedDrained int
+	tally         Tally // by the probes alone, so that no control raises or ends a notice
 }
 
 // add counts an endpoint.
-func (p *Place) add(e *Place) {
+func (p *Place) add(e *Place, standby, monitored bool) {
+	state := StateUnknown
+	if e.Down {
+		state = StateDown
+	} else if e.Up {
+		state = StateUp
+	}
+	p.tally.add(state, standby, monitored)
+
 	p.All++
 	p.Flaps = p.Flaps || e.Flaps
 	if e.Down {
@@ -61,7 +70,7 @@ func (a *Assessment) EachPlace(visit func(Place)) {
 
 	for _, r := range regions {
 		byChance := r.Flaps && r.Failed == 0
-		r.Down = r.Failed == r.All || (a.snap.DownDomain(r.Target) != "" && !byChance)
+		r.Down = r.tally.Region(false) == StateDown || (a.snap.DownDomain(r.Target) != "" && !byChance)
 		r.Planned = r.failedDrained == r.Failed
 		visit(*r)
 	}
@@ -70,7 +79,6 @@ func (a *Assessment) EachPlace(visit func(Place)) {
 // visitPool visits a pool's endpoints and then the pool, and counts the endpoints in their regions.
 func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit func(Place)) {
 	pool := Place{Target: "pool/" + p.Name, Pools: []string{p.Name}, Tie: a.tie(p)}
-	standbys, unmonitored := 0, 0
 	for i := range p.Members {
 		m, condition := &p.Members[i], a.Endpoint(p, i)
 		e := Place{Target: m.ID, Since: m.Since, Planned: a.inMaintenance(p, i), Pools: pool.Pools, Incident: a.incident(p, i)}
@@ -85,15 +93,12 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 		}
 
 		e.Up = m.Measured == policy.Up || condition == Standby
-		pool.add(&e)
-		if condition == Standby {
-			standbys++
-		}
+		monitored := m.Measured != policy.Unknown || a.monitored(p, i)
+		pool.add(&e, condition == Standby, monitored)
 		if m.Region != "" && !slices.Contains(pool.Regions, m.Region) {
 			pool.Regions = append(pool.Regions, m.Region)
 		}
-		if m.Measured == policy.Unknown && !a.monitored(p, i) {
-			unmonitored++
+		if !monitored {
 			continue
 		}
 
@@ -104,7 +109,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 			}
 
 			r := regions[m.Region]
-			r.add(&e)
+			r.add(&e, condition == Standby, monitored)
 			if n := len(r.Pools); n == 0 || r.Pools[n-1] != p.Name {
 				r.Pools = append(r.Pools, p.Name)
 			}
@@ -113,8 +118,8 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	}
 
 	pool.Incident = a.PoolIncident(p)
-	pool.Unmonitored = unmonitored > 0 && pool.All-pool.Failed-standbys-unmonitored < p.Min
-	pool.Down = pool.Failed > 0 && pool.All-pool.Failed-standbys < p.Min
+	pool.Unmonitored = pool.tally.unmonitored > 0 && pool.tally.usable()-pool.tally.unmonitored < p.Min
+	pool.Down = pool.tally.Pool(p.Min) == StateDown
 	if pool.Down {
 		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
 	} else {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/internal/grade"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -93,8 +94,7 @@ func (m *Model) servesNobody(w *World, lost map[string]policy.Status) bool {
 func (m *Model) works(w *World, site int) bool {
 	s := &m.sites[site]
 	return slices.ContainsFunc(w.pool(poolKey{pool: s.pool}).Members, func(member steer.Member) bool {
-		passes := member.Status != policy.Down || member.Fallback != steer.NoFallback || m.isFlaky(&member)
-		return passes && member.Region == s.region
+		return member.Region == s.region && grade.MayServe(&member)
 	})
 }
 

@@ -2,10 +2,11 @@ package snapshot
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/internal/grade"
 )
 
 // HealthView describes endpoints' health to operators, as it is at one moment.
@@ -39,11 +40,18 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		h.Writers = primary.Endpoint == e.Name
 	}
 
+	effect := v.Controls.EffectOn(pool, e)
+	facts := grade.Endpoint{
+		State: v.State, Pool: pool, Spec: e, Status: measured.Status,
+		Drained: effect.Drained != "", Forced: effect.Up != "" || effect.Down != "", Share: effect.Share,
+	}
 	if v.Served != nil {
 		if status, why, ok := v.Served.Effective(pool.Name, e.Name); ok {
 			h.Effective, h.Why = status.String(), why
+			facts.State, facts.Status = v.Served.State, status
 		}
 		h.AddressHealth = v.Served.AddressStatuses(pool, e)
+		facts.Addresses, facts.Frozen = h.AddressHealth, v.Served.Frozen()[h.Endpoint]
 	}
 
 	dead := measured.Status == policy.Down && !measured.Flaky
@@ -57,18 +65,17 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 
 	h.Why = cmp.Or(h.Why, someDead(h.AddressHealth))
 
-	effect := v.Controls.EffectOn(pool, e)
 	h.Controls = effect.IDs()
 	if effect.Drained != "" {
 		h.Effective = "drained"
 	}
 
-	h.SetState()
-	if h.State == policy.Down.String() && effect.Down == "" && health.IsStandby(v.State, pool, e) {
-		h.State = policy.Up.String()
-	} else if h.State == policy.Up.String() && effect.Up == "" && v.Served != nil && v.Served.Frozen()[h.Endpoint] {
-		h.State = policy.Unknown.String()
+	h.State = facts.Grade()
+	switch {
+	case h.State == grade.Unknown && facts.Status == policy.Up:
 		h.Why = cmp.Or(h.Why, "too few nodes and agents can probe it")
+	case h.State == grade.Degraded && effect.Share < 100:
+		h.Why = cmp.Or(h.Why, fmt.Sprintf("control %s limits it to %d%% of its clients", effect.Shared, effect.Share))
 	}
 	return h
 }

@@ -108,3 +108,16 @@ func (l *Local) Withheld() (targets []string) {
 	slices.Sort(targets)
 	return slices.Compact(targets)
 }
+
+// DownInIslandMode reports whether this node considers an endpoint down on its own, in island mode.
+func (s *Snapshot) DownInIslandMode(pool, endpoint string) bool {
+	for check := range s.local.Down {
+		if id, _, _ := strings.Cut(check, "@"); id == pool+"/"+endpoint && !policy.IsAddressCheck(check) {
+			return true
+		}
+	}
+	return false
+}
+
+// LocallyDown returns the checks that only this node considers down, in island mode. The caller must not modify the map.
+func (s *Snapshot) LocallyDown() map[string]bool { return s.local.Down }

@@ -47,7 +47,7 @@ var objectColumns = map[string]resourceKind{
 		rows: rowPerItem(func(r policy.Region) []string {
 			return []string{r.Name, orDash(placeText(r.Place)), orDash(r.Provider), orDash(strings.Join(r.AZs, ","))}
 		}),
-		health: endpointCounts(func(h api.PoolHealth) string { return h.Region }),
+		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Region, h.RegionState }),
 	},
 	"monitors": {
 		heading: []string{"NAME", "CHECK", "INTERVAL", "TIMEOUT", "FALL", "RISE"},
@@ -65,7 +65,7 @@ var objectColumns = map[string]resourceKind{
 			return []string{p.Name, orDash(p.Region), orDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
 		}),
 		detail: printPoolEndpoints,
-		health: endpointCounts(func(h api.PoolHealth) string { return h.Pool }),
+		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Pool, h.PoolState }),
 	},
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},

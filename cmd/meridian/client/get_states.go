@@ -46,20 +46,23 @@ func serviceHealth(ctx context.Context, conn *apiClient) (func(json.RawMessage) 
 	}, err
 }
 
-// endpointCounts returns the healthColumn of pools or regions. owner returns the name that a group counts towards.
-func endpointCounts(owner func(api.PoolHealth) string) healthColumn {
+// endpointCounts returns the healthColumn of pools or regions. owner returns the name and state of the one that a
+// group counts towards.
+func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState)) healthColumn {
 	return func(ctx context.Context, conn *apiClient) (func(json.RawMessage) string, error) {
 		list, _, err := decode[api.PoolHealthList](readResponse(conn.ListPoolHealth(ctx)))
 		sums := map[string]api.PoolHealth{}
 		for _, group := range list.Items {
-			sum := sums[owner(group)]
+			name, state := owner(group)
+			sum := sums[name]
+			sum.State = state
 			sum.Counts.Up += group.Counts.Up
 			sum.Counts.Degraded += group.Counts.Degraded
 			sum.Counts.Down += group.Counts.Down
 			sum.Counts.Drained += group.Counts.Drained
 			sum.Counts.Unknown += group.Counts.Unknown
 			sum.Unchecked += group.Unchecked
-			sums[owner(group)] = sum
+			sums[name] = sum
 		}
 
 		return func(item json.RawMessage) string {
@@ -72,29 +75,30 @@ func endpointCounts(owner func(api.PoolHealth) string) healthColumn {
 	}
 }
 
-// endpointCountsText sums up the states of some endpoints: one word if they agree, and otherwise how many are up.
+// endpointCountsText returns the state of a pool or region, with a count if its endpoints differ from it.
 func endpointCountsText(h api.PoolHealth) string {
 	n := h.Counts
-	switch all := n.Up + n.Degraded + n.Down + n.Drained + n.Unknown; all {
-	case 0:
-		return "-"
-	case n.Up:
-		return "up"
-	case n.Degraded:
-		return "degraded"
-	case n.Down:
-		return "down"
-	case n.Drained:
-		return "drained"
-	case h.Unchecked:
-		return "unmonitored"
-	case n.Unknown:
-		return "unknown"
-	case n.Up + h.Unchecked:
-		return fmt.Sprintf("up (%d unmonitored)", h.Unchecked)
-	case n.Down + n.Drained:
-		return fmt.Sprintf("down (%d drained)", n.Drained)
-	default:
-		return fmt.Sprintf("degraded (%d of %d up)", n.Up, all)
+	all := n.Up + n.Degraded + n.Down + n.Drained + n.Unknown
+	byState := map[api.EndpointState]int{"up": n.Up, "degraded": n.Degraded, "down": n.Down, "drained": n.Drained, "unknown": n.Unknown}
+	for state, count := range byState {
+		if count == all {
+			h.State = cmp.Or(h.State, state) // an older node sends none
+		}
 	}
+
+	switch {
+	case all == 0:
+		return "-"
+	case all == h.Unchecked:
+		return "unmonitored"
+	case h.State == "":
+		return fmt.Sprintf("%d of %d up", n.Up, all)
+	case all == byState[h.State]:
+		return string(h.State)
+	case all == byState[h.State]+h.Unchecked:
+		return fmt.Sprintf("%s (%d unmonitored)", h.State, h.Unchecked)
+	case all == byState[h.State]+n.Drained && h.State != "drained":
+		return fmt.Sprintf("%s (%d drained)", h.State, n.Drained)
+	}
+	return fmt.Sprintf("%s (%d of %d up)", h.State, n.Up, all)
 }

@@ -118,7 +118,9 @@ func (n *Node) connectReporting() {
 		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.stateAge, Started: n.started, ClockAhead: n.members.ClockAhead,
 	}
 	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
-	n.traffic = traffic.NewQueries(traffic.QueryDeps{Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Log: n.log}, n.started)
+	n.traffic = traffic.NewQueries(traffic.QueryDeps{
+		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Logs: n.requests.Logs, Log: n.log,
+	}, n.started)
 	n.drillEnv = &drills.ClusterEnv{
 		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle, ClockAhead: n.members.ClockAhead,
 		Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails, CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni,

@@ -2,7 +2,6 @@ package metrics
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -23,6 +22,11 @@ const (
 )
 
 var stateNames = [numStates]string{"up", "degraded", "down", "drained", "unknown"}
+
+// labelOf returns the label for the state of an endpoint or pool.
+func labelOf(state assess.State) healthState {
+	return healthState(slices.Index(stateNames[:], string(state)))
+}
 
 // stateCounts counts objects by healthState.
 type stateCounts [numStates]int
@@ -110,11 +114,15 @@ func (s *summary) addPools(a *assess.Assessment, snap *snapshot.Snapshot, c *Con
 		endpoints += len(pool.Members)
 	}
 
-	most, impaired := limitOrDefault(c.MaxEndpoints), impairedEndpoints(a, snap.State)
+	most := limitOrDefault(c.MaxEndpoints)
 	for _, pool := range snap.Pools() {
 		pool = withoutForces(pool, simulated)
-		counts := s.addEndpoints(a, pool, impaired, endpoints <= most || listed[pool.Name])
-		state := poolState(pool, counts)
+		counts, tally := s.addEndpoints(a, pool, endpoints <= most || listed[pool.Name])
+		state := labelOf(tally.Pool(pool.Min))
+		if state == stateUnknown { // pools have no such label
+			state = stateUp
+		}
+
 		s.allPools[state]++
 		failures := a.PoolIncident(pool)
 		if failures.Unreliable() {
@@ -139,6 +147,8 @@ func withoutForces(pool *steer.Pool, controls []string) *steer.Pool {
 	for i, m := range pool.Members {
 		if forced(m) {
 			measured.Members[i].Status = m.Measured
+			measured.Members[i].Remarks = new(*m.Remarks)
+			measured.Members[i].Forced = ""
 		}
 	}
 
@@ -147,10 +157,10 @@ func withoutForces(pool *steer.Pool, controls []string) *steer.Pool {
 }
 
 // addEndpoints adds a pool's endpoints to the totals, and to the rows if rows is set. It returns the pool's counts.
-func (s *summary) addEndpoints(a *assess.Assessment, pool *steer.Pool, impaired map[string]bool, rows bool) (counts stateCounts) {
+func (s *summary) addEndpoints(a *assess.Assessment, pool *steer.Pool, rows bool) (counts stateCounts, tally assess.Tally) {
 	for i := range pool.Members {
 		m := &pool.Members[i]
-		state := endpointState(m, a.Endpoint(pool, i), impaired[m.ID])
+		state := labelOf(tally.AddMember(a, pool, i))
 		if s.regions[m.Region] == nil {
 			s.regions[m.Region] = new(stateCounts)
 		}
@@ -163,60 +173,7 @@ func (s *summary) addEndpoints(a *assess.Assessment, pool *steer.Pool, impaired 
 		}
 	}
 
-	return counts
-}
-
-// impairedEndpoints finds the endpoints with a dead address, or a check that is down, unreliable or still recovering.
-func impairedEndpoints(a *assess.Assessment, s *policy.State) map[string]bool {
-	found := map[string]bool{}
-	for _, f := range a.AddressFindings() {
-		found[f.Target] = found[f.Target] || f.Code == assess.AddressDown
-	}
-
-	for check, v := range s.Verdicts.Refs {
-		if policy.IsAddressCheck(check) {
-			continue
-		}
-		if v.Status == policy.Down || (v.Status == policy.Up && v.Ramp < 100) || v.Failures.Impaired() {
-			endpoint, _, _ := strings.Cut(check, "@")
-			found["endpoint/"+endpoint] = true
-		}
-	}
-	return found
-}
-
-// endpointState classifies an endpoint in the same way as the API's health list.
-func endpointState(m *steer.Member, condition assess.Code, impaired bool) healthState {
-	switch {
-	case m.Drained != "":
-		return stateDrained
-	case condition == assess.Standby && m.Forced == "":
-		return stateUp
-	case m.Status == policy.Down:
-		return stateDown
-	case m.Status == policy.Unknown:
-		return stateUnknown
-	case impaired:
-		return stateDegraded
-	case condition == assess.Unknown && m.Measured == policy.Up && m.Forced == "": // too few vantages can probe it
-		return stateUnknown
-	}
-
-	return stateUp
-}
-
-// poolState classifies a pool. It is down or drained only if fewer than its minimum of endpoints are usable.
-func poolState(pool *steer.Pool, endpoints stateCounts) healthState {
-	short := endpoints[stateUp]+endpoints[stateDegraded]+endpoints[stateUnknown] < pool.Min
-	switch {
-	case short && endpoints[stateDown] > 0:
-		return stateDown
-	case short && endpoints[stateDrained] > 0:
-		return stateDrained
-	case endpoints[stateDown]+endpoints[stateDegraded] > 0:
-		return stateDegraded
-	}
-	return stateUp
+	return counts, tally
 }
 
 // serviceState returns the label for a service's assessment. A working last resort counts as down, unless one of the

@@ -59,6 +59,7 @@ type situation struct {
 type viewNode struct {
 	*webtest.Node
 	frozen map[string]bool
+	logs   assess.Logs
 	served *snapshot.Snapshot
 }
 
@@ -89,6 +90,7 @@ type server struct {
 	pool                                             string
 	dead, unreliable, overloaded, pending, unwatched bool
 	frozen                                           bool // it is pending, but was up before
+	impaired                                         bool // a share limits it, or it fails its requests
 }
 
 func (s *server) fails() bool { return s.dead || s.unreliable || s.overloaded }
@@ -147,6 +149,7 @@ func (s *situation) disturb() {
 	s.story = s.story[:1]
 	s.drained, s.forced = false, false
 	s.node.frozen = map[string]bool{}
+	s.node.logs = assess.Logs{}
 
 	state := s.healthy.Clone()
 	for _, o := range state.Pools.Refs {
@@ -169,6 +172,11 @@ func (s *situation) disturb() {
 		s.story = append(s.story, fmt.Sprintf("%s of p0, giving way: %v", action, c.GiveWay))
 	}
 
+	s.serve(state)
+}
+
+// serve makes the node answer from a state.
+func (s *situation) serve(state *policy.State) {
 	s.node.SetState(state)
 
 	var err error
@@ -258,9 +266,10 @@ func (s *situation) resolve(snap *snapshot.Snapshot, client netip.Addr) (got []*
 }
 
 // scrape returns the metrics of a snapshot.
-func scrape(snap *snapshot.Snapshot) string {
+func scrape(snap *snapshot.Snapshot, logs assess.Logs) string {
 	c := metrics.New(metrics.Config{}, metrics.Sources{
 		DNS:          new(dnsserver.Server),
+		Logs:         func() assess.Logs { return logs },
 		Windows:      func() metrics.Windows { return metrics.Windows{} },
 		Certificates: func() []policy.SeenCertificate { return nil },
 	})
@@ -288,7 +297,8 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 }
 
 // TestViewsAgree puts generated situations through DNS, the status, cluster check, /stats, the metrics, notifications,
-// /capacity, a drain's verdict and what drills and availability are told. These differences are released behavior:
+// /health, /pool-health, /capacity, a drain's verdict and what drills and availability are told. These differences are
+// released behavior:
 //
 //   - A working last resort is a fallback in the status, because its clients are served. Everywhere else it is an outage,
 //     because it is often only an apology.
@@ -296,6 +306,8 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 //     it, so that a drill can test the alerts.
 //   - A forced endpoint counts as the operator says, because the probes may be what is broken.
 //   - The metrics call a service degraded as soon as a spare fails, and have no state for unknown or unmonitored.
+//     They call a pool of unknown health up.
+//   - Notifications about endpoints, pools and regions follow the probes alone, so that no control raises or ends one.
 func TestViewsAgree(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(30) {
@@ -305,6 +317,10 @@ func TestViewsAgree(t *testing.T) {
 				s.nodeLost = i >= 15
 				s.disturb()
 				seen[s.compareViews()]++
+				if i%2 == 1 {
+					s.impair()
+				}
+				s.comparePlaces()
 			}
 		})
 	}
@@ -333,7 +349,7 @@ func (s *situation) compareViews() string {
 	s.call("GET", "/status?byService=true", "", "", &report)
 	s.call("GET", "/stats", "", "", &stats)
 	alarms.PrependFindings(&check, assess.Of(snap, 0))
-	state, series, paged := report.ByService[www], scrape(snap), pages(snap)
+	state, series, paged := report.ByService[www], scrape(snap, s.node.logs), pages(snap)
 
 	require := func(ok bool, rule string) {
 		s.Helper()

@@ -22,3 +22,23 @@ func TestHouseAssessesOnce(t *testing.T) {
 		}
 	}
 }
+
+// rawGrade matches what code needs to give an endpoint or a pool a state by itself.
+var rawGrade = regexp.MustCompile(`\.(Healthy|Unhealthy)\(|\.SetState\(\)|\bhealth\.IsStandby\(|\.Fallback != steer\.NoFallback \|\||` +
+	`\b(m|member)\.(Ramp|Share) < 100|[<>]=? (p|pool)\.Min\b|\bh\.State = ("|policy\.)`)
+
+// Views take the states of endpoints, pools and regions from policy/assess.
+func TestHouseGradesOnce(t *testing.T) {
+	views := regexp.MustCompile(`^(cmd/|web|policy/(snapshot|capacity)$)`)
+	for _, p := range listPackages(t) {
+		if !views.MatchString(p.path()) || strings.HasPrefix(p.path(), testTree) {
+			continue
+		}
+
+		for file, match := range grepSource(t, p.Dir, rawGrade) {
+			if !strings.HasSuffix(file, "deprecated.go") {
+				t.Errorf("%s judges endpoints or pools by itself (%s): ask policy/assess", file, match)
+			}
+		}
+	}
+}

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -23,6 +24,7 @@ type QueryDeps struct {
 	Peers    *rpc.Client
 	DNS      *dnsserver.Server
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
+	Logs     func() assess.Logs
 	Log      *slog.Logger
 }
 

@@ -103,17 +103,18 @@ func perSecond(from, to counterReading, a, b uint64) float64 {
 type countCache struct {
 	mu        sync.Mutex
 	snapshot  *snapshot.Snapshot
+	failing   []string
 	endpoints querystats.EndpointCount
 	services  querystats.ServiceCount
 }
 
-// get returns the endpoint and service counts of s, recounting only if the snapshot has changed.
-func (c *countCache) get(s *snapshot.Snapshot) (querystats.EndpointCount, querystats.ServiceCount) {
+// get returns the endpoint and service counts of s, recounting only if the snapshot or the failing endpoints have changed.
+func (c *countCache) get(s *snapshot.Snapshot, logs assess.Logs) (querystats.EndpointCount, querystats.ServiceCount) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.snapshot != s {
-		c.endpoints, c.services = assess.Of(s, 0).Counts()
-		c.snapshot = s
+	if c.snapshot != s || !slices.Equal(c.failing, logs.Failing) {
+		c.endpoints, c.services = assess.WithLogs(s, 0, logs).Counts()
+		c.snapshot, c.failing = s, logs.Failing
 	}
 	return c.endpoints, c.services
 }
@@ -146,7 +147,7 @@ func (svc *Queries) Stats(ctx context.Context) querystats.Summary {
 	slices.Sort(out.Missing)
 	if snap := svc.Snapshot(); snap != nil {
 		out.Index = snap.State.Index
-		out.Endpoints, out.Services = svc.counts.get(snap)
+		out.Endpoints, out.Services = svc.counts.get(snap, svc.Logs())
 	}
 	return out
 }
