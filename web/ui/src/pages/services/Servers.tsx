@@ -95,7 +95,8 @@ export function Servers({
       {
         key: 'region',
         title: 'Region',
-        width: 'minmax(104px, .8fr)',
+        width: 'minmax(136px, 1fr)',
+        wrap: true,
         sort: (r) => r.e.region,
         cell: (r) => <span className="mono">{r.e.region}</span>,
       },
