@@ -1,4 +1,4 @@
-import { type State, stateOf, states } from '../shared/Status'
+import { type State, states } from '../shared/Status'
 import { parseDuration } from '../shared/Time'
 import type { Schemas } from './client'
 
@@ -15,8 +15,19 @@ export interface Standing {
   since?: string // of the newest change among those that are not up
 }
 
+/** The field in which the node gives the state of a pool, of a region, or of a pool's endpoints in a region. */
+type StateField = 'poolState' | 'regionState' | 'state'
+
+/** One sign for several states, where a map's marker stands for only some of a region's pools. */
+function merged(list: State[]): State {
+  const there = new Set(list)
+  if (there.size > 1) there.delete('drained')
+  if (there.size <= 1) return [...there][0] ?? 'unknown'
+  return there.has('down') || there.has('degraded') ? 'degraded' : 'up'
+}
+
 /** How endpoints stand together, which are counted by pool and region. */
-export function standing(groups: readonly PoolHealth[]): Standing {
+export function standing(groups: readonly PoolHealth[], field: StateField = 'state'): Standing {
   const count: Record<State, number> = { up: 0, degraded: 0, down: 0, drained: 0, unknown: 0 }
   let unchecked = 0
   for (const g of groups) {
@@ -25,7 +36,7 @@ export function standing(groups: readonly PoolHealth[]): Standing {
   }
   const since = groups.map((g) => g.since ?? '').sort().at(-1)
   const regions = [...new Set(groups.map((g) => g.region).filter(Boolean))].sort()
-  return { state: stateOf(count), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
+  return { state: merged(groups.map((g) => g[field] ?? g.state ?? 'unknown')), up: count.up + count.degraded, all: total(count), count, unchecked, regions, since: since || undefined }
 }
 
 /** The word for a standing where its state would mislead: nothing checks these endpoints. */
@@ -39,8 +50,8 @@ export function total(count: Record<State, number>): number {
 }
 
 /** How endpoints stand by what a key makes of each group. */
-export function groupBy(list: readonly PoolHealth[], key: (g: PoolHealth) => string): Map<string, Standing> {
-  return new Map([...Map.groupBy(list, key)].map(([k, v]) => [k, standing(v)]))
+export function groupBy(list: readonly PoolHealth[], key: (g: PoolHealth) => string, field?: StateField): Map<string, Standing> {
+  return new Map([...Map.groupBy(list, key)].map(([k, v]) => [k, standing(v, field)]))
 }
 
 /** Why an endpoint is not simply up: its drain or whatever else decided, and the error of its probes. */

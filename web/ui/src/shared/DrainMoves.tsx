@@ -67,7 +67,7 @@ function Line({ service, assume, inside }: { service: string; assume: string[]; 
     ...get('/answers', { params: { query: { service, assume, inside } } }),
     retry: false,
   })
-  const regions = groupBy(useQuery(get('/pool-health')).data?.body.items ?? [], (g) => g.region)
+  const regions = groupBy(useQuery(get('/pool-health')).data?.body.items ?? [], (g) => g.region, 'regionState')
   const down = new Set([...regions].filter(([, s]) => s.state === 'down').map(([region]) => region))
   if (answers.error) return <ErrorBox error={answers.error} />
   if (!answers.data) return <Skeleton height={20} />

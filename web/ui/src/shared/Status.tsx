@@ -43,15 +43,6 @@ export function StatusBadge({ state, word, size = 'sm' }: { state: State; word?:
   )
 }
 
-/** The state of a whole, by how many of its parts are in each: degraded when some are down. A part without a verdict is no fault. */
-export function stateOf(count: Record<State, number>): State {
-  const there = states.filter((s) => count[s] > 0)
-  if (there.length <= 1) return there[0] ?? 'unknown'
-  if (count.down > 0) return count.up + count.degraded + count.unknown > 0 ? 'degraded' : 'down'
-  if (count.degraded > 0) return 'degraded'
-  return count.up > 0 ? 'up' : 'unknown'
-}
-
 /** "4/5", with its state. */
 export function Ratio({ good, all, state }: { good: number; all: number; state: State }) {
   return (

@@ -2,9 +2,9 @@ import { describe, expect, it } from 'vitest'
 import { parse as read } from 'yaml'
 
 import { parse } from '../api/events'
-import { type EndpointHealth, roleText } from '../api/standing'
+import { type EndpointHealth, roleText, standing } from '../api/standing'
 import { type Column, matching } from './DataTable'
-import { type State, stateOf, states } from './Status'
+import type { State } from './Status'
 import { age, brief, fullTime, parseDuration, span, spoken } from './Time'
 import { readClient } from './clients'
 import { applies, because, curl, yamlOf } from './CopyAs'
@@ -33,7 +33,12 @@ describe('times', () => {
 })
 
 describe('states', () => {
-  const of = (...parts: State[]) => stateOf(Object.fromEntries(states.map((s) => [s, parts.filter((p) => p === s).length])) as Record<State, number>)
+  const group = { pool: 'web', region: 'eu', unchecked: 0, counts: { up: 1, degraded: 0, down: 1, drained: 0, unknown: 0 } }
+  const of = (...parts: State[]) => standing(parts.map((state) => ({ ...group, state }))).state
+  it('is what the node says of a pool or region', () => {
+    const groups = [{ ...group, poolState: 'down', regionState: 'degraded' }] as const
+    expect([standing(groups, 'poolState').state, standing(groups, 'regionState').state]).toEqual(['down', 'degraded'])
+  })
   it('is degraded when a part is down, and down only when no part is up', () => {
     expect(of('up', 'down')).toBe('degraded')
     expect(of('down', 'down')).toBe('down')

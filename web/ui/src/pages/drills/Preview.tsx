@@ -60,7 +60,7 @@ export function Preview({ assume, service, set }: { assume: string[]; service?: 
   const color = useRegionColors((regions ?? []).map((r) => r.name), body?.regions.map((r) => r.region))
   const shade = useShade(body, color, groups)
   const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
-  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
+  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region, 'regionState'), [groups])
   const assumedState = (region: string) => (assume.includes(`down:region/${region}`) ? 'down' : assume.includes(`drain:region/${region}`) ? 'drained' : undefined)
   if (assume.length === 0) return null
   return (

@@ -146,7 +146,7 @@ function useUsers<T extends Named>(
 
 function useHealth(by: 'pool' | 'region'): Column<Named> {
   const groups = usePoolHealth()
-  const health = useMemo(() => groupBy(groups ?? [], (g) => g[by]), [groups, by])
+  const health = useMemo(() => groupBy(groups ?? [], (g) => g[by], `${by}State`), [groups, by])
   const cell = ({ name }: Named) => {
     const s = health.get(name)
     return (

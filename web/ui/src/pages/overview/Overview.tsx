@@ -53,7 +53,7 @@ export default function Overview() {
   const shares = useMemo(() => new Map(answers.data?.body.regions.map((r) => [r.region, r.probability])), [answers.data])
   const texts = useMemo(() => worldShares(answers.data?.body), [answers.data])
   const regionOf = useMemo(() => new Map(pools.data?.body.items.flatMap((p) => p.endpoints.map((e) => [`endpoint/${p.name}/${e.name}`, e.region || p.region || '']))), [pools.data])
-  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region), [groups])
+  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region, 'regionState'), [groups])
   const partly = useMemo(() => movingRegions(controls.data?.body.items ?? []), [controls.data])
   const shade = useShade(answers.data?.body, color, groups)
   const arcs = useArcs(answers.data?.body, points, regionOf)

@@ -39,7 +39,8 @@ export function useShade(answers: Answers | undefined, color: (region: string) =
     if (!answers?.services) return undefined
     const of = new Map<string, Shade>()
     const regions = groupBy(groups ?? [], (g) => g.region), pools = groupBy(groups ?? [], (g) => `${g.pool} ${g.region}`)
-    const dead = (s: Schemas['AnswerShare']) => ((s.endpoint ? pools.get(`${s.endpoint.split('/')[1]} ${s.region}`) : undefined) ?? regions.get(s.region))?.state === 'down'
+    const allDown = (s?: Standing) => !!s && s.count.down > 0 && s.count.down + s.count.drained === s.all // a pool below its minAvailable may still serve
+    const dead = (s: Schemas['AnswerShare']) => allDown((s.endpoint ? pools.get(`${s.endpoint.split('/')[1]} ${s.region}`) : undefined) ?? regions.get(s.region))
     for (const c of answers.countries) {
       const list = parts(c.distribution)
       const first = list[0]
@@ -61,7 +62,7 @@ export function markers(points: readonly Schemas['RegionPoint'][], standings: Ma
     const share = shares.get(p.region) ?? 0
     const going = moving?.get(p.region)
     return {
-      id: p.region, lat: p.lat, lon: p.lon, label: p.region, state: going && s?.state === 'up' ? 'drained' : s?.state ?? 'unknown', color: share > 0 ? color(p.region) : undefined,
+      id: p.region, lat: p.lat, lon: p.lon, label: p.region, state: going && s?.up && !s.count.down ? 'drained' : s?.state ?? 'unknown', color: share > 0 ? color(p.region) : undefined,
       title: `${p.region}\n${s ? `${s.up} of ${s.all} endpoints are up` : 'It has no endpoints'}${going ? `\n${movingText(going)}` : ''}\nIt serves ${texts.get(p.region) ?? '0 %'} of clients`,
     }
   })

@@ -136,7 +136,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
   const shade = useMemo(() => (show === 'moved' ? (c: string) => (moved.has(c) ? all?.(c) : undefined) : all), [show, moved, all])
   const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
   const before = new Map(now.data?.body.regions.map((r) => [r.region, r.probability]))
-  const standings = groupBy(health ?? [], (g) => g.region)
+  const standings = groupBy(health ?? [], (g) => g.region, 'regionState')
   const names = [...new Set([...shares.keys(), ...(changed ? before.keys() : [])])].sort((a, b) => (shares.get(b) ?? 0) - (shares.get(a) ?? 0))
   const error = changed ? then.error ?? now.error : now.error
   if (error) return <Panel title="Traffic by region"><ErrorBox error={error} /></Panel>

@@ -18,6 +18,7 @@ export function assumedHealth(x: Explained): PoolHealth[] {
   return (x.endpoints ?? []).map((e) => ({
     pool: e.endpoint.split('/')[1]!,
     region: e.region ?? '',
+    state: usedState(e),
     unchecked: 0,
     counts: { up: 0, degraded: 0, down: 0, drained: 0, unknown: 0, [usedState(e)]: 1 },
   }))
