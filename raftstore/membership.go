@@ -192,10 +192,11 @@ func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 	return s.promotions.update(candidates, caughtUp, s.cfg.PromoteStable)
 }
 
-// isCaughtUp reports whether a nonvoter is healthy, follows this leader, and is close to the last index.
+// isCaughtUp reports whether a nonvoter is healthy, follows this leader, and is close to the last index. In a young
+// cluster even an empty log is close, so it must also have applied something.
 func (s *Store) isCaughtUp(p progress, last uint64) bool {
 	return p.Problem == "" && p.Leader == s.cfg.ServerID && p.Contact <= maxPromotionSilence &&
-		p.Last+maxPromotionLag >= last && p.Applied+maxPromotionLag >= last
+		p.Applied > 0 && p.Last+maxPromotionLag >= last && p.Applied+maxPromotionLag >= last
 }
 
 // update records which candidates are caught up, and returns those that have been for at least stable.

@@ -34,9 +34,11 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 		return len(ready) > 0
 	})
 
-	if len(ready) != 1 || ready[0].ID != late.cfg.ServerID || !late.store.State().Members.Has("a") {
-		t.Fatalf("ready are %v, want %s, which has all", ready, late.cfg.ServerID)
+	if len(ready) != 1 || ready[0].ID != late.cfg.ServerID {
+		t.Fatalf("ready are %v, want %s", ready, late.cfg.ServerID)
 	}
+
+	eventually(t, "the last few entries", func() bool { return late.store.State().Members.Has("a") })
 	if got := late.store.PromotableNonvoters(t.Context()); got != nil {
 		t.Errorf("a follower promotes: %v", got)
 	}
@@ -58,5 +60,15 @@ func TestNonvoterIsPromotedWhenItHasCaughtUp(t *testing.T) {
 	}
 	if err := first.store.Remove(t.Context(), first.cfg.ServerID); apierr.KindOf(err) != apierr.Conflict {
 		t.Errorf("removing the last voter: %v", err)
+	}
+}
+
+// Heartbeats can reach a new node long before any entries do.
+func TestEmptyNonvoterHasNotCaughtUp(t *testing.T) {
+	s := &Store{cfg: Config{ServerID: "n1"}}
+	for applied, want := range map[uint64]bool{0: false, 5: true} {
+		if got := s.isCaughtUp(progress{Leader: "n1", Last: applied, Applied: applied}, 7); got != want {
+			t.Errorf("with %d of 7 entries: caught up is %v, want %v", applied, got, want)
+		}
 	}
 }
