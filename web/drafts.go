@@ -251,17 +251,17 @@ func (s *server) canaryConditions(state *policy.State, v policy.Draft) (list []a
 
 // WithdrawDraft closes a draft without publishing it.
 func (s *server) WithdrawDraft(c *gin.Context, id api.DraftPath, params api.WithdrawDraftParams) {
-	s.proposeDraftChange(c, "", params.IdempotencyKey, nil, change.CloseDraft{ID: id})
+	s.proposeBody(c, "", params.IdempotencyKey, sha256Sum(nil), change.CloseDraft{ID: id})
 }
 
 // PublishDraft applies the change that a draft holds.
 func (s *server) PublishDraft(c *gin.Context, id api.DraftPath, params api.PublishDraftParams) {
-	s.proposeDraftChange(c, params.IfMatch, params.IdempotencyKey, nil, change.PublishDraft{ID: id})
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, sha256Sum(nil), change.PublishDraft{ID: id})
 }
 
 // EndCanary stops serving a draft on its canary nodes.
 func (s *server) EndCanary(c *gin.Context, id api.DraftPath, params api.EndCanaryParams) {
-	s.proposeDraftChange(c, "", params.IdempotencyKey, nil, change.EndCanary{ID: id})
+	s.proposeBody(c, "", params.IdempotencyKey, sha256Sum(nil), change.EndCanary{ID: id})
 }
 
 // ReviewDraft approves or rejects a draft.
@@ -278,7 +278,7 @@ func (s *server) ReviewDraft(c *gin.Context, id api.DraftPath, params api.Review
 		s.writeError(c, err)
 		return
 	}
-	s.proposeDraftChange(c, params.IfMatch, params.IdempotencyKey, data, change.ReviewDraft{ID: id, Approve: in.Verdict == "approve", Comment: in.Comment})
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data), change.ReviewDraft{ID: id, Approve: in.Verdict == "approve", Comment: in.Comment})
 }
 
 // StartCanary starts serving a draft on some nodes.
@@ -295,18 +295,7 @@ func (s *server) StartCanary(c *gin.Context, id api.DraftPath, params api.StartC
 		s.writeError(c, err)
 		return
 	}
-	s.proposeDraftChange(c, params.IfMatch, params.IdempotencyKey, data, change.StartCanary{ID: id, Nodes: in.Nodes, For: in.For, Hold: in.Hold, AbortWhen: in.AbortWhen})
-}
-
-// proposeDraftChange proposes an action on a draft and responds. data is the request body, if any.
-func (s *server) proposeDraftChange(c *gin.Context, ifMatch, key string, data []byte, body change.Body) {
-	ch, err := s.newChange(c, ifMatch, key, sha256Sum(data))
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = body
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data), change.StartCanary{ID: id, Nodes: in.Nodes, For: in.For, Hold: in.Hold, AbortWhen: in.AbortWhen})
 }
 
 func (s *server) renderDraft(v policy.Draft) api.Draft {

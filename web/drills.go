@@ -58,13 +58,7 @@ func (s *server) ApproveDrill(c *gin.Context, id api.DrillPath, params api.Appro
 
 // proposeDrillChange proposes an action on a running drill and responds.
 func (s *server) proposeDrillChange(c *gin.Context, key string, body change.Body) {
-	ch, err := s.newChange(c, "", key, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = body
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", key, nil, body)
 }
 
 // drillResponse is one run of a drill. It encodes as an api.Drill.

@@ -86,13 +86,7 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 }
 
 func (s *server) DeleteSignal(c *gin.Context, _ string, params api.DeleteSignalParams) {
-	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.DeleteSignal{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", params.IdempotencyKey, nil, change.DeleteSignal{Name: c.Param("name")})
 }
 
 func (s *server) renderSignal(v policy.Signal, now time.Time) api.Signal {

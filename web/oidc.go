@@ -418,26 +418,15 @@ func (s *server) PutOIDC(c *gin.Context, params api.PutOIDCParams) {
 	if err == nil {
 		err = in.Check() // check now: encoding the change turns an empty list into nil
 	}
-	s.proposeOIDC(c, params.IfMatch, params.IdempotencyKey, data, &in, err)
-}
-
-// DeleteOIDC turns off OIDC login.
-func (s *server) DeleteOIDC(c *gin.Context, params api.DeleteOIDCParams) {
-	s.proposeOIDC(c, params.IfMatch, params.IdempotencyKey, nil, nil, nil)
-}
-
-// proposeOIDC proposes the settings to, or their removal if to is nil, and responds. If err is not nil, it responds
-// with that instead.
-func (s *server) proposeOIDC(c *gin.Context, ifMatch, key string, data []byte, to *policy.OIDC, err error) {
-	var ch change.Change
-	if err == nil {
-		ch, err = s.newChange(c, ifMatch, key, sha256Sum(data))
-	}
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	ch.Body = change.PutOIDC{OIDC: to}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data), change.PutOIDC{OIDC: &in})
+}
+
+// DeleteOIDC turns off OIDC login.
+func (s *server) DeleteOIDC(c *gin.Context, params api.DeleteOIDCParams) {
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, sha256Sum(nil), change.PutOIDC{})
 }

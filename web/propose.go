@@ -207,6 +207,18 @@ func validateReason(reason string) error {
 	return nil
 }
 
+// proposeBody proposes a change with a body, and responds. The other arguments are those of newChange.
+func (s *server) proposeBody(c *gin.Context, ifMatch, key string, content []byte, body change.Body) {
+	ch, err := s.newChange(c, ifMatch, key, content)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	ch.Body = body
+	s.proposeAndRespond(c, http.StatusOK, ch)
+}
+
 // proposeWithReason decodes a small JSON body into in, proposes the change that build returns, and responds. A reason
 // from build takes precedence over the X-Reason header.
 func (s *server) proposeWithReason(c *gin.Context, ifMatch, key string, in any, build func() (reason string, body change.Body)) {

@@ -32,11 +32,5 @@ func (s *server) PutSwitch(c *gin.Context, _ string, params api.PutSwitchParams)
 }
 
 func (s *server) DeleteSwitch(c *gin.Context, _ string, params api.DeleteSwitchParams) {
-	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.DeleteSwitch{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, nil, change.DeleteSwitch{Name: c.Param("name")})
 }

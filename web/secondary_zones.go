@@ -90,14 +90,7 @@ func (s *server) proposeSecondaryChange(c *gin.Context, key string, body func(dn
 		return
 	}
 
-	ch, err := s.newChange(c, "", key, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-
-	ch.Body = body(name)
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", key, nil, body(name))
 }
 
 // secondaryView holds the per-zone details that need a pass over the whole state, so that a list computes them only

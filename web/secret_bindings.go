@@ -16,28 +16,17 @@ import (
 func (s *server) BindSecret(c *gin.Context, _ string, params api.BindSecretParams) {
 	var binding secrets.Binding
 	data, err := readJSON(c, maxSmallBody, &binding)
-	var ch change.Change
-	if err == nil {
-		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
-	}
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
 
-	ch.Body = change.BindSecret{Name: c.Param("name"), Binding: &binding}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data), change.BindSecret{Name: c.Param("name"), Binding: &binding})
 }
 
 // UnbindSecret removes a secret's binding.
 func (s *server) UnbindSecret(c *gin.Context, _ string, params api.UnbindSecretParams) {
-	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.BindSecret{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, nil, change.BindSecret{Name: c.Param("name")})
 }
 
 // ListSecretAccess responds with each secret's uses, and the callers who could redirect it.

@@ -65,11 +65,5 @@ func (s *server) PutSecret(c *gin.Context, _ string, params api.PutSecretParams)
 }
 
 func (s *server) DeleteSecret(c *gin.Context, _ string, params api.DeleteSecretParams) {
-	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.DeleteSecret{Name: c.Param("name")}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, nil, change.DeleteSecret{Name: c.Param("name")})
 }

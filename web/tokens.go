@@ -112,11 +112,5 @@ func validateScopes(in *policy.Scopes) (policy.Scopes, error) {
 
 // RevokeToken deletes a token on every node.
 func (s *server) RevokeToken(c *gin.Context, id string, params api.RevokeTokenParams) {
-	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.DeleteToken{ID: id}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", params.IdempotencyKey, nil, change.DeleteToken{ID: id})
 }

@@ -128,14 +128,7 @@ func (s *server) RetractLoad(c *gin.Context, params api.RetractLoadParams) {
 
 // proposeBodiless proposes the change of a request that has no body, and responds.
 func (s *server) proposeBodiless(c *gin.Context, key string, b change.Body) {
-	ch, err := s.newChange(c, "", key, sha256Sum([]byte(c.Request.URL.RawQuery)))
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-
-	ch.Body = b
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", key, sha256Sum([]byte(c.Request.URL.RawQuery)), b)
 }
 
 // GetProbeTraits responds with what a log shipper needs to tell the cluster's probes from clients' requests.

@@ -108,11 +108,5 @@ func (s *server) UpdateUser(c *gin.Context, name string, params api.UpdateUserPa
 
 // DeleteUser deletes a user and ends the user's sessions.
 func (s *server) DeleteUser(c *gin.Context, name string, params api.DeleteUserParams) {
-	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-	ch.Body = change.DeleteUser{Name: name}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", params.IdempotencyKey, nil, change.DeleteUser{Name: name})
 }

@@ -306,12 +306,5 @@ func (s *server) DeleteZone(c *gin.Context, _ string, params api.DeleteZoneParam
 		return
 	}
 
-	ch, err := s.newChange(c, params.IfMatch, params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-
-	ch.Body = change.DeleteZone{Name: apex}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, params.IfMatch, params.IdempotencyKey, nil, change.DeleteZone{Name: apex})
 }

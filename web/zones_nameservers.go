@@ -2,7 +2,6 @@ package web
 
 import (
 	"fmt"
-	"net/http"
 	"slices"
 	"strings"
 
@@ -31,14 +30,7 @@ func (s *server) SuggestNameservers(c *gin.Context) {
 
 // KeepFormerAddress ends the warning about nameservers at a node's former address.
 func (s *server) KeepFormerAddress(c *gin.Context, host string, params api.KeepFormerAddressParams) {
-	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
-	if err != nil {
-		s.writeError(c, err)
-		return
-	}
-
-	ch.Body = change.KeepAddress{Host: host}
-	s.proposeAndRespond(c, http.StatusOK, ch)
+	s.proposeBody(c, "", params.IdempotencyKey, nil, change.KeepAddress{Host: host})
 }
 
 // foreignNameserverWarnings warns if none of a zone's nameservers is inside the zone or used by another zone here. Such
