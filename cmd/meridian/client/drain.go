@@ -15,6 +15,9 @@ const targetForms = policy.TargetForms
 // targetFormsHelp is targetForms, wrapped and indented for help texts.
 var targetFormsHelp = "  " + strings.Replace(targetForms, " endpoint/", "\n  endpoint/", 1)
 
+// placeFormsHelp leaves out services, whose clients a drain or share would leave nowhere to go.
+var placeFormsHelp = strings.Replace(targetFormsHelp, ", service/NAME", "", 1)
+
 func drainCommand(g *globalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "drain"}}
 	c := &cobra.Command{
@@ -24,7 +27,7 @@ func drainCommand(g *globalFlags) *cobra.Command {
 drained endpoints is rejected. To end a drain, run meridian undrain.
 
 TARGET is one of
-` + targetFormsHelp + `,
+` + placeFormsHelp + `,
 or an IP address, which covers every endpoint that has it. A name alone, such as us-east, will
 do if only one target has it.
 

@@ -22,7 +22,7 @@ Shares do not multiply: a newer one overrides an older one, until you lift it.
 For gradual changes and their conditions, see meridian drain --help.
 
 TARGET is one of
-` + strings.Replace(targetFormsHelp, ", service/NAME", "", 1) + `.
+` + placeFormsHelp + `.
 A service cannot be the target, because its clients have nowhere else to go.`,
 		Example: `  meridian share region/us-east 20 --reason "one uplink is down"
   meridian share pool/web 50 --over 10m --back-when signal:errors --reason "new release"`,
