@@ -118,7 +118,7 @@ function Members({ c, stats, q, node }: { c: Cluster; stats?: Schemas['Stats']; 
     ] : []),
     { key: 'clock', title: 'Clock', width: '80px', align: 'right', sort: ({ m }) => m.clock ? Math.abs(parseDuration(m.clock.difference)) : -1, cell: ({ m }) => !m.clock ? (m.node === c.node ? <Text span size="sm" c="dimmed">local</Text> : '–') : m.clock.off ? <StatusBadge state="degraded" word={clockText(m)!.split(' ±')[0] + ' off'} /> : <span className="num" title={clockText(m)}>{clockText(m)!.split(' ±')[0]}</span> },
     { key: 'certificate', title: 'Cert expires', width: '102px', sort: ({ m }) => m.certificate?.expires ?? '', cell: ({ m }) => m.certificate ? <Until {...m.certificate} /> : '–' },
-    { key: 'version', title: 'Version', width: 'minmax(74px, .6fr)', sort: ({ m }) => m.version ?? '', cell: ({ m }) => <span className="mono" title={`${m.version ?? 'unknown'}, feature level ${m.feature}`}>{m.version ?? '–'}</span> },
+    { key: 'version', title: 'Version', width: 'minmax(74px, 1.3fr)', wrap: true, sort: ({ m }) => m.version ?? '', cell: ({ m }) => <span className="mono" title={`${m.version ?? 'unknown'}, feature level ${m.feature}`}>{m.version ?? '–'}</span> },
   ], [c, known, q])
   return (
     <Stack gap="sm">
