@@ -58,7 +58,7 @@ async function atRest(page) {
     '/what-if?name=www.example.com&client=country/DE&assume=down:region/eu-central',
     1400,
   )
-  await take(page, 'service-light', '/services/www.example.com', 1400)
+  await take(page, 'service-light', '/services/www.example.com', 1680)
   await take(page, 'draft-light', `/changes/drafts/${draft.id}`, 900)
   await take(page, 'service-form-light', '/new/service', 800, () => fillService(page))
   await take(page, 'records-light', '/zones/example.com', 760)
