@@ -78,6 +78,14 @@ func failuresIn(periods []*period) (list []*failure) {
 			f.include(p)
 		}
 	}
+
+	// A pool that fails as a whole for the first time has not relapsed, even if one of its endpoints has.
+	wasWhole := map[string]bool{}
+	for _, f := range list {
+		if f.Whole && !wasWhole[f.target] {
+			f.relapse, wasWhole[f.target] = false, true
+		}
+	}
 	return list
 }
 

@@ -96,6 +96,24 @@ func TestDeadServerDoesNotGatherLaterIncidents(t *testing.T) {
 	})
 }
 
+func TestFirstFailureOfAPoolIsNoRelapse(t *testing.T) {
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/x")
+		w.pass(3)
+		w.set(policy.Up, "a/x")
+		w.pass(3)
+		w.set(policy.Down, "a/x", "a/z")
+		w.pass(20)
+
+		w.wantIncidents(unfiltered, 1, "Endpoint a/x went down", "Pool a went down")
+		for _, e := range w.newest().Timeline {
+			if e.Kind == "relapse" {
+				t.Errorf("the timeline says: %s", e.Text)
+			}
+		}
+	})
+}
+
 func TestIncidentEndsWhenClientsAreBack(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
 		w.set(policy.Down, "a/x", "a/z")
