@@ -127,7 +127,12 @@ func TestExamples(t *testing.T) {
 				t.Fatalf("the healthy deployment has %+v", found)
 			}
 
+			before := d.assess().DetectedKeys()
 			e.cause(d)
+			if k.findPlaces != nil && slices.Equal(before, d.assess().DetectedKeys()) {
+				t.Error("incidents and drills would not notice the change")
+			}
+
 			found := d.findings(e.code)
 			if len(found) != 1 || found[0].Target != e.target || found[0].Text == "" {
 				t.Fatalf("got %+v, want one finding about %q", found, e.target)

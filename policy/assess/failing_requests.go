@@ -25,7 +25,11 @@ func (a *Assessment) unnoticed(p *steer.Pool, i int) bool {
 
 // findFailingRequests returns the endpoints that fail most of their requests.
 func findFailingRequests(a *Assessment) (list []Finding) {
-	for _, p := range a.snap.PoolsOf(a.logs.Failing) {
+	if len(a.logs.Failing) == 0 {
+		return nil
+	}
+
+	for _, p := range a.snap.Pools() {
 		for i := range p.Members {
 			if id := p.Members[i].ID; a.failsRequests(p, i) {
 				l := a.logs.Endpoints[id]

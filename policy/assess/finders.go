@@ -8,8 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// A finder returns the findings of one kind, at most one for each target. It sets their Target, and their Cause and Since
-// if it knows them. Code, Severity and Text default to what the kind declares.
+// A finder returns the findings of one kind, at most one for each target. It sets their Target, their Cause and Since if it
+// knows them, and Planned if a drain or other control explains them. Code, Severity and Text default to what the kind
+// declares.
+//
+// It may read the assessment's state, snapshot, logs and time. It can run several times a second, so it must be cheap
+// while nothing is wrong.
 type finder func(*Assessment) []Finding
 
 // run returns the complete findings of a kind's finder, which may be nil.
@@ -47,12 +51,14 @@ func (a *Assessment) findRisks() (list []Finding) {
 type placeFindings struct {
 	endpoints      map[string][]Finding // by ID
 	pools, regions map[string][]Finding // by name
+	keys           []string             // the code and target of each
 }
 
 func (a *Assessment) findPlaces() placeFindings {
-	found := placeFindings{map[string][]Finding{}, map[string][]Finding{}, map[string][]Finding{}}
+	found := placeFindings{endpoints: map[string][]Finding{}, pools: map[string][]Finding{}, regions: map[string][]Finding{}}
 	for _, k := range kinds {
 		for _, f := range a.run(k, k.findPlaces) {
+			found.keys = append(found.keys, string(f.Code)+" "+f.Target)
 			switch object, name, _ := strings.Cut(f.Target, "/"); object {
 			case "endpoint":
 				found.endpoints[f.Target] = append(found.endpoints[f.Target], f)
@@ -71,6 +77,10 @@ func (found placeFindings) at(p *steer.Pool, m *steer.Member) []Finding {
 	return slices.Concat(found.endpoints[m.ID], found.pools[p.Name], found.regions[m.Region])
 }
 
+// DetectedKeys returns a sorted key for each finding that a finder has made about a place, with or without clients. It
+// evaluates no service, so callers compare it to learn of the changes that [Differs] does not see.
+func (a *Assessment) DetectedKeys() []string { return slices.Sorted(slices.Values(a.places().keys)) }
+
 // Detected returns those of Findings that come from finders, such as overloads and dead addresses. Unlike Findings, it
 // evaluates only the pools that have one.
 func (a *Assessment) Detected() []Finding {
@@ -80,7 +90,7 @@ func (a *Assessment) Detected() []Finding {
 // detectedInUse returns what the finders have found about the places that have clients.
 func (a *Assessment) detectedInUse() []Finding {
 	found := a.places()
-	if len(found.endpoints)+len(found.pools)+len(found.regions) == 0 {
+	if len(found.keys) == 0 {
 		return nil
 	}
 

@@ -18,13 +18,13 @@ func TestPlaceFindingsFollowClients(t *testing.T) {
 		t.Run(string(code), func(t *testing.T) {
 			d := newDeployment(t)
 			cause(d, "eu")
-			if found := d.assess().Detected(); len(found) > 0 {
+			if found := withCode(code, d.assess().Detected()); len(found) > 0 {
 				t.Errorf("a pool without clients has %+v", found)
 			}
 
 			d.do("drain us")
 			a := d.assess()
-			if found := a.Detected(); len(found) != 1 || found[0].Code != code {
+			if found := withCode(code, a.Detected()); len(found) != 1 {
 				t.Errorf("after the drain, Detected returned %+v", found)
 			}
 

@@ -27,8 +27,8 @@ type Kind struct {
 
 	// NoticeKey precedes the target in the key of its notification. Only kinds with a finder have one, and notes do not.
 	NoticeKey string
-	// Delay is how long it must last to be notified with its severity. With a NoticeKey, it must also be gone for that
-	// long to resolve.
+	// Delay is how long it must last to be notified with its severity. A kind with a NoticeKey needs one, and must also
+	// be gone for that long to resolve.
 	Delay time.Duration
 
 	Singular, Plural string // they follow the names of the targets, as in "is down" and "are down"
@@ -37,15 +37,17 @@ type Kind struct {
 	Command          string // {target} stands for a target such as "pool/web", and {name} for "web"
 	Manual           string // the path of its page, as a node serves it
 
-	Past       string // for an incident: what became of the clients in an outage, or otherwise of the target
-	afterDrain string // for a drain whose clients have moved to the pools %s, which have this finding
+	Past       string // for an incident, as in "went down"; of an outage, it follows "clients"
+	afterDrain string // for a drain onto the pools %s, as in "its clients get overloaded endpoints of %s"
 	serves     string // for /stats: what clients get in an outage
 
 	// findPlaces returns findings about endpoints, pools or regions. Each counts only for the services that answer with
 	// that place, and sets their State. So it must not call Services or Findings.
 	findPlaces finder
 	// findRisks returns findings about services or places, with their Services. They count even without clients, and
-	// need StateUp. A kind with neither finder comes from evaluating services, or from [NameserversOf].
+	// need StateUp. It may call Services, but not Findings.
+	//
+	// A kind with neither finder comes from evaluating services, or from [NameserversOf].
 	findRisks finder
 
 	order int // its position in kinds
@@ -61,7 +63,7 @@ func init() {
 	}
 }
 
-// Kinds returns every kind of finding, worst first.
+// Kinds returns every kind of finding.
 func Kinds() []Kind { return slices.Clone(kinds) }
 
 // Kind returns the declaration of a code, or the zero Kind if it is not the code of a finding.
@@ -77,7 +79,7 @@ type Finding struct {
 	Target   string   // such as "service/www.example.com" or "pool/web"
 	Since    int64    // on the state's clock; 0 if the state does not record it
 	Planned  bool     // it follows from what an operator did, and not from a failure
-	Services []string // whose clients it affects, sorted
+	Services []string // the IDs of those whose clients it affects, such as "www.example.com", sorted
 	Text     string   // one line for a person
 	Cause    string   // the part of Text that says why; it may be empty
 }

@@ -43,7 +43,8 @@ const (
 	nameserversCommand = "meridian zone nameservers"
 )
 
-// kinds declares every kind of finding, worst first. The fields are explained at [Kind].
+// kinds declares every kind of finding, with the fields that [Kind] explains. Outages are listed worst first, because
+// a service reports only its worst.
 var kinds = []Kind{
 	{
 		Code: ZoneExpired, Severity: policy.SeverityCritical, State: StateDown,

@@ -22,11 +22,10 @@ const assessInterval = 500 * time.Millisecond
 
 // assessment records what a drill is assessed on. Findings are committed, so a new leader needs none of it.
 type assessment struct {
-	state      *policy.State // nil after a step
-	overloaded []string
-	failing    []string // the endpoints that fail most of their requests
-	frozen     map[string]bool
-	done       bool
+	state    *policy.State // nil after a step
+	detected []string      // see assess.Assessment.DetectedKeys
+	frozen   map[string]bool
+	done     bool
 }
 
 // covers reports whether an assessment of next would find the same.
@@ -35,7 +34,7 @@ func (a assessment) covers(next assessment) bool {
 		return [...]uint64{s.Controls.Sum(), s.Sheds.Sum(), uint64(s.Loads.Len())}
 	}
 	return a.state != nil && !assess.Differs(a.state, next.state) && sums(a.state) == sums(next.state) &&
-		slices.Equal(a.overloaded, next.overloaded) && slices.Equal(a.failing, next.failing) && maps.Equal(a.frozen, next.frozen)
+		slices.Equal(a.detected, next.detected) && maps.Equal(a.frozen, next.frozen)
 }
 
 // destinationFacts returns the facts about the places that have the clients of a drill's evacuated endpoints.
@@ -58,8 +57,7 @@ func (d *Runner) watchClients(ctx context.Context, s *policy.State, r *policy.Dr
 	}
 
 	snap := d.env.served()
-	current := assessment{state: s, overloaded: assess.Of(snap, d.Clock()).OverloadedTargets(), frozen: snap.Frozen()}
-	current.failing = d.env.logs().Failing
+	current := assessment{state: s, detected: assess.WithLogs(snap, d.Clock(), d.env.logs()).DetectedKeys(), frozen: snap.Frozen()}
 	if last := &d.assessed; last.state != nil && !last.done {
 		if last.covers(current) { // the newer state is cheaper to compile
 			*last = current

@@ -75,16 +75,15 @@ type Recorder struct {
 	beforeLift *snapshot.Snapshot // the last one before a control ended
 	removals   []window.Removal
 
-	recording  sync.Mutex // guards the rest, and writes to states
-	tracker    tracker
-	assessed   *snapshot.Snapshot
-	overloaded []string
-	failing    []string // the endpoints that failed most of their requests
-	impacts    []*assess.Impact
-	watching   bool             // the last attempt to observe succeeded
-	behind     bool             // at the last observation
-	earlier    spans            // see head.Earlier
-	asked      map[string]int64 // by member, up to when its states have been copied
+	recording sync.Mutex // guards the rest, and writes to states
+	tracker   tracker
+	assessed  *snapshot.Snapshot
+	detected  []string // see assess.Assessment.DetectedKeys
+	impacts   []*assess.Impact
+	watching  bool             // the last attempt to observe succeeded
+	behind    bool             // at the last observation
+	earlier   spans            // see head.Earlier
+	asked     map[string]int64 // by member, up to when its states have been copied
 }
 
 // New returns a recorder. It reads no files until it runs.
@@ -250,8 +249,9 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 		return x.Outage != nil && x.Outage.Code == assess.NoPrimary && !x.Outage.Down()
 	}
 
+	detected := assess.WithLogs(snap, r.now(), r.Logs()).DetectedKeys()
 	switch old := r.assessed; {
-	case old == nil, slices.ContainsFunc(r.impacts, awaitsPrimary), !slices.Equal(r.failing, r.Logs().Failing):
+	case old == nil, slices.ContainsFunc(r.impacts, awaitsPrimary), !slices.Equal(r.detected, detected):
 		return true
 	case old == snap:
 		return false
@@ -262,16 +262,14 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 	for range snap.Services.Diff(&r.assessed.Services) {
 		return true
 	}
-	return !slices.Equal(r.overloaded, assess.Of(snap, 0).OverloadedTargets())
+	return false
 }
 
 // assess completes an observation, and returns the state of each service for its availability.
 func (r *Recorder) assess(o *observation) map[string]string {
-	logs := r.Logs()
-	a := assess.WithLogs(o.snap, o.now, logs)
+	a := assess.WithLogs(o.snap, o.now, r.Logs())
 	found, impacts := r.Tracer.Impacts(a)
-	r.impacts, r.overloaded = impacts, a.OverloadedTargets()
-	r.failing = logs.Failing
+	r.impacts, r.detected = impacts, a.DetectedKeys()
 	o.assessment, o.impacts = a, impacts
 
 	states := make(map[string]string, len(found))
