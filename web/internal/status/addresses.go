@@ -1,7 +1,6 @@
 package status
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 // addressProblems returns one line for the dead addresses of working endpoints, and one for those that are unverified.
 func (v *survey) addressProblems() (list []problem) {
 	if p, addresses := v.addressProblem(assess.AddressDown); addresses != nil {
+		p.rank = rankSpare
 		served := func(a policy.AddressStatus) bool { return v.snap.AnswersWith(a.Address) }
 		if slices.ContainsFunc(addresses[:min(len(addresses), maxListed)], served) {
 			p.Summary += "; clients are still sent there"
@@ -28,7 +28,7 @@ func (v *survey) addressProblems() (list []problem) {
 
 // addressProblem returns the distinct addresses in the findings with a code, and their line.
 func (v *survey) addressProblem(code assess.Code) (p problem, addresses []policy.AddressStatus) {
-	all := assess.Finding{Code: code}
+	var findings []assess.Finding
 	var endpoints, names []string
 	named := map[string]bool{}
 	for _, f := range v.assessment.AddressFindings() {
@@ -37,8 +37,7 @@ func (v *survey) addressProblem(code assess.Code) (p problem, addresses []policy
 		}
 
 		endpoints = append(endpoints, strings.TrimPrefix(f.Target, "endpoint/"))
-		all.Services = append(all.Services, f.Services...)
-		all.Target, all.Since = cmp.Or(all.Target, f.Target), cmp.Or(all.Since, f.Since)
+		findings = append(findings, f.Finding)
 		for _, a := range f.Addresses {
 			if name := a.Address.String(); !named[name] {
 				named[name] = true
@@ -55,8 +54,7 @@ func (v *survey) addressProblem(code assess.Code) (p problem, addresses []policy
 		owner = count(len(endpoints), "endpoint")
 	}
 
-	all.Services = slices.Compact(slices.Sorted(slices.Values(all.Services)))
-	p = newProblem(all)
+	p = newProblem(merge(findings))
 	p.Summary = verb(len(names), "Address ", "Addresses ") + joinNames(names) + " of " + owner
 	p.Summary += " " + verb(len(names), code.Kind().Singular, code.Kind().Plural)
 	p.Cause = addresses[0].Cause

@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 	"strings"
 
@@ -17,25 +18,49 @@ var groupedElsewhere = []assess.Code{
 	assess.Down, assess.Unreliable, assess.Unknown, assess.FailingRequests, assess.AddressDown, assess.AddressUnverified,
 }
 
-// findingProblems returns the lines of all other findings.
+// findingProblems returns the lines of all other findings. Each that harms clients has its own. The rest have one for
+// each kind, so that they do not crowd out failures.
 func (v *survey) findingProblems() (list []problem) {
-	var unmonitored []assess.Finding
+	byCode := map[assess.Code][]assess.Finding{}
 	for _, f := range v.findings {
-		switch {
-		case f.Code.Kind().IsOutage(), slices.Contains(groupedElsewhere, f.Code):
-		case f.Code == assess.Unmonitored:
-			unmonitored = append(unmonitored, f)
+		switch k := f.Code.Kind(); {
+		case k.IsOutage(), slices.Contains(groupedElsewhere, f.Code):
 		case f.Code == assess.Depleted:
 			list = append(list, describeDepleted(f))
+		case k.State == assess.StateDegraded:
+			list = append(list, describeFindings(f))
 		default:
-			list = append(list, describeFinding(f))
+			byCode[f.Code] = append(byCode[f.Code], f)
 		}
 	}
 
-	if len(unmonitored) > 0 {
-		list = append(list, v.describeUnmonitored(unmonitored))
+	for _, code := range slices.Sorted(maps.Keys(byCode)) {
+		if code == assess.Unmonitored {
+			list = append(list, v.describeUnmonitored(byCode[code]))
+		} else {
+			list = append(list, describeFindings(byCode[code]...))
+		}
 	}
 	return list
+}
+
+// merge returns the first of some like findings, with the services of all and their earliest known start.
+func merge(findings []assess.Finding) assess.Finding {
+	all := findings[0]
+	all.Services = nil
+	for _, f := range findings {
+		all.Services = append(all.Services, f.Services...)
+		if f.Since != 0 && (all.Since == 0 || f.Since < all.Since) {
+			all.Since = f.Since
+		}
+		if f.Cause != all.Cause {
+			all.Cause = ""
+		}
+	}
+
+	slices.Sort(all.Services)
+	all.Services = slices.Compact(all.Services)
+	return all
 }
 
 // newProblem returns the line of a finding as its kind declares it, without a summary.
@@ -60,7 +85,7 @@ func newProblem(f assess.Finding) problem {
 	case k.State == assess.StateUnknown:
 		p.rank, p.Tone = rankUnknown, toneUnknown
 	case severity == policy.SeverityWarning:
-		p.rank = rankSpare
+		p.rank = rankWarning
 	default:
 		p.rank, p.Tone = rankAdvice, toneUnknown
 	}
@@ -74,10 +99,16 @@ func (p *problem) addRemedy(k assess.Kind, target string) {
 	p.Next, p.Command, p.Manual = k.Next, arguments.Replace(k.Command), k.Manual
 }
 
-// describeFinding returns the line of a finding that has one to itself.
-func describeFinding(f assess.Finding) problem {
-	k, p := f.Code.Kind(), newProblem(f)
-	p.Summary = targetName(f.Target) + " " + k.Singular
+// describeFindings returns one line for some findings of a kind. Its command is for the first.
+func describeFindings(findings ...assess.Finding) problem {
+	all := merge(findings)
+	k, p := all.Code.Kind(), newProblem(all)
+	p.Summary = targetName(all.Target) + " " + k.Singular
+	if more := len(findings) - 1; more > 0 {
+		p.Summary = targetName(all.Target) + " and " + count(more, "other") + " " + k.Plural
+		p.Target, p.Region = "", ""
+	}
+
 	if k.State == assess.StateDegraded {
 		p.Summary += "; clients are still sent there"
 	}
@@ -94,15 +125,11 @@ func describeDepleted(f assess.Finding) problem {
 // describeUnmonitored returns one line for all the unmonitored pools in use.
 func (v *survey) describeUnmonitored(findings []assess.Finding) problem {
 	var pools []string
-	all := assess.Finding{Code: assess.Unmonitored}
 	for _, f := range findings {
 		pools = append(pools, strings.TrimPrefix(f.Target, "pool/"))
-		all.Services = append(all.Services, f.Services...)
 	}
 
-	slices.Sort(all.Services)
-	all.Services = slices.Compact(all.Services)
-
+	all := assess.Finding{Code: assess.Unmonitored, Services: merge(findings).Services}
 	p := newProblem(all)
 	p.Summary = "Some clients get endpoints that are not monitored"
 	if v.unmonitored.count == p.ServiceCount {

@@ -41,18 +41,14 @@ func (v *survey) requestProblems() (list []problem) {
 func (v *survey) describeRequests(target string, pool *policy.Pool, findings ...assess.Finding) problem {
 	var requests assess.Requests
 	var endpoints []string
-	all := assess.Finding{Code: assess.FailingRequests, Target: target, Since: findings[0].Since}
 	for _, f := range findings {
 		requests.Add(v.logs.Endpoints[f.Target].Requests)
 		endpoints = append(endpoints, f.Target)
-		all.Services = append(all.Services, f.Services...)
-		all.Since = min(all.Since, f.Since)
 	}
-	slices.Sort(all.Services)
-	all.Services = slices.Compact(all.Services)
 
-	p := describeFinding(all)
-	p.Cause = requests.Describe()
+	all := merge(findings)
+	all.Target, all.Cause = target, requests.Describe()
+	p := describeFindings(all)
 	if !slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool { return e.RegionOr(pool) != pool.Region }) {
 		p.Region = pool.Region
 	}
