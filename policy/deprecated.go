@@ -5,6 +5,7 @@ import (
 	"io"
 	"iter"
 	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/acmecert"
@@ -762,7 +763,23 @@ type VerdictEdge = VerdictEvent
 // Deprecated: Use [WithExactNumbers].
 func ExactEdges(list []VerdictEdge) []VerdictEdge { return WithExactNumbers(list) }
 
-// Deprecated: Use [EndpointHealth.SetState].
+// SetState sets State to Effective, or to "degraded" if the endpoint is up but has partial weight, a dead address, or a
+// check that is down or unreliable.
+//
+// Deprecated: Use snapshot.HealthView, which also knows standbys, shares and frozen verdicts.
+func (h *EndpointHealth) SetState() {
+	impaired := func(c CheckHealth) bool {
+		return c.Verdict.Status == Down || c.Circuit == halfOpen || c.Verdict.Failures.Impaired()
+	}
+	dead := func(a AddressStatus) bool { return a.Status == Down }
+
+	h.State = h.Effective
+	if h.Effective == Up.String() && (slices.ContainsFunc(h.Checks, impaired) || slices.ContainsFunc(h.AddressHealth, dead)) {
+		h.State = "degraded"
+	}
+}
+
+// Deprecated: Use snapshot.HealthView, which also knows standbys, shares and frozen verdicts.
 func (h *EndpointHealth) Judge() { h.SetState() }
 
 // Deprecated: Use [State.DecisiveVerdict].

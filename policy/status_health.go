@@ -33,7 +33,7 @@ type EndpointHealth struct {
 	Region    string        `json:"region"`
 	Measured  Status        `json:"measured"`       // from the verdicts alone
 	Effective string        `json:"effective"`      // "up", "down", "unknown" or "drained"
-	State     string        `json:"state"`          // Effective, or "degraded"; see SetState
+	State     string        `json:"state"`          // one of those, or "degraded"; a healthy standby is up
 	Why       string        `json:"why,omitempty"`  // set if Effective does not follow from the verdicts alone
 	Since     time.Time     `json:"since,omitzero"` // of the measured status
 	Controls  []string      `json:"controls,omitempty"`
@@ -62,20 +62,6 @@ type AddressStatus struct {
 	Unverified bool       `json:"unverified,omitempty"` // it has never passed, or too few vantages can probe it
 	Since      time.Time  `json:"since,omitzero"`
 	Cause      string     `json:"cause,omitempty"` // why it is down or unverified
-}
-
-// SetState sets State to Effective, or to "degraded" if the endpoint is up but has partial weight, a dead address, or a
-// check that is down or unreliable.
-func (h *EndpointHealth) SetState() {
-	impaired := func(c CheckHealth) bool {
-		return c.Verdict.Status == Down || c.Circuit == halfOpen || c.Verdict.Failures.Impaired()
-	}
-	dead := func(a AddressStatus) bool { return a.Status == Down }
-
-	h.State = h.Effective
-	if h.Effective == Up.String() && (slices.ContainsFunc(h.Checks, impaired) || slices.ContainsFunc(h.AddressHealth, dead)) {
-		h.State = "degraded"
-	}
 }
 
 // SeenCertificate describes the TLS certificate that an endpoint presented to this node's probes.
