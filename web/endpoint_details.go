@@ -76,7 +76,7 @@ func (f *endpointFinder) details(h policy.EndpointHealth) endpointDetails {
 
 	logged := f.logs.Endpoints[h.Endpoint]
 	d.Requests = renderRequests(logged.Requests, logged.FailingSince != 0)
-	d.DegradedSince = degradedSince(f.state, &h, logged)
+	d.DegradedSince = degradedSince(&h, logged)
 
 	if c := drainOf(f.state, &h); c != nil {
 		d.DrainedSince, d.DrainReason = clockTime(c.Since()), c.Reason
@@ -84,9 +84,8 @@ func (f *endpointFinder) details(h policy.EndpointHealth) endpointDetails {
 	return d
 }
 
-// degradedSince returns when a degraded endpoint began to fail its requests, lost an address or was limited to a share,
-// or else the zero time.
-func degradedSince(state *policy.State, h *policy.EndpointHealth, logged assess.Logged) time.Time {
+// degradedSince returns when a degraded endpoint began to fail its requests or lost an address, or else the zero time.
+func degradedSince(h *policy.EndpointHealth, logged assess.Logged) time.Time {
 	if h.State != string(assess.StateDegraded) {
 		return time.Time{}
 	}
@@ -96,10 +95,6 @@ func degradedSince(state *policy.State, h *policy.EndpointHealth, logged assess.
 		if a.Status == policy.Down && (since.IsZero() || a.Since.Before(since)) {
 			since = a.Since
 		}
-	}
-
-	if c := limitOn(state, h); c != nil && since.IsZero() {
-		return clockTime(c.Since())
 	}
 	return since
 }
@@ -115,7 +110,7 @@ func stateSince(state *policy.State, h *policy.EndpointHealth) time.Time {
 			return clockTime(cmp.Or(failures.Began, failures.Since))
 		}
 	}
-	return cmp.Or(degradedSince(state, h, assess.Logged{}), h.Since)
+	return h.Since
 }
 
 // drainOf returns the control that has drained an endpoint, or nil if it is not drained.
@@ -123,11 +118,7 @@ func drainOf(state *policy.State, h *policy.EndpointHealth) *policy.Control {
 	if h.State != "drained" {
 		return nil
 	}
-	return limitOn(state, h)
-}
 
-// limitOn returns the first drain or share that covers an endpoint, or nil.
-func limitOn(state *policy.State, h *policy.EndpointHealth) *policy.Control {
 	for _, id := range h.Controls {
 		if c := state.Controls.Ref(id); c != nil && (c.Action == policy.Drain || c.Action == policy.Share) {
 			return c

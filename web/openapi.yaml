@@ -7116,7 +7116,7 @@ components:
         addressHealth: {type: array, description: 'The health of each address, if the endpoint has several or flattens a hostname. Needs feature level 15.', items: {$ref: '#/components/schemas/AddressHealth'}}
         cause: {type: string, description: 'Why its probes fail. A list gives the kind of failure that most vantages report, and a single endpoint the latest error in full.', examples: [connection refused]}
         requests: {$ref: '#/components/schemas/LoggedRequests'}
-        degradedSince: {type: string, format: date-time, description: 'When it began to fail its requests, lost an address or was limited to a share, if it is degraded for that.'}
+        degradedSince: {type: string, format: date-time, description: 'When it began to fail its requests or lost an address, if it is degraded for that.'}
         drainedSince: {type: string, format: date-time, description: 'When its drain began, if it is drained.'}
         drainReason: {type: string, description: The reason given for that drain.}
       examples: [{"endpoint": "endpoint/web-us-east/a", "pool": "web-us-east", "region": "us-east", "measured": "down", "effective": "down", "state": "down", "checks": [{"check": "web-us-east/a@web", "monitor": "web", "verdict": {"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}, "reports": [{"vantage": "ns1", "status": "down", "fresh": true, "cause": "refused", "age": "1s"}]}]}]
@@ -7162,7 +7162,7 @@ components:
     EndpointState:
       type: string
       enum: [up, degraded, down, drained, unknown]
-      description: A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+      description: A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
     HealthCounts:
       type: object
       description: How many endpoints are in each state.

@@ -23,7 +23,7 @@ func (t *Tally) AddMember(a *Assessment, p *steer.Pool, i int) State {
 	m := &p.Members[i]
 	pool, spec := a.spec(p, i)
 	e := grade.Endpoint{
-		State: a.state, Pool: pool, Spec: spec, Status: m.Status, Drained: m.Drained != "", Forced: m.Forced != "", Share: m.Share,
+		State: a.state, Pool: pool, Spec: spec, Status: m.Status, Drained: m.Drained != "", Forced: m.Forced != "",
 		Addresses: a.snap.AddressStatuses(pool, spec), Frozen: a.snap.Frozen()[m.ID],
 	}
 

@@ -2,7 +2,6 @@ package snapshot
 
 import (
 	"cmp"
-	"fmt"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -43,7 +42,7 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	effect := v.Controls.EffectOn(pool, e)
 	facts := grade.Endpoint{
 		State: v.State, Pool: pool, Spec: e, Status: measured.Status,
-		Drained: effect.Drained != "", Forced: effect.Up != "" || effect.Down != "", Share: effect.Share,
+		Drained: effect.Drained != "", Forced: effect.Up != "" || effect.Down != "",
 	}
 	if v.Served != nil {
 		if status, why, ok := v.Served.Effective(pool.Name, e.Name); ok {
@@ -71,11 +70,8 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	}
 
 	h.State = facts.Grade()
-	switch {
-	case h.State == grade.Unknown && facts.Status == policy.Up:
+	if h.State == grade.Unknown && facts.Status == policy.Up {
 		h.Why = cmp.Or(h.Why, "too few nodes and agents can probe it")
-	case h.State == grade.Degraded && effect.Share < 100:
-		h.Why = cmp.Or(h.Why, fmt.Sprintf("control %s limits it to %d%% of its clients", effect.Shared, effect.Share))
 	}
 	return h
 }

@@ -3567,7 +3567,7 @@ type EndpointHealth struct {
 	// Controls The IDs of the controls on the endpoint.
 	Controls []string `json:"controls,omitempty,omitzero"`
 
-	// DegradedSince When it began to fail its requests, lost an address or was limited to a share, if it is degraded for that.
+	// DegradedSince When it began to fail its requests or lost an address, if it is degraded for that.
 	DegradedSince time.Time `json:"degradedSince,omitempty,omitzero"`
 
 	// DrainReason The reason given for that drain.
@@ -3623,7 +3623,7 @@ type EndpointHealth struct {
 	// Since When the measured status last changed.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// State A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state"`
 
 	// Unreliable `endpoint` or `pool` while the cluster finds that unreliable, and until it has all its clients back.
@@ -3704,7 +3704,7 @@ type EndpointRef struct {
 	Pool string `json:"pool"`
 }
 
-// EndpointState A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+// EndpointState A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 type EndpointState string
 
 // Event An event in the cluster.
@@ -6004,19 +6004,19 @@ type PoolHealth struct {
 	// Pool The pool.
 	Pool string `json:"pool"`
 
-	// PoolState A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// PoolState A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	PoolState EndpointState `json:"poolState,omitempty,omitzero"`
 
 	// Region The region. Empty if there is none.
 	Region string `json:"region"`
 
-	// RegionState A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// RegionState A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	RegionState EndpointState `json:"regionState,omitempty,omitzero"`
 
 	// Since The latest status change among endpoints that are not up.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// State A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state,omitempty,omitzero"`
 
 	// Unchecked The number of unknown endpoints that have no monitor.
@@ -8059,7 +8059,7 @@ type ServerSummary struct {
 	// Services All services that use one of its addresses, whatever the filter.
 	Services []string `json:"services"`
 
-	// State A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state"`
 
 	// Why Why it is not up.
@@ -8538,7 +8538,7 @@ type StatusCluster struct {
 	// Summary One line for people.
 	Summary string `json:"summary"`
 
-	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 }
 
@@ -8597,7 +8597,7 @@ type StatusProblem struct {
 	// Examples: region/us-east
 	Target string `json:"target,omitempty,omitzero"`
 
-	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 
 	// Urgent Users are affected or on a fallback, or that cannot be ruled out.
@@ -8656,7 +8656,7 @@ type StatusReport struct {
 	// Examples: {"all":2,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":1}
 	Services StatusServices `json:"services"`
 
-	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, limited by a share, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 
 	// Work Up to 50 running drills, and drains and other controls, oldest first.

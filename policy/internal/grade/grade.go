@@ -19,7 +19,7 @@ const (
 	Unknown  = "unknown"
 )
 
-// An Endpoint holds what a node knows about one.
+// An Endpoint holds the facts that an endpoint's state depends on.
 type Endpoint struct {
 	State *policy.State
 	Pool  *policy.Pool
@@ -28,13 +28,12 @@ type Endpoint struct {
 	Status    policy.Status // the one that answers are based on, ignoring drains
 	Drained   bool
 	Forced    bool
-	Share     int // percentage of its usual clients that it keeps
 	Addresses []policy.AddressStatus
 	Frozen    bool // too few vantages can probe it
 }
 
 // Grade returns the endpoint's state. A healthy standby is up although no answer has it, and a dead endpoint is down
-// even if panic mode serves it.
+// even if panic mode serves it. A share changes nothing, because scripts that wait for "up" must not fail during one.
 func (e Endpoint) Grade() string {
 	switch {
 	case e.Drained:
@@ -49,8 +48,6 @@ func (e Endpoint) Grade() string {
 		return Degraded
 	case e.Frozen && !e.Forced:
 		return Unknown
-	case e.Share < 100:
-		return Degraded
 	}
 	return Up
 }

@@ -34,7 +34,7 @@ func TestGrade(t *testing.T) {
 		"ramping":              {verdict: policy.Verdict{Status: policy.Up, Ramp: 25}, want: Degraded},
 		"unreliable":           {verdict: unreliable, want: Degraded},
 		"dead address":         {verdict: up, address: policy.Down, want: Degraded},
-		"share":                {verdict: up, control: policy.Share, want: Degraded},
+		"share":                {verdict: up, control: policy.Share, want: Up},
 		"frozen":               {verdict: up, frozen: true, want: Unknown},
 		"frozen, share":        {verdict: up, frozen: true, control: policy.Share, want: Unknown},
 		"frozen, unreliable":   {verdict: unreliable, frozen: true, want: Degraded},
@@ -53,7 +53,7 @@ func TestGrade(t *testing.T) {
 		p := steer.NewPool(s, pool, make([]steer.Answers, 2), steer.PoolInputs{Down: map[string]bool{"web/a@m": c.island}})
 		m := &p.Members[0]
 		e := Endpoint{
-			State: s, Pool: pool, Spec: &pool.Endpoints[0], Status: m.Status, Drained: m.Drained != "", Forced: m.Forced != "", Share: m.Share,
+			State: s, Pool: pool, Spec: &pool.Endpoints[0], Status: m.Status, Drained: m.Drained != "", Forced: m.Forced != "",
 			Addresses: []policy.AddressStatus{{Status: c.address}}, Frozen: c.frozen,
 		}
 		if got := e.Grade(); got != c.want {

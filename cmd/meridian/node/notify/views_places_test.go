@@ -40,11 +40,10 @@ func (n *viewNode) Stats(context.Context) (sum querystats.Summary) {
 	return sum
 }
 
-// impair limits endpoint p1/a to a share, and makes p2/a fail its requests.
+// impair limits endpoint p1/a to a share, which leaves it up, and makes p2/a fail its requests.
 func (s *situation) impair() {
 	const failing = "endpoint/p2/a"
 	s.story = append(s.story, "p1/a has a share, and p2/a fails its requests")
-	s.servers["198.51.100.21"].impaired = true
 	s.servers["198.51.100.31"].impaired = true
 	s.node.logs = assess.Logs{Failing: []string{failing}, Endpoints: map[string]assess.Logged{failing: {FailingSince: 1}}}
 

@@ -90,7 +90,7 @@ type server struct {
 	pool                                             string
 	dead, unreliable, overloaded, pending, unwatched bool
 	frozen                                           bool // it is pending, but was up before
-	impaired                                         bool // a share limits it, or it fails its requests
+	impaired                                         bool // it fails its requests
 }
 
 func (s *server) fails() bool { return s.dead || s.unreliable || s.overloaded }
@@ -308,6 +308,7 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 //   - The metrics call a service degraded as soon as a spare fails, and have no state for unknown or unmonitored.
 //     They call a pool of unknown health up.
 //   - Notifications about endpoints, pools and regions follow the probes alone, so that no control raises or ends one.
+//   - MeridianRegionDown cannot tell pending endpoints from unmonitored ones, so it fires for a region that is only degraded.
 func TestViewsAgree(t *testing.T) {
 	seen := map[string]int{}
 	for seed := range uint64(30) {
