@@ -118,7 +118,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	}
 
 	pool.Incident = a.PoolIncident(p)
-	pool.Unmonitored = pool.tally.unmonitored > 0 && pool.tally.usable()-pool.tally.unmonitored < p.Min
+	pool.Unmonitored = pool.tally.unmonitored > 0 && !pool.tally.enough(pool.tally.usable()-pool.tally.unmonitored, p.Min)
 	pool.Down = pool.tally.Pool(p.Min) == StateDown
 	if pool.Down {
 		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)

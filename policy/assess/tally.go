@@ -67,9 +67,15 @@ func (t *Tally) add(state State, excluded, monitored bool) {
 // usable returns how many endpoints can have clients.
 func (t *Tally) usable() int { return t.count.Up + t.count.Degraded + t.count.Unknown - t.standbys }
 
+// enough reports whether some usable endpoints meet minAvailable. Standbys make up the number, because a monitor that
+// selects one server never leaves more than one usable, but they are not enough alone.
+func (t *Tally) enough(usable, minAvailable int) bool {
+	return usable > 0 && usable+t.standbys >= minAvailable
+}
+
 // Pool returns the state of a pool that needs minAvailable endpoints. It is down or drained only if it has fewer.
 func (t *Tally) Pool(minAvailable int) State {
-	n, short := t.count, t.usable() < minAvailable
+	n, short := t.count, !t.enough(t.usable(), minAvailable)
 	switch {
 	case short && n.Down > 0:
 		return StateDown
@@ -77,7 +83,7 @@ func (t *Tally) Pool(minAvailable int) State {
 		return StateDrained
 	case short && t.standbys > 0, n.Down+n.Degraded > 0:
 		return StateDegraded
-	case t.usable()-n.Unknown < minAvailable:
+	case !t.enough(t.usable()-n.Unknown, minAvailable):
 		return StateUnknown
 	}
 	return StateUp
