@@ -95,7 +95,7 @@ func endpointCountsText(h api.PoolHealth) string {
 		return fmt.Sprintf("%d of %d up", n.Up, all)
 	case all == byState[h.State]:
 		return string(h.State)
-	case all == byState[h.State]+h.Unchecked:
+	case all == byState[h.State]+h.Unchecked && h.State != "unknown": // unmonitored endpoints are among the unknown
 		return fmt.Sprintf("%s (%d unmonitored)", h.State, h.Unchecked)
 	case all == byState[h.State]+n.Drained && h.State != "drained":
 		return fmt.Sprintf("%s (%d drained)", h.State, n.Drained)
