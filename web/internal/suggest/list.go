@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -95,19 +96,21 @@ func parseFilter(s *policy.State, filter api.ListServersParams, users map[string
 	}, nil
 }
 
-// addHealth sets a server's state from those of its endpoints.
+// addHealth sets a server's state from those of its endpoints, by the rule for a region.
 func addHealth(server *api.ServerSummary, health map[string]Health) {
+	var tally assess.Tally
 	poolsIn := map[string][]string{} // by state
 	for _, id := range server.Endpoints {
 		h := health[id]
 		state := cmp.Or(h.State, "unknown")
 		poolsIn[state] = append(poolsIn[state], strings.Split(id, "/")[1])
 
-		server.State = api.EndpointState(state)
+		tally.Add(&policy.EndpointHealth{State: state})
 		server.Why = cmp.Or(server.Why, h.Why)
 		server.Controls = append(server.Controls, h.Controls...)
 	}
 
+	server.State = api.EndpointState(tally.Region(false))
 	server.Controls = distinct(server.Controls)
 	if len(poolsIn) == 1 {
 		return
@@ -119,5 +122,5 @@ func addHealth(server *api.ServerSummary, health map[string]Health) {
 			parts = append(parts, state+" in pool "+firstOf(poolsIn[state]))
 		}
 	}
-	server.State, server.Why = "degraded", strings.Join(parts, ", ")
+	server.Why = strings.Join(parts, ", ")
 }

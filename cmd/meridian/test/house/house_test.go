@@ -137,7 +137,7 @@ var allowedImports = map[string][]string{
 	"web/api":                   {},
 	"web/api/gen":               {},
 	"web/internal/status":       {"policy/health", "policy/assess", "policy/wording", "policy", "policy/safety", "policy/snapshot", "policy/steer", "web/api", "web/internal/async"},
-	"web/internal/suggest":      {"policy", "policy/geo", "policy/snapshot", "web/api"},
+	"web/internal/suggest":      {"policy", "policy/assess", "policy/geo", "policy/snapshot", "web/api"},
 	"web/internal/nameservers":  {"policy", "policy/assess", "policy/zonefile", "web/api"},
 	"web/internal/async":        {},
 	"web/routes":                {"web/api"},
