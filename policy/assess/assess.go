@@ -25,7 +25,7 @@ type Assessment struct {
 	selectsOne bool // some monitor passes only one server of a pool
 	undrains   []undrain
 	incidents  func() map[string]bool // the pools with an endpoint that is unreliable or on probation
-	places     func() placeFindings
+	byPlace    func() placeFindings
 	risks      func() []Finding
 	services   func() []Service
 	addresses  func() []AddressFinding
@@ -44,8 +44,8 @@ func WithLogs(snap *snapshot.Snapshot, now int64, logs Logs) *Assessment {
 
 	a.undrains = a.findUndrains()
 	a.incidents = sync.OnceValue(a.findIncidents)
-	a.places = sync.OnceValue(a.findPlaces)
-	a.risks = sync.OnceValue(a.findRisks)
+	a.byPlace = sync.OnceValue(a.runPlaceFinders)
+	a.risks = sync.OnceValue(a.runRiskFinders)
 	a.services = sync.OnceValue(a.judgeServices)
 	a.addresses = sync.OnceValue(a.findAddresses)
 	return a

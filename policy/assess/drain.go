@@ -97,7 +97,7 @@ func (d *drainSurvey) addService(svc *snapshot.Service) {
 			if depleted {
 				troubles = append(troubles, trouble{site, Depleted, m})
 			}
-			for _, f := range d.places().at(p, m) {
+			for _, f := range d.byPlace().at(p, m) {
 				if slices.Contains(d.conditions, f.Code) {
 					troubles = append(troubles, trouble{site, f.Code, m})
 				}

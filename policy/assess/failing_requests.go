@@ -42,14 +42,14 @@ func findFailingRequests(a *Assessment) (list []Finding) {
 
 // MarkFailing shows an endpoint that is up as degraded, if it fails most of its requests.
 func (logs Logs) MarkFailing(h *policy.EndpointHealth) {
-	if logs.degrade(h.Endpoint, State(h.State)) {
+	if logs.degrades(h.Endpoint, State(h.State)) {
 		h.State = string(StateDegraded)
 		h.Why = strings.TrimSuffix("it fails most of its requests; "+h.Why, "; ")
 	}
 }
 
-// degrade reports whether an endpoint in a state counts as degraded because it fails most of its requests.
-func (logs Logs) degrade(endpoint string, state State) bool {
+// degrades reports whether an endpoint in a state counts as degraded because it fails most of its requests.
+func (logs Logs) degrades(endpoint string, state State) bool {
 	return (state == StateUp || state == StateDegraded) && logs.Endpoints[endpoint].FailingSince != 0
 }
 

@@ -2,6 +2,7 @@ package assess
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,8 +13,8 @@ import (
 // knows them, and Planned if a drain or other control explains them. Code, Severity and Text default to what the kind
 // declares.
 //
-// It may read the assessment's state, snapshot, logs and time. It can run several times a second, so it must be cheap
-// while nothing is wrong.
+// It may read the assessment's state, snapshot and logs. It can run several times a second, so it must be cheap while
+// nothing is wrong.
 type finder func(*Assessment) []Finding
 
 // run returns the complete findings of a kind's finder, which may be nil.
@@ -39,8 +40,8 @@ func (a *Assessment) run(k Kind, find finder) []Finding {
 	return list
 }
 
-// findRisks returns the findings that count even without clients.
-func (a *Assessment) findRisks() (list []Finding) {
+// runRiskFinders returns the findings that count even without clients.
+func (a *Assessment) runRiskFinders() (list []Finding) {
 	for _, k := range kinds {
 		list = append(list, a.run(k, k.findRisks)...)
 	}
@@ -51,14 +52,14 @@ func (a *Assessment) findRisks() (list []Finding) {
 type placeFindings struct {
 	endpoints      map[string][]Finding // by ID
 	pools, regions map[string][]Finding // by name
-	keys           []string             // the code and target of each
+	keys           []string             // see DetectedKeys
 }
 
-func (a *Assessment) findPlaces() placeFindings {
+func (a *Assessment) runPlaceFinders() placeFindings {
 	found := placeFindings{endpoints: map[string][]Finding{}, pools: map[string][]Finding{}, regions: map[string][]Finding{}}
 	for _, k := range kinds {
 		for _, f := range a.run(k, k.findPlaces) {
-			found.keys = append(found.keys, string(f.Code)+" "+f.Target)
+			found.keys = append(found.keys, fmt.Sprint(f.Code, " ", f.Target, " ", f.Planned))
 			switch object, name, _ := strings.Cut(f.Target, "/"); object {
 			case "endpoint":
 				found.endpoints[f.Target] = append(found.endpoints[f.Target], f)
@@ -79,7 +80,7 @@ func (found placeFindings) at(p *steer.Pool, m *steer.Member) []Finding {
 
 // DetectedKeys returns a sorted key for each finding that a finder has made about a place, with or without clients. It
 // evaluates no service, so callers compare it to learn of the changes that [Differs] does not see.
-func (a *Assessment) DetectedKeys() []string { return slices.Sorted(slices.Values(a.places().keys)) }
+func (a *Assessment) DetectedKeys() []string { return slices.Sorted(slices.Values(a.byPlace().keys)) }
 
 // Detected returns those of Findings that come from finders, such as overloads and dead addresses. Unlike Findings, it
 // evaluates only the pools that have one.
@@ -89,7 +90,7 @@ func (a *Assessment) Detected() []Finding {
 
 // detectedInUse returns what the finders have found about the places that have clients.
 func (a *Assessment) detectedInUse() []Finding {
-	found := a.places()
+	found := a.byPlace()
 	if len(found.keys) == 0 {
 		return nil
 	}

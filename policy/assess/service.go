@@ -121,7 +121,7 @@ func (a *Assessment) addPool(u *Usage, p *steer.Pool, served func(string) bool) 
 		m, condition := &p.Members[i], a.Endpoint(p, i)
 		a.count(u, m, condition)
 
-		detected := a.places().at(p, m)
+		detected := a.byPlace().at(p, m)
 		if (condition == Working && m.Status == policy.Up && len(detected) == 0) || !served(m.ID) {
 			continue
 		}

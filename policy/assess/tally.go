@@ -28,7 +28,7 @@ func (t *Tally) AddMember(a *Assessment, p *steer.Pool, i int) State {
 	}
 
 	state := State(e.Grade())
-	if a.logs.degrade(m.ID, state) {
+	if a.logs.degrades(m.ID, state) {
 		state = StateDegraded
 	}
 

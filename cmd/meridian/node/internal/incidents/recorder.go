@@ -79,6 +79,7 @@ type Recorder struct {
 	tracker   tracker
 	assessed  *snapshot.Snapshot
 	detected  []string // see assess.Assessment.DetectedKeys
+	failing   []string // the endpoints that failed most of their requests
 	impacts   []*assess.Impact
 	watching  bool             // the last attempt to observe succeeded
 	behind    bool             // at the last observation
@@ -249,9 +250,8 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 		return x.Outage != nil && x.Outage.Code == assess.NoPrimary && !x.Outage.Down()
 	}
 
-	detected := assess.WithLogs(snap, r.now(), r.Logs()).DetectedKeys()
 	switch old := r.assessed; {
-	case old == nil, slices.ContainsFunc(r.impacts, awaitsPrimary), !slices.Equal(r.detected, detected):
+	case old == nil, slices.ContainsFunc(r.impacts, awaitsPrimary), !slices.Equal(r.failing, r.Logs().Failing):
 		return true
 	case old == snap:
 		return false
@@ -262,14 +262,16 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 	for range snap.Services.Diff(&r.assessed.Services) {
 		return true
 	}
-	return false
+	return !slices.Equal(r.detected, assess.WithLogs(snap, r.now(), r.Logs()).DetectedKeys())
 }
 
 // assess completes an observation, and returns the state of each service for its availability.
 func (r *Recorder) assess(o *observation) map[string]string {
-	a := assess.WithLogs(o.snap, o.now, r.Logs())
+	logs := r.Logs()
+	a := assess.WithLogs(o.snap, o.now, logs)
 	found, impacts := r.Tracer.Impacts(a)
 	r.impacts, r.detected = impacts, a.DetectedKeys()
+	r.failing = logs.Failing
 	o.assessment, o.impacts = a, impacts
 
 	states := make(map[string]string, len(found))
