@@ -241,8 +241,8 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		o.Code, o.Since = NoPrimary, a.lostPrimary(p)
 		o.Detail = safety.Outage{Pool: p.Name, Since: o.Since}
 		o.Severity = policy.SeverityWarning
-		if k := NoPrimary.Kind(); a.now-o.Since >= int64(k.Delay) {
-			o.Severity = k.Severity
+		if o.Detail.Due(a.now) {
+			o.Severity = NoPrimary.Kind().Severity
 		}
 		return o
 	}

@@ -67,11 +67,6 @@ func (a *Assessment) OverloadedTargets() (list []string) {
 	return list
 }
 
-// Overloads returns those of Detected that have the code Overloaded.
-func (a *Assessment) Overloads() []Finding {
-	return withCode(Overloaded, a.detectedInUse())
-}
-
 // MarkOverloaded marks a forecast as overloaded if a place that keeps clients would be, even if it gains none. f may be nil.
 func MarkOverloaded(f *capacity.Forecast) {
 	if f != nil && slices.ContainsFunc(f.Targets, func(t capacity.TargetLoad) bool { return t.Result == capacity.Overloaded }) {

@@ -277,7 +277,7 @@ func TestOverloadKeepsItsStart(t *testing.T) {
 		began := w.shedding("pool/us").Since
 
 		w.run(3, 1800, nil, "pool/")
-		if got := assess.Of(w.snap, 0).Overloads(); len(got) != 1 || got[0].Since != began || (began != 0) != dated {
+		if got := assess.Of(w.snap, 0).Detected(); len(got) != 1 || got[0].Since != began || (began != 0) != dated {
 			t.Errorf("level %d: the overload began at %d, and is now %+v", level, began, got)
 		}
 
