@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 func TestTally(t *testing.T) {
@@ -54,5 +55,19 @@ func TestTally(t *testing.T) {
 		if site, region := tally.Site(pool), tally.Region(c.lost); pool != c.pool || site != c.site || region != c.region {
 			t.Errorf("%+v: the pool is %s, the site %s and the region %s", c, pool, site, region)
 		}
+	}
+}
+
+func TestCountsOfAService(t *testing.T) {
+	d := newDeployment(t)
+	d.state.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: edited(t, d.state.Monitors.Ref("m").Spec, "exclusive: true")})
+	d.editPool("us", threeEndpoints)
+	d.state.Verdicts.Set("us/b@m", policy.Verdict{Check: "us/b@m", Status: policy.Down, Waits: policy.WaitsForRival})
+	d.setVerdicts(policy.Down, "us/c@m")
+	d.frozen = map[string]bool{"endpoint/eu/a": true}
+
+	all, available, byState := d.assess().CountsOf(www)
+	if all != 4 || available != 2 || byState.Down != 1 || byState.Unknown != 1 {
+		t.Errorf("with a primary, a standby, a dead and a frozen endpoint: %d of %d available, %+v", available, all, byState)
 	}
 }
