@@ -35,8 +35,8 @@ func serverListCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "list [ADDRESS]",
 		Short: "List servers with their region, health and services",
-		Long: `List each server once, with the services that use its address. HEALTH is degraded if the
-services disagree about it; --service shows what one of them sees.`,
+		Long: `List each server once, with the services that use its address. HEALTH is degraded if it is down
+for only some of them; --service shows what one of them sees.`,
 		Example: "  meridian server list\n  meridian server list --service www.gtm.example.com\n  meridian server list 192.0.2.10 -o json",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
