@@ -80,10 +80,13 @@ func failuresIn(periods []*period) (list []*failure) {
 	}
 
 	// A pool that fails as a whole for the first time has not relapsed, even if one of its endpoints has.
-	wasWhole := map[string]bool{}
+	firstEnd := map[string]int64{} // by pool
 	for _, f := range list {
-		if f.Whole && !wasWhole[f.target] {
-			f.relapse, wasWhole[f.target] = false, true
+		if f.Whole {
+			pool := poolOf(f.target)
+			end, failedBefore := firstEnd[pool]
+			f.relapse = f.relapse && failedBefore && end <= f.From
+			firstEnd[pool] = earliest(end, f.To)
 		}
 	}
 	return list

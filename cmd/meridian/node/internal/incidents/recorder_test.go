@@ -114,6 +114,21 @@ func TestFirstFailureOfAPoolIsNoRelapse(t *testing.T) {
 	})
 }
 
+func TestSecondFailureOfAPoolIsOneRelapse(t *testing.T) {
+	first := span{From: minute, To: 10 * minute}
+	last := span{From: 9 * minute, To: 10 * minute}
+	again := span{From: 11 * minute, To: 12 * minute}
+	failed := func(s span, whole bool, targets ...string) *period {
+		return &period{facts: facts{span: s, cause: cause{Since: s.From, Whole: whole, Recovered: true}}, Targets: targets}
+	}
+
+	const x, z = "endpoint/a/x", "endpoint/a/z"
+	list := failuresIn([]*period{failed(first, false, x), failed(last, true, z), failed(again, true, x, z)})
+	if len(list) != 4 || !list[2].relapse || !list[3].relapse {
+		t.Error("the endpoints of a pool that fails again do not all relapse")
+	}
+}
+
 func TestIncidentEndsWhenClientsAreBack(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
 		w.set(policy.Down, "a/x", "a/z")
