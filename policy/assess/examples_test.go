@@ -3,6 +3,7 @@ package assess
 import (
 	"net/netip"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -160,5 +161,15 @@ func TestMissingPrimaryIsAWarningAtFirst(t *testing.T) {
 		if found := d.findings(NoPrimary); len(found) != 1 || found[0].Severity != want {
 			t.Errorf("after %v: got %+v, want one that is %s", age, found, want)
 		}
+	}
+}
+
+func TestDepletedPoolNamesPanicMode(t *testing.T) {
+	d := newDeployment(t)
+	d.editPool("us", "panicThreshold: 60%, "+threeEndpoints)
+	d.setVerdicts(policy.Down, "us/b@m", "us/c@m")
+
+	if found := d.findings(Depleted); len(found) != 1 || !strings.Contains(found[0].Cause, "panic mode") {
+		t.Errorf("got %+v, want one finding that names panic mode", found)
 	}
 }

@@ -81,7 +81,7 @@ type Finding struct {
 	Planned  bool     // it follows from what an operator did, and not from a failure
 	Services []string // the IDs of those whose clients it affects, such as "www.example.com", sorted
 	Text     string   // one line for a person
-	Cause    string   // the part of Text that says why; it may be empty
+	Cause    string   // why, if that is more specific than its kind's Cause
 }
 
 // newFinding returns a finding about a target, with the usual severity of its kind.

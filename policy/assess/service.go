@@ -212,6 +212,10 @@ func (a *Assessment) depletion(p *steer.Pool, served func(string) bool) (f Findi
 	f = newFinding(Depleted, "pool/"+p.Name)
 	f.Since = since
 	f.Text = fmt.Sprintf("pool %s has lost %d of its %d servers", p.Name, lost, len(p.Members))
+	if p.Panic != "" {
+		f.Cause = "it is in panic mode, so clients also get those that are down"
+	}
+
 	exclusive, _ := a.selection(p)
 	return f, !exclusive
 }
