@@ -91,6 +91,7 @@ func (m *Model) servesNobody(w *World, lost map[string]policy.Status) bool {
 }
 
 // works reports whether a site that gets clients in w may serve them. A dead primary gets them too.
+// Only forecasts of losses may call it, because nothing that is hashed may use package grade.
 func (m *Model) works(w *World, site int) bool {
 	s := &m.sites[site]
 	return slices.ContainsFunc(w.pool(poolKey{pool: s.pool}).Members, func(member steer.Member) bool {

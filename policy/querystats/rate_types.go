@@ -59,7 +59,7 @@ type TrafficInterval struct {
 // EndpointCount counts endpoints by effective status. Each endpoint is in exactly one field.
 type EndpointCount struct {
 	Up       int `json:"up"`
-	Degraded int `json:"degraded"` // up but impaired, such as ramping back, unreliable or reduced to a share
+	Degraded int `json:"degraded"` // up but impaired, such as ramping back or unreliable
 	Down     int `json:"down"`
 	Drained  int `json:"drained"`
 	Unknown  int `json:"unknown"`
