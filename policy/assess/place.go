@@ -37,16 +37,20 @@ type Place struct {
 	tally         Tally // by the probes alone, so that no control raises or ends a notice
 }
 
-// add counts an endpoint.
-func (p *Place) add(e *Place, standby, monitored bool) {
-	state := StateUnknown
-	if e.Down {
-		state = StateDown
-	} else if e.Up {
-		state = StateUp
+// probedState returns the state of an endpoint by its probes alone.
+func (p *Place) probedState() State {
+	switch {
+	case p.Down:
+		return StateDown
+	case p.Up:
+		return StateUp
 	}
-	p.tally.add(state, standby, monitored)
+	return StateUnknown
+}
 
+// add counts an endpoint.
+func (p *Place) add(e *Place, as entry) {
+	p.tally.add(as)
 	p.All++
 	p.Flaps = p.Flaps || e.Flaps
 	if e.Down {
@@ -94,7 +98,8 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 
 		e.Up = m.Measured == policy.Up || condition == Standby
 		monitored := m.Measured != policy.Unknown || a.monitored(p, i)
-		pool.add(&e, condition == Standby, monitored)
+		probed := entry{state: e.probedState(), excluded: condition == Standby, monitored: monitored, reserve: m.Weight == 0}
+		pool.add(&e, probed)
 		if m.Region != "" && !slices.Contains(pool.Regions, m.Region) {
 			pool.Regions = append(pool.Regions, m.Region)
 		}
@@ -109,7 +114,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 			}
 
 			r := regions[m.Region]
-			r.add(&e, condition == Standby, monitored)
+			r.add(&e, probed)
 			if n := len(r.Pools); n == 0 || r.Pools[n-1] != p.Name {
 				r.Pools = append(r.Pools, p.Name)
 			}
@@ -118,7 +123,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	}
 
 	pool.Incident = a.PoolIncident(p)
-	pool.Unmonitored = pool.tally.unmonitored > 0 && !pool.tally.enough(pool.tally.usable()-pool.tally.unmonitored, p.Min)
+	pool.Unmonitored = pool.tally.unmonitored.active() > 0 && !pool.tally.enough(pool.tally.monitored.active(), p.Min)
 	pool.Down = pool.tally.Pool(p.Min) == StateDown
 	if pool.Down {
 		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
