@@ -20,6 +20,9 @@ const (
 	// mass failure adds to the log.
 	VerdictSlot = health.VerdictSlot
 	SlowTick    = time.Second // for expiry, promotion, the feature level, the cookie key and canaries
+
+	// rampTick is how late a step of a gradual control may be. Each step counts from the last, so the delays add up.
+	rampTick = 200 * time.Millisecond
 )
 
 // Duties runs the leader's periodic tasks. Each reads the state and proposes one idempotent step, so a new leader
@@ -40,15 +43,14 @@ type Duties struct {
 	// Windows asks the nodes for TTL windows. It may be nil.
 	Windows func(context.Context, []policy.WindowQuery) []policy.Window
 
-	startClock    int64 // the state's clock at the start of the term
-	startTime     time.Time
-	auditHead     string // the audit head that was logged last
-	auditHeadAt   int64
-	trials        map[string]*change.CanaryCache  // compiled canaries, by draft ID
-	lastRampCheck int64                           // the state's clock when gradual controls were last checked
-	recovered     atomic.Pointer[map[string]bool] // see findRecovered
-	recoveredAt   policy.Position                 // of the snapshot that it is from
-	down          downtimes                       // see RemoveVanished
+	startClock  int64 // the state's clock at the start of the term
+	startTime   time.Time
+	auditHead   string // the audit head that was logged last
+	auditHeadAt int64
+	trials      map[string]*change.CanaryCache  // compiled canaries, by draft ID
+	recovered   atomic.Pointer[map[string]bool] // see findRecovered
+	recoveredAt policy.Position                 // of the snapshot that it is from
+	down        downtimes                       // see RemoveVanished
 }
 
 // Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
@@ -59,6 +61,7 @@ func (d *Duties) Steps() []timing.Step {
 	return []timing.Step{
 		{Interval: SlowTick, Do: d.maintainMembers},
 		{Interval: SlowTick, Do: d.maintainState},
+		{Interval: rampTick, Do: d.stepRamps},
 		{Interval: SlowTick, Do: d.findRecovered},
 		{Interval: SlowTick, Do: d.RemoveVanished},
 		{Interval: SlowTick, Do: d.EndEmptiedDrains},
@@ -115,15 +118,22 @@ func (d *Duties) Run(ctx context.Context) {
 	}
 }
 
-// ExpireControls lifts expired controls, starts planned ones that are due, and advances gradual ones once a second.
+// ExpireControls lifts expired controls, starts planned ones that are due, and pauses, resumes or reverses gradual ones.
 func (d *Duties) ExpireControls(ctx context.Context) {
 	s, now := d.State(), d.Clock()
-	rampCheckDue := now-d.lastRampCheck >= int64(time.Second) || now < d.lastRampCheck
-	if rampCheckDue {
-		d.lastRampCheck = now
-	}
-	if change.ControlsDue(s, now) || (rampCheckDue && change.RampStepsDue(s, now)) {
+	if change.ControlsDue(s, now) || change.RampStepsDue(s, now) {
 		d.TryCommit(ctx, change.ExpireControls{})
+	}
+}
+
+// stepRamps calls ExpireControls, which is too costly for every rampTick, once it is time for a gradual control's next step.
+func (d *Duties) stepRamps(ctx context.Context) {
+	now := d.Clock()
+	for _, c := range d.State().Controls.Refs {
+		if c.HasStepsLeft() && c.Phase != policy.Paused && c.Ramp.At+int64(c.Ramp.Every) <= now {
+			d.ExpireControls(ctx)
+			return
+		}
 	}
 }
 

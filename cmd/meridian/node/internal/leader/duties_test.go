@@ -336,6 +336,24 @@ func TestFeatureLevelIsRaisedAfterDelay(t *testing.T) {
 	})
 }
 
+func TestRampKeepsToItsDuration(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.State(1)
+		s.Feature = feature.Latest
+		ramp := policy.EvenRamp(10, units.Duration(10*time.Second))
+		ramp.Done, ramp.At = 1, s.Clock
+		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.Share, Share: 10, Phase: policy.Ramping, Ramp: &ramp})
+		l := newTestLeader(t, s)
+		defer l.start(t)()
+
+		time.Sleep(12 * time.Second)
+		synctest.Wait()
+		if c := l.Latest().Controls.Ref("c1"); c.Phase != policy.InForce {
+			t.Errorf("a ramp over 10 s is %s after 12 s: %+v", c.Phase, c.Ramp)
+		}
+	})
+}
+
 // Measurements are removed when they expire, and nothing is proposed earlier.
 func TestMeasurementsExpire(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
