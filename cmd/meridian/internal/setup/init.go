@@ -146,7 +146,8 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 	err = cmp.Or(<-ended, err)
 	if isConflict(err) { // an empty data directory leaves only this reason
 		err = errors.New("a running cluster still counts this machine as a member, so no second one was created; " +
-			"to return to it, " + rejoinHint)
+			"to return to it, " + rejoinHint + "\n" +
+			"To leave it, run meridian cluster remove there, delete this machine from each node's cluster.join, and reload them")
 	}
 	return token, err
 }

@@ -71,7 +71,7 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 	case !ok:
 		return false, ctx.Err()
 	case len(m.Config.Cluster.Join) == 0:
-		return false, apierr.Errorf(apierr.Conflict, "ignoring bootstrap: true: this node seems to have lost its data, because a node of cluster %s, at %s, still treats it as a member. To rejoin, remove bootstrap, list the cluster ports of running nodes in cluster.join, and set MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
+		return false, apierr.Errorf(apierr.Conflict, "ignoring bootstrap: true: this node seems to have lost its data, because a node of cluster %s, at %s, still treats it as a member, or lists it in cluster.join. To rejoin, remove bootstrap, list the cluster ports of running nodes in cluster.join, and set MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
 	}
 
 	m.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
