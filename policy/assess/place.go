@@ -30,13 +30,11 @@ type Place struct {
 	Flaps bool
 	// Unmonitored is true for a pool that has enough endpoints only with those that have no monitor.
 	Unmonitored bool
-	// Withheld is set if a pool is down only because that many of its working endpoints are drained or forced down.
-	Withheld int
 	// Tie is set if a pool or endpoint is down because several servers pass an exclusive monitor, and says so.
 	Tie string
 
 	failedDrained int
-	tally         Tally // by the probes alone
+	tally         Tally // by the probes alone, so that no control raises or ends a notice
 }
 
 // probedState returns the state of an endpoint by its probes alone.
@@ -85,8 +83,6 @@ func (a *Assessment) EachPlace(visit func(Place)) {
 // visitPool visits a pool's endpoints and then the pool, and counts the endpoints in their regions.
 func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit func(Place)) {
 	pool := Place{Target: "pool/" + p.Name, Pools: []string{p.Name}, Tie: a.tie(p)}
-	withheld := a.withheld(p)
-	var remaining Tally // like pool.tally, but withheld members count as drained
 	for i := range p.Members {
 		m, condition := &p.Members[i], a.Endpoint(p, i)
 		e := Place{Target: m.ID, Since: m.Since, Planned: a.inMaintenance(p, i), Pools: pool.Pools, Incident: a.incident(p, i)}
@@ -104,12 +100,6 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 		monitored := m.Measured != policy.Unknown || a.monitored(p, i)
 		probed := entry{state: e.probedState(), excluded: condition == Standby, monitored: monitored, reserve: m.Weight == 0}
 		pool.add(&e, probed)
-		if withheld[i] && !e.Down {
-			remaining.add(entry{state: StateDrained})
-		} else {
-			remaining.add(probed)
-		}
-
 		if m.Region != "" && !slices.Contains(pool.Regions, m.Region) {
 			pool.Regions = append(pool.Regions, m.Region)
 		}
@@ -135,10 +125,6 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	pool.Incident = a.PoolIncident(p)
 	pool.Unmonitored = pool.tally.unmonitored.active() > 0 && !pool.tally.enough(pool.tally.monitored.active(), p.Min)
 	pool.Down = pool.tally.Pool(p.Min) == StateDown
-	if !pool.Down && remaining.Pool(p.Min) == StateDown {
-		pool.Down, pool.Withheld = true, remaining.count.Drained
-	}
-
 	if pool.Down {
 		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
 	} else {

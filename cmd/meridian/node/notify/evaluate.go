@@ -81,10 +81,6 @@ func (ev *evaluation) servicesOf(pools []string) (list []string) {
 
 // addPlace adds the condition of an endpoint, pool or region.
 func (ev *evaluation) addPlace(p assess.Place, last conditions) {
-	if p.Withheld > 0 && ev.awaitsReplacement(p.Pools[0]) {
-		p.Down = false
-	}
-
 	kind, _, _ := strings.Cut(p.Target, "/")
 	c := condition{down: p.Down, flaps: p.Flaps, since: p.Since, regions: p.Regions, services: ev.servicesOf(p.Pools)}
 	c.unmonitored, c.planned = p.Unmonitored, p.Planned
@@ -164,17 +160,4 @@ func (c *condition) awaitBoot(endpoint assess.Place, last conditions, s *policy.
 	if before.booting && !endpoint.Up && s.Clock < before.due {
 		c.booting, c.due, c.down = true, before.due, false
 	}
-}
-
-// awaitsReplacement reports whether a pool has an endpoint that is still booting, and no unplanned failure. Its endpoints
-// must have been added.
-func (ev *evaluation) awaitsReplacement(pool string) (booting bool) {
-	for _, e := range ev.state.Pools.Ref(pool).Spec.Endpoints {
-		c := ev.conds[policy.EndpointID(pool, e.Name)]
-		if c.down && !c.planned {
-			return false
-		}
-		booting = booting || c.booting
-	}
-	return booting
 }

@@ -18,22 +18,13 @@ const (
 
 // describeFailed says how many endpoints of a pool or region are down.
 func describeFailed(p assess.Place) string {
-	if p.Failed == 1 && p.All == 1 {
+	switch {
+	case p.Failed != 1:
+		return fmt.Sprintf("%d of its %d endpoints are down", p.Failed, p.All)
+	case p.All == 1:
 		return "its only endpoint is down"
 	}
-
-	text := fmt.Sprintf("%d of its %d endpoints %s down", p.Failed, p.All, isOrAre(p.Failed))
-	if p.Withheld > 0 {
-		text += fmt.Sprintf(" while %d %s drained or forced down", p.Withheld, isOrAre(p.Withheld))
-	}
-	return text
-}
-
-func isOrAre(n int) string {
-	if n == 1 {
-		return "is"
-	}
-	return "are"
+	return fmt.Sprintf("1 of its %d endpoints is down", p.All)
 }
 
 // describeClients names a service of a pool or region that is down, and says where its clients went if they moved.

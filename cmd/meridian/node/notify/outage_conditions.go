@@ -46,7 +46,7 @@ func (ev *evaluation) addServices(outages []*assess.Outage) {
 		case flaps && len(outage.Detail.Holding) == 0: // it comes and goes within the incident of a pool
 		default:
 			c.down = outage.Severity == policy.SeverityCritical
-			if c.down && (!allDown || !urgent || len(outage.Detail.Holding) > 0) {
+			if c.down && !(allDown && urgent) {
 				c.event, c.since = "service", 0
 				c.downText, c.upText = outage.Detail.Summary(), "service "+id+" is up again"
 			}

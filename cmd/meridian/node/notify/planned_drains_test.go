@@ -98,59 +98,6 @@ func TestDrainedRegionPagesOnlyOnceLifted(t *testing.T) {
 	s.step(setVerdict("us", policy.Up), "pool/us up", "region/us up")
 }
 
-// addServer returns an edit that gives the pool us the endpoint b.
-func addServer(status policy.Status) func(*policy.State) {
-	return func(s *policy.State) {
-		o, _ := s.Pools.Get("us")
-		o.Spec.Endpoints = append(slices.Clone(o.Spec.Endpoints), policy.Endpoint{Name: "b", Hostname: dnszone.MustName("b.example.net")})
-		o.Rev++
-		s.Pools.Set("us", o)
-		s.ConfigRevision++
-		s.Verdicts.Set("us/b@m", policy.Verdict{Check: "us/b@m", Status: status, Since: s.Clock})
-	}
-}
-
-// control returns an edit that adds a control, whose ID is its target.
-func control(action policy.Action, target string) func(*policy.State) {
-	return func(s *policy.State) {
-		s.Controls.Set(target, policy.Control{ID: target, Target: target, Action: action, CreatedAt: s.Clock})
-	}
-}
-
-func TestFailureBesideADrainPages(t *testing.T) {
-	for _, action := range []policy.Action{policy.Drain, policy.ForceDown} {
-		s := newScenario(t)
-		s.step(addServer(policy.Up))
-		s.step(control(action, "endpoint/us/b"))
-
-		text := s.step(setVerdict("us", policy.Down), "pool/us down")
-		if !strings.Contains(text, "1 of its 2 endpoints is down while 1 is drained or forced down; clients of www.example.com went to eu") {
-			t.Error(text)
-		}
-
-		s.step(control(policy.Drain, "endpoint/us/a")) // which is no recovery
-		s.step(func(s *policy.State) { s.Controls.Delete("endpoint/us/b") }, "pool/us up")
-	}
-}
-
-func TestMaintenanceOfAPoolIsNoFailure(t *testing.T) {
-	drainA, drainB := control(policy.Drain, "endpoint/us/a"), control(policy.Drain, "endpoint/us/b")
-	for name, edits := range map[string][]func(*policy.State){
-		"a drain after a failure":   {addServer(policy.Up), setVerdict("us", policy.Down), drainB},
-		"a drained server stops":    {addServer(policy.Up), drainB, drainA, setVerdict("us", policy.Down)},
-		"a replacement still boots": {setVerdict("us", policy.Up), drainA, addServer(policy.Down)},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := newScenario(t)
-			for _, edit := range edits {
-				if text := s.step(edit); strings.Contains(text, "pool us is down") {
-					t.Error(text)
-				}
-			}
-		})
-	}
-}
-
 func TestSwitchoverPagesOnlyIfItLasts(t *testing.T) {
 	s := newScenario(t)
 	s.step(func(s *policy.State) {

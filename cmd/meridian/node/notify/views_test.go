@@ -307,8 +307,7 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 //   - A forced endpoint counts as the operator says, because the probes may be what is broken.
 //   - The metrics call a service degraded as soon as a spare fails, and have no state for unknown or unmonitored.
 //     They call a pool of unknown health up.
-//   - Notifications about endpoints, pools and regions follow the probes, so that no control raises one. Only a pool
-//     also counts the controls from before a failure.
+//   - Notifications about endpoints, pools and regions follow the probes alone, so that no control raises or ends one.
 //   - MeridianRegionDown cannot tell pending endpoints from unmonitored ones, so it fires for a region that is only degraded.
 func TestViewsAgree(t *testing.T) {
 	seen := map[string]int{}
