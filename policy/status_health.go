@@ -38,7 +38,6 @@ type EndpointHealth struct {
 	Since     time.Time     `json:"since,omitzero"` // of the measured status
 	Controls  []string      `json:"controls,omitempty"`
 	Checks    []CheckHealth `json:"checks"` // empty if the endpoint has no monitor
-	Reserve   bool          `json:"-"`      // its weight is 0
 
 	// The share of failed probes in percent, as the median over the vantages, under the monitor that finds the most.
 	// They are nil if it has not been measured.

@@ -64,10 +64,10 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 			minAvailable = o.Spec.MinAvailable.Of(len(o.Spec.Endpoints))
 		}
 
-		pool := pools[p.Pool]
+		pool := pools[p.Pool].Pool(minAvailable)
 		lost := snap != nil && snap.DownDomain("region/"+p.Region) != ""
-		p.State = api.EndpointState(sites[i].Site(pool, minAvailable))
-		p.PoolState = api.EndpointState(pool.Pool(minAvailable))
+		p.State = api.EndpointState(sites[i].Site(pool))
+		p.PoolState = api.EndpointState(pool)
 		p.RegionState = api.EndpointState(regions[p.Region].Region(lost))
 	}
 

@@ -37,20 +37,16 @@ type Place struct {
 	tally         Tally // by the probes alone, so that no control raises or ends a notice
 }
 
-// probedState returns the state of an endpoint by its probes alone.
-func (p *Place) probedState() State {
-	switch {
-	case p.Down:
-		return StateDown
-	case p.Up:
-		return StateUp
-	}
-	return StateUnknown
-}
-
 // add counts an endpoint.
-func (p *Place) add(e *Place, as entry) {
-	p.tally.add(as)
+func (p *Place) add(e *Place, standby, monitored bool) {
+	state := StateUnknown
+	if e.Down {
+		state = StateDown
+	} else if e.Up {
+		state = StateUp
+	}
+	p.tally.add(state, standby, monitored)
+
 	p.All++
 	p.Flaps = p.Flaps || e.Flaps
 	if e.Down {
@@ -98,8 +94,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 
 		e.Up = m.Measured == policy.Up || condition == Standby
 		monitored := m.Measured != policy.Unknown || a.monitored(p, i)
-		probed := entry{state: e.probedState(), excluded: condition == Standby, monitored: monitored, reserve: m.Weight == 0}
-		pool.add(&e, probed)
+		pool.add(&e, condition == Standby, monitored)
 		if m.Region != "" && !slices.Contains(pool.Regions, m.Region) {
 			pool.Regions = append(pool.Regions, m.Region)
 		}
@@ -114,7 +109,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 			}
 
 			r := regions[m.Region]
-			r.add(&e, probed)
+			r.add(&e, condition == Standby, monitored)
 			if n := len(r.Pools); n == 0 || r.Pools[n-1] != p.Name {
 				r.Pools = append(r.Pools, p.Name)
 			}
@@ -123,7 +118,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	}
 
 	pool.Incident = a.PoolIncident(p)
-	pool.Unmonitored = pool.tally.unmonitored.active() > 0 && !pool.tally.enough(pool.tally.monitored.active(), p.Min)
+	pool.Unmonitored = pool.tally.unmonitored > 0 && !pool.tally.enough(pool.tally.usable()-pool.tally.unmonitored, p.Min)
 	pool.Down = pool.tally.Pool(p.Min) == StateDown
 	if pool.Down {
 		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)

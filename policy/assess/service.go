@@ -205,8 +205,7 @@ func (a *Assessment) depletion(p *steer.Pool, served func(string) bool) (f Findi
 	inUse := func(m steer.Member) bool {
 		return m.Status != policy.Down && m.Role == "" && !m.Primary && served(m.ID)
 	}
-	suffices := lost <= left && (p.Min <= 1 || !a.tally(p).short(p.Min))
-	if lost == 0 || suffices || !slices.ContainsFunc(p.Members, inUse) {
+	if lost == 0 || (lost <= left && left >= p.Min) || !slices.ContainsFunc(p.Members, inUse) {
 		return f, false
 	}
 

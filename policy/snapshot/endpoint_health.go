@@ -20,7 +20,7 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 	measured := v.State.Health(pool, e, nil)
 	h := policy.EndpointHealth{
 		Endpoint: policy.EndpointID(pool.Name, e.Name), Pool: pool.Name, Region: e.RegionOr(pool),
-		Measured: measured.Status, Effective: measured.Status.String(), Checks: checks, Reserve: e.WeightOr1() == 0,
+		Measured: measured.Status, Effective: measured.Status.String(), Checks: checks,
 	}
 	if checks == nil {
 		h.Checks = []policy.CheckHealth{}
