@@ -155,7 +155,7 @@ func ControlsDue(s *policy.State, now int64) bool {
 }
 
 // RampStepsDue reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock.
-// It evaluates conditions, so it is slower than [ControlsDue]. Calling it once a second is enough.
+// It evaluates conditions, so it is slower than [ControlsDue].
 func RampStepsDue(s *policy.State, now int64) bool {
 	for _, c := range s.Controls.All {
 		if next, gone := s.StepRamp(c, now); gone || !next.SameStep(c) {

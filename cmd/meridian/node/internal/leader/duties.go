@@ -51,6 +51,7 @@ type Duties struct {
 	recovered   atomic.Pointer[map[string]bool] // see findRecovered
 	recoveredAt policy.Position                 // of the snapshot that it is from
 	down        downtimes                       // see RemoveVanished
+	expiring    sync.Mutex                      // held during ExpireControls
 }
 
 // Begin marks the start of the term. Run calls it, and so must a caller that performs the duties one by one.
@@ -118,15 +119,21 @@ func (d *Duties) Run(ctx context.Context) {
 	}
 }
 
-// ExpireControls lifts expired controls, starts planned ones that are due, and pauses, resumes or reverses gradual ones.
+// ExpireControls lifts expired controls, starts planned ones that are due, and advances, pauses or reverses gradual ones.
+// It does nothing while another call is running, because both would propose the same change.
 func (d *Duties) ExpireControls(ctx context.Context) {
+	if !d.expiring.TryLock() {
+		return
+	}
+	defer d.expiring.Unlock()
+
 	s, now := d.State(), d.Clock()
 	if change.ControlsDue(s, now) || change.RampStepsDue(s, now) {
 		d.TryCommit(ctx, change.ExpireControls{})
 	}
 }
 
-// stepRamps calls ExpireControls, which is too costly for every rampTick, once it is time for a gradual control's next step.
+// stepRamps calls ExpireControls if a gradual control's next step is due. Calling it on every rampTick would cost too much.
 func (d *Duties) stepRamps(ctx context.Context) {
 	now := d.Clock()
 	for _, c := range d.State().Controls.Refs {

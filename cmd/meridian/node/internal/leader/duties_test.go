@@ -343,13 +343,21 @@ func TestRampKeepsToItsDuration(t *testing.T) {
 		ramp := policy.EvenRamp(10, units.Duration(10*time.Second))
 		ramp.Done, ramp.At = 1, s.Clock
 		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.Share, Share: 10, Phase: policy.Ramping, Ramp: &ramp})
+
 		l := newTestLeader(t, s)
+		l.Term.Propose = func(ctx context.Context, c change.Change) (policy.Outcome, error) {
+			time.Sleep(10 * time.Millisecond) // so that other duties run during a commit
+			return l.Apply(ctx, c)
+		}
 		defer l.start(t)()
 
 		time.Sleep(12 * time.Second)
 		synctest.Wait()
 		if c := l.Latest().Controls.Ref("c1"); c.Phase != policy.InForce {
 			t.Errorf("a ramp over 10 s is %s after 12 s: %+v", c.Phase, c.Ramp)
+		}
+		if got, want := len(l.Proposals()), len(ramp.Steps)-1; got != want {
+			t.Errorf("%d steps took %d proposals", want, got)
 		}
 	})
 }
