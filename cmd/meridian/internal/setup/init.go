@@ -147,7 +147,8 @@ func bootstrap(ctx context.Context, m *machine, cfg node.Config) (token joinToke
 	if isConflict(err) { // an empty data directory leaves only this reason
 		err = errors.New("a running cluster still counts this machine as a member, so no second one was created; " +
 			"to return to it, " + rejoinHint + "\n" +
-			"To leave it, run meridian cluster remove there, delete this machine from each node's cluster.join, and reload them")
+			"To leave it, run meridian cluster remove on one of its nodes, delete this machine from every cluster.join, " +
+			"and reload those nodes. Then wait 30 s, and run this again")
 	}
 	return token, err
 }
