@@ -23,7 +23,7 @@ const (
 // Requests sums up the recent requests whose status is in an access log. Nodes exchange it as JSON.
 type Requests struct {
 	Count       int64 `json:"count,omitempty"`
-	Errors      int64 `json:"errors,omitempty"`      // those with a status of 500 or above
+	Errors      int64 `json:"errors,omitempty"`      // those without a response, or with a status of 500 or above
 	ProxyErrors int64 `json:"proxyErrors,omitempty"` // those errors whose client may stand for many
 
 	// Seen and Failed are hashed sets of the clients' networks, and of those that got errors.

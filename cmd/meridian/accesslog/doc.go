@@ -1,3 +1,3 @@
-// Package accesslog follows and parses the access logs of nginx, HAProxy and Envoy, for meridian observe. Start with
-// [Open] and [Parse].
+// Package accesslog follows and parses the access logs of nginx, HAProxy, Envoy, Caddy and Traefik, for meridian observe.
+// Start with [Open] and [Parse].
 package accesslog

@@ -13,6 +13,8 @@ var (
 	pathKeys      = []string{"request_uri", "path", "uri", "request", "request.uri", "RequestPath"}
 	agentKeys     = []string{"http_user_agent", "user_agent", "request.headers.User-Agent", "request_User-Agent"}
 	statusKeys    = []string{"status", "response_code", "DownstreamStatus", "status_code", "response.status"}
+	methodKeys    = []string{"method", "request_method"}
+	stateKeys     = []string{"termination_state"}
 )
 
 // errNoKeys is the error for JSON that does not look like a request.
@@ -30,13 +32,19 @@ func decodeObject(line string) (fields map[string]any, ok bool) {
 
 // parseObject reads a JSON line. If it is an envelope of Docker or the journal, it reads the line inside.
 func parseObject(fields map[string]any) (Request, error) {
+	if logger, _ := fields["logger"].(string); caddyRepeat.MatchString(logger) {
+		return Request{}, ErrNotRequest
+	}
+
 	client := firstText(fields, clientKeys)
 	forwarded := firstText(fields, forwardedKeys)
 	path := firstText(fields, pathKeys)
 	if client != "" || forwarded != "" || path != "" {
+		status := firstStatus(fields)
 		return Request{
 			Client: behindProxy(parseClient(client), forwarded), Path: parsePath(path),
-			Probe: strings.HasPrefix(firstText(fields, agentKeys), probeAgent), Status: firstStatus(fields),
+			Probe:  strings.HasPrefix(firstText(fields, agentKeys), probeAgent),
+			Status: parseStatus(status), Unanswered: objectUnanswered(fields, status),
 		}, nil
 	}
 
@@ -61,14 +69,19 @@ func firstText(fields map[string]any, keys []string) string {
 	return ""
 }
 
-// firstStatus returns the first HTTP status under statusKeys, which may be a number or a string, or 0.
-func firstStatus(fields map[string]any) int {
+// firstStatus returns the first HTTP status under statusKeys, which may be a number or a string. Without one, it returns
+// the "0" or "-1" that servers log in its place, or "".
+func firstStatus(fields map[string]any) (placeholder string) {
 	for _, key := range statusKeys {
-		if status := parseStatus(fmt.Sprint(valueAt(fields, key))); status != 0 {
+		status := fmt.Sprint(valueAt(fields, key))
+		if parseStatus(status) != 0 {
 			return status
 		}
+		if status == "0" || status == "-1" {
+			placeholder = status
+		}
 	}
-	return 0
+	return placeholder
 }
 
 // valueAt returns the value of a key, or nil.

@@ -169,7 +169,7 @@ func loggedErrorsText(h api.EndpointHealth) string {
 	if h.Requests == nil || h.Requests.ErrorPercent < 1 {
 		return ""
 	}
-	return fmt.Sprintf("%.0f%% of recent requests got a status of 500 or above", h.Requests.ErrorPercent)
+	return fmt.Sprintf("%.0f%% of recent requests got no response, or a status of 500 or above", h.Requests.ErrorPercent)
 }
 
 // drainText returns the reason for an endpoint's drain, or "" if it is not drained.

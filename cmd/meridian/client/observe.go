@@ -38,7 +38,7 @@ func observeCommand(g *globalFlags) *cobra.Command {
 		Long: `Follow access logs and send their request counts to Meridian every second, until stopped.
 Drains then show how traffic leaves, and drain --until-below can wait for it. Run one for
 each server, with a token of the role observer. Only counts by /24 or /56 are sent.
-Responses with a status of 500 or above are also counted as errors.
+A request that got no response, or a status of 500 or above, is also counted as an error.
 
 It reads the logs of nginx, HAProxy, Envoy, Istio, Caddy and Traefik, as text or JSON, also
 after a prefix from syslog, Docker or Kubernetes. A line that it cannot parse counts as a

@@ -48,7 +48,7 @@ type group struct {
 	hasStatus bool
 }
 
-// A tally counts requests, and those among them that got a status of 500 or above.
+// A tally counts requests, and those among them that failed.
 type tally struct{ requests, errors int }
 
 // BadLine is a line that was not understood.
@@ -95,14 +95,14 @@ func (s *Shipper) Count(file, line string) {
 		return
 	}
 
-	g := group{client: netip.PrefixFrom(netip.IPv4Unspecified(), 0), hasStatus: r.Status != 0 && !s.mayBeProbe(r)}
+	g := group{client: netip.PrefixFrom(netip.IPv4Unspecified(), 0), hasStatus: (r.Status != 0 || r.Unanswered) && !s.mayBeProbe(r)}
 	if r.Client.IsValid() {
 		g.client = policy.ClientPrefix(netip.PrefixFrom(r.Client.WithZone(""), r.Client.BitLen()))
 	}
 
 	n := s.counts[g]
 	n.requests++
-	if g.hasStatus && r.Status >= 500 {
+	if g.hasStatus && r.Failed() {
 		n.errors++
 	}
 	s.counts[g] = n

@@ -116,7 +116,10 @@ func TestCountsErrorsOfRealRequestsOnly(t *testing.T) {
 	s := Shipper{ProbePaths: []string{"/", "/healthz"}, Probers: []netip.Addr{netip.MustParseAddr("192.0.2.53")}, ProbeRate: 1}
 	for range 7 {
 		s.Count("a.log", `{"remote_addr":"91.10.3.77","uri":"/","status":500}`)
+		s.Count("a.log", `{"remote_addr":"91.10.3.77","uri":"/","status":404}`)
 		s.Count("a.log", `{"remote_addr":"91.10.3.77","uri":"/","status":499}`)
+		s.Count("a.log", `{"remote_addr":"91.10.3.77","uri":"/","response_code":0}`)
+		s.Count("a.log", `{"remote_addr":"198.51.100.1","uri":"/healthz","status":499}`)
 		s.Count("a.log", `{"remote_addr":"91.10.3.77","uri":"/"}`)
 		s.Count("a.log", `{"remote_addr":"192.0.2.53","uri":"/","status":503}`)
 		s.Count("a.log", `{"remote_addr":"198.51.100.1","uri":"/healthz","status":200}`)
@@ -130,7 +133,7 @@ func TestCountsErrorsOfRealRequestsOnly(t *testing.T) {
 			measured += o.Count
 		}
 	}
-	if all != 35 || measured != 14 || failed != 7 {
-		t.Errorf("got %d requests, %d with a status and %d errors; want 35, 14 and 7", all, measured, failed)
+	if all != 56 || measured != 28 || failed != 21 {
+		t.Errorf("got %d requests, %d with a status and %d errors; want 56, 28 and 21", all, measured, failed)
 	}
 }

@@ -57,7 +57,7 @@ export default function Endpoint() {
           <CopyAs curl={{ path: `/health/${id}` }} cli={`get health ${shell(id)}`} json={e} />
         </>
       )}>
-      {e.requests?.failing && e.measured !== 'down' && <Alert color="red" variant="light" title="This endpoint fails most of its requests">Its access logs show statuses of 500 or above. Errors in logs move no clients, so repair or drain it.</Alert>}
+      {e.requests?.failing && e.measured !== 'down' && <Alert color="red" variant="light" title="This endpoint fails most of its requests">Its access logs show requests without a response, or with a status of 500 or above. Errors in logs move no clients, so repair or drain it.</Alert>}
       {e.warning && <Alert color="yellow" variant="light" title="The health check may be reaching the wrong server">{e.warning}</Alert>}
       {waits && <Alert color="yellow" variant="light" title="Waiting for an operator">Monitor <b className="mono">{waits.monitor}</b> has <span className="mono">resume: manual</span>, so this endpoint stays down until you resume it, even if its probes succeed.</Alert>}
       <Facts rows={[

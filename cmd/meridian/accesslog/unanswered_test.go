@@ -1,0 +1,53 @@
+package accesslog
+
+import (
+	"encoding/json"
+	"errors"
+	"os"
+	"strings"
+	"testing"
+)
+
+// outcome names the way in which a line counts.
+func outcome(line string) string {
+	switch r, err := Parse(line); {
+	case errors.Is(err, ErrNotRequest):
+		return "skipped"
+	case err != nil:
+		return err.Error()
+	case r.Failed() && r.Unanswered:
+		return "unanswered"
+	case r.Failed():
+		return "failed"
+	case r.Status != 0:
+		return "served"
+	}
+	return "unmeasured"
+}
+
+func TestOutcomesOfRequests(t *testing.T) {
+	text, err := os.ReadFile("testdata/outcomes.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for row := range strings.SplitSeq(string(text), "\n") {
+		if row == "" || strings.HasPrefix(row, "#") {
+			continue
+		}
+
+		want, line, _ := strings.Cut(row, "\t")
+		quoted, _ := json.Marshal(line + "\n")
+		for _, wrapped := range []string{
+			line,
+			"Dec 26 03:04:05 web1 server[7]: " + strings.ReplaceAll(line, "\t", "#011"),
+			"2026-12-26T03:04:05.1Z stdout F " + line,
+			`{"log":` + string(quoted) + `,"stream":"stdout"}`,
+			`{"MESSAGE":` + string(quoted) + `}`,
+		} {
+			if got := outcome(wrapped); got != want {
+				t.Errorf("%s\ngot %s, want %s", wrapped, got, want)
+			}
+		}
+	}
+}
