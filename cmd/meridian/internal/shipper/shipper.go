@@ -37,6 +37,8 @@ type Shipper struct {
 	mu       sync.Mutex
 	counts   map[group]tally        // requests in the current period
 	unparsed map[string]BadLine     // by file, in the current period
+	settled  map[string]bool        // the files that have shown a client, or were reported for showing none
+	noClient map[string]string      // by file: a request without a client in the current period
 	probes   map[netip.Addr]float64 // by member: the connections taken for probes, less those that were due since
 	replay   *replay                // nil once the log is known to be live
 	behind   bool                   // the current period may have lines from long ago
@@ -51,7 +53,10 @@ type group struct {
 // A tally counts requests, and those among them that failed.
 type tally struct{ requests, errors int }
 
-// BadLine is a line that was not understood.
+// errNoClient is the error for a log whose lines are understood, but lack the client.
+var errNoClient = errors.New("no request so far shows its client's address, so one scanner's errors look like everybody's (in JSON, use a key such as remote_addr)")
+
+// BadLine is a line that was not understood, or not fully.
 type BadLine struct {
 	Line string
 	Err  error
@@ -82,6 +87,8 @@ func (s *Shipper) Count(file, line string) {
 	if s.counts == nil {
 		s.counts = map[group]tally{}
 		s.unparsed = map[string]BadLine{}
+		s.settled = map[string]bool{}
+		s.noClient = map[string]string{}
 		s.probes = map[netip.Addr]float64{}
 	}
 	if s.replay != nil {
@@ -98,6 +105,9 @@ func (s *Shipper) Count(file, line string) {
 	g := group{client: netip.PrefixFrom(netip.IPv4Unspecified(), 0), hasStatus: (r.Status != 0 || r.Unanswered) && !s.mayBeProbe(r)}
 	if r.Client.IsValid() {
 		g.client = policy.ClientPrefix(netip.PrefixFrom(r.Client.WithZone(""), r.Client.BitLen()))
+		s.settled[file] = true
+	} else if err == nil {
+		s.noClient[file] = line
 	}
 
 	n := s.counts[g]
@@ -169,8 +179,22 @@ func (s *Shipper) ClosePeriod(from, to time.Time, read bool) map[string]BadLine 
 		clear(s.counts)
 	}
 
+	return s.takeBadLines()
+}
+
+// takeBadLines returns and forgets the bad lines of the current period. A log without clients is reported only once,
+// because its requests still count. The caller must hold s.mu.
+func (s *Shipper) takeBadLines() map[string]BadLine {
 	bad := maps.Clone(s.unparsed)
+	for file, line := range s.noClient {
+		if !s.settled[file] {
+			bad[file] = BadLine{line, errNoClient}
+			s.settled[file] = true
+		}
+	}
+
 	clear(s.unparsed)
+	clear(s.noClient)
 	return bad
 }
 
