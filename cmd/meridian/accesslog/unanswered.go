@@ -3,6 +3,7 @@ package accesslog
 import (
 	"cmp"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -69,18 +70,19 @@ func objectUnanswered(fields map[string]any, status string) bool {
 
 	// Caddy also logs 0 if it has no handler for a request, or is told to abort it. That takes no time.
 	if fields["resp_headers"] != nil {
-		took, ok := caddyDuration(fields["duration"])
-		return !ok || took >= minWait
+		took, ok := caddySeconds(fields["duration"])
+		return !ok || took >= minWait.Seconds()
 	}
 	return true
 }
 
-// caddyDuration reads a duration that is a number of seconds, or a string with a unit.
-func caddyDuration(value any) (d time.Duration, ok bool) {
-	if seconds, ok := value.(float64); ok {
-		return time.Duration(min(seconds, time.Hour.Seconds()) * float64(time.Second)), true
+// caddySeconds reads a duration that is a number of seconds, or has a unit.
+func caddySeconds(value any) (seconds float64, ok bool) {
+	text := fmt.Sprint(value)
+	if seconds, err := strconv.ParseFloat(text, 64); err == nil {
+		return seconds, true
 	}
 
-	d, err := time.ParseDuration(fmt.Sprint(value))
-	return d, err == nil
+	d, err := time.ParseDuration(text)
+	return d.Seconds(), err == nil
 }
