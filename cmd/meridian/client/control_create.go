@@ -173,8 +173,8 @@ func (f *controlFlags) create(cmd *cobra.Command, g *globalFlags, body api.Contr
 
 	out := cmd.OutOrStdout()
 	if done, err := g.printStructured(out, r.body); done || err != nil {
-		if err == nil && wait != nil { // wait as with text output, but silently
-			return awaitWindowQuietly(cmd, conn, created.Id, wait)
+		if err == nil && wait != nil {
+			return awaitWindow(cmd, g, conn, created, wait)
 		}
 		return err
 	}
@@ -184,7 +184,7 @@ func (f *controlFlags) create(cmd *cobra.Command, g *globalFlags, body api.Contr
 		return nil
 	}
 	if wait != nil {
-		return awaitWindow(cmd, conn, created.Id, wait)
+		return awaitWindow(cmd, g, conn, created, wait)
 	}
 
 	printRemainingWait(out, created)

@@ -44,14 +44,9 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 				return fmt.Errorf("--wait must be one of %s, not %q", strings.Join(signingStates, ", "), state)
 			}
 
-			progress := cmd.ErrOrStderr()
-			if !isTerminal(progress) {
-				progress = io.Discard
-			}
-
 			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				if state != "" {
-					if err := conn.awaitSigningState(ctx, progress, args[0], state, limit); err != nil {
+					if err := conn.awaitSigningState(ctx, cmd, args[0], state, limit); err != nil {
 						return nil, err
 					}
 				}
@@ -65,9 +60,9 @@ The states are ` + strings.Join(signingStates, ", ") + ".",
 	return c
 }
 
-// awaitSigningState polls until the zone reaches the given DNSSEC state, and prints changes to progress. A limit of 0
-// means no timeout.
-func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, zone, state string, limit time.Duration) error {
+// awaitSigningState polls until the zone reaches the given DNSSEC state, and prints changes on standard error. A
+// limit of 0 means no timeout.
+func (c *apiClient) awaitSigningState(ctx context.Context, cmd *cobra.Command, zone, state string, limit time.Duration) error {
 	var shown string
 	for began := time.Now(); ; {
 		status, _, err := decode[api.Dnssec](readResponse(c.GetDnssec(ctx, zone)))
@@ -75,11 +70,15 @@ func (c *apiClient) awaitSigningState(ctx context.Context, progress io.Writer, z
 			return err
 		}
 
+		if shown == "" {
+			announceWait(cmd, fmt.Sprintf("zone %s to be %s", withUnicodeName(status.Zone), signingStateText(state)), limit)
+		}
+
 		var text strings.Builder
 		printSigningState(&text, status)
 		if text.String() != shown {
 			shown = text.String()
-			fmt.Fprint(progress, shown)
+			fmt.Fprint(cmd.ErrOrStderr(), shown)
 		}
 		if limit > 0 && time.Since(began) >= limit {
 			return fmt.Errorf("stopped waiting for DNSSEC: zone %s is still %s after %v; see meridian zone status %[1]s", status.Zone, signingStateText(status.State), limit)

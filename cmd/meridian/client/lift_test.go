@@ -119,6 +119,10 @@ func TestUndrainWaits(t *testing.T) {
 
 		ctx, cancel := context.WithCancel(t.Context())
 		out := &interrupter{cancel: cancel}
+		if strings.Contains(c.flags, "--timeout") {
+			out.cancel = func() {}
+		}
+
 		args := append(strings.Fields("undrain region/us-east "+c.flags), "--addr", addr, "--token", webtest.Token)
 		if code := execute(ctx, args, strings.NewReader(""), out, out); code != c.code || !strings.Contains(out.text.String(), c.want) {
 			t.Errorf("%s while %s: exit code %d, want %d and %q:\n%s", c.flags, c.state, code, c.code, c.want, &out.text)

@@ -56,19 +56,16 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 		defer cancel()
 	}
 
-	say := func(text string) {
-		if g.output == "table" {
-			fmt.Fprintln(cmd.OutOrStdout(), text)
-		}
-	}
-
 	r := &readiness{conn: conn, target: lifted[0].Target, lifted: lifted}
+	announceWait(cmd, r.target+" to be up and eligible on every reachable node", time.Duration(w.limit))
+
+	out := g.progressOutput(cmd)
 	last := "no node has answered"
 	for ctx.Err() == nil {
 		obstacle, err := r.obstacle(ctx)
 		switch {
 		case err == nil && obstacle == "":
-			say(r.summary())
+			fmt.Fprintln(out, r.summary())
 			return nil
 		case ctx.Err() != nil:
 		case err != nil && !isTransient(err):
@@ -77,7 +74,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 			last = err.Error()
 		case obstacle != last:
 			last = obstacle
-			say("waiting: " + obstacle)
+			fmt.Fprintln(out, "waiting:", obstacle)
 		}
 
 		select {

@@ -41,13 +41,35 @@ type drainWait struct {
 	timeout    units.Duration // 0 for none
 }
 
+// announce says what the wait for a new drain is for, and how long it may take.
+func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) {
+	w, limit := created.Window, time.Duration(wait.timeout)
+	what := fmt.Sprintf("the TTL window of %s to close", created.Target)
+	switch {
+	case w.State == api.WindowStateIncomplete:
+		what += " (cannot reach " + strings.Join(unconfirmedNodes(w), ", ") + ")"
+		limit = cmp.Or(limit, unreachableTimeout(w))
+	case len(created.Handovers) > 0:
+		what = "a new primary, and then for " + what
+	case w.State == api.WindowStateDraining && !w.ClosesAt.IsZero():
+		what += " at " + formatTime(w.ClosesAt)
+	}
+
+	if wait.below > 0 {
+		what += ", and for its traffic to fall below " + wait.percentage
+	}
+	announceWait(cmd, what, limit)
+}
+
 // awaitWindow prints the state of a control's TTL window until it closes, and until traffic is low enough. It fails if
 // nodes stay unreachable past the timeout, the control is lifted, or the drained servers are still needed.
-func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait) error {
+func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created api.ControlCreated, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
-	out := cmd.OutOrStdout()
+	wait.announce(cmd, created)
+
+	id, out := created.Id, g.progressOutput(cmd)
 	live := isTerminal(out)
 	endLine := func() { // a terminal shows the progress on one unfinished line
 		if live {
@@ -89,7 +111,7 @@ func awaitWindow(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait
 			return late
 		case done:
 			endLine()
-			printDrainResult(cmd, out, v, wait)
+			printDrainResult(cmd, g, v, wait)
 			return checkSafeToPowerOff(v, wait)
 		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
 			endLine()
@@ -127,11 +149,13 @@ func pollControl(ctx context.Context, conn *apiClient, id string, wait *drainWai
 }
 
 // printDrainResult prints the remaining traffic of a finished drain, and any reasons not to power its target off yet.
-func printDrainResult(cmd *cobra.Command, out io.Writer, v api.Control, wait *drainWait) {
-	printTail(out, v)
-	if out == io.Discard && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
+func printDrainResult(cmd *cobra.Command, g *globalFlags, v api.Control, wait *drainWait) {
+	if g.output != "table" && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", verdictText(v))
+	} else {
+		printTail(g.progressOutput(cmd), v)
 	}
+
 	if v.GiveWay && len(v.Outages) == 0 {
 		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this drain gives way, so clients return to %s if nothing else works for them. Before you power it off, drain it without --give-way.\n", v.Target)
 	}
@@ -143,14 +167,6 @@ func pollDelay(w api.Window) time.Duration {
 		return left + 10*time.Millisecond
 	}
 	return windowPollInterval
-}
-
-// awaitWindowQuietly is like awaitWindow but prints nothing, to keep JSON and YAML output valid.
-func awaitWindowQuietly(cmd *cobra.Command, conn *apiClient, id string, wait *drainWait) error {
-	out := cmd.OutOrStdout()
-	defer cmd.SetOut(out)
-	cmd.SetOut(io.Discard)
-	return awaitWindow(cmd, conn, id, wait)
 }
 
 // windowText describes a TTL window's state on one line. If live is set, it shows a countdown instead of the closing

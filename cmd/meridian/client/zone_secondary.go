@@ -95,6 +95,8 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 
 // awaitTransfer polls until the zone's pending transfer succeeds, fails or times out.
 func (w *secondaryWrite) awaitTransfer() error {
+	announceWait(w.cmd, "the transfer of "+w.zone, w.timeout)
+
 	for deadline := time.Now().Add(w.timeout); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		status, err := w.status()
 		switch {

@@ -171,7 +171,8 @@ func (m *machine) await(ctx context.Context, check func(context.Context) error) 
 		case <-ctx.Done():
 			return err
 		case <-explain:
-			m.say("Still waiting: %v", err)
+			deadline, _ := ctx.Deadline()
+			m.say("Still waiting, until %s: %v", deadline.UTC().Format("2006-01-02 15:04:05Z"), err)
 		case <-time.After(readyPoll):
 		}
 	}

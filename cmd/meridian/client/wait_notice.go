@@ -1,0 +1,27 @@
+package client
+
+import (
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/spf13/cobra"
+)
+
+// announceWait says on standard error what a command is about to wait for, and until when. A limit of 0 means none.
+func announceWait(cmd *cobra.Command, what string, limit time.Duration) {
+	until := "There is no time limit."
+	if limit > 0 {
+		until = fmt.Sprintf("The time limit is %v, until %s.", limit, formatTime(time.Now().Add(limit)))
+	}
+	fmt.Fprintf(cmd.ErrOrStderr(), "Waiting for %s. %s\n", what, until)
+}
+
+// progressOutput returns where a command that waits prints its progress. That is standard error if standard output
+// must stay valid JSON or YAML.
+func (g *globalFlags) progressOutput(cmd *cobra.Command) io.Writer {
+	if g.output == "table" {
+		return cmd.OutOrStdout()
+	}
+	return cmd.ErrOrStderr()
+}
