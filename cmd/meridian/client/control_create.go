@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -17,6 +18,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// defaultUntilBelow is the threshold that --require-safe implies.
+const defaultUntilBelow = "1%"
+
 // controlFlags holds the flags shared by the commands that create a control: drain, share and force.
 type controlFlags struct {
 	body                api.ControlRequest
@@ -26,6 +30,7 @@ type controlFlags struct {
 	pauseWhen, backWhen []string
 	breakGlass          breakGlassFlags
 	wait, yes           bool
+	requireSafe         bool
 	untilBelow, timeout string
 	floor               float64
 	dryRun              *dryRunner
@@ -88,7 +93,9 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 		return err
 	}
 
-	body.UntilBelow, body.Floor = f.untilBelow, f.floor
+	if wait != nil {
+		body.UntilBelow, body.Floor = wait.percentage, wait.floor
+	}
 	return f.create(cmd, g, body, wait)
 }
 
@@ -102,19 +109,26 @@ func addressTarget(text string) string {
 
 // waitPlan returns what the flags say to wait for, or nil.
 func (f *controlFlags) waitPlan() (*drainWait, error) {
-	if f.floor != 0 && (f.untilBelow == "" || feed.CheckLoad(f.floor) != nil) {
+	w := drainWait{percentage: f.untilBelow, floor: f.floor, requireSafe: f.requireSafe}
+	if f.requireSafe {
+		w.percentage = cmp.Or(w.percentage, defaultUntilBelow)
+	}
+
+	if f.requireSafe && f.body.GiveWay {
+		return nil, errors.New("--require-safe cannot be used with --give-way: clients can return at any time, so such a drain is never safe")
+	}
+	if f.floor != 0 && (w.percentage == "" || feed.CheckLoad(f.floor) != nil) {
 		return nil, errors.New("--floor needs --until-below, and a rate of 0 or more, such as 0.5")
 	}
-	if !f.wait && f.untilBelow == "" {
+	if !f.wait && w.percentage == "" {
 		if f.timeout != "" {
 			return nil, errors.New("--timeout needs --wait or --until-below")
 		}
 		return nil, nil
 	}
 
-	w := drainWait{percentage: f.untilBelow, floor: f.floor}
 	var ok bool
-	if w.below, ok = tail.ParseShare(f.untilBelow); !ok && f.untilBelow != "" {
+	if w.below, ok = tail.ParseShare(w.percentage); !ok && w.percentage != "" {
 		return nil, fmt.Errorf("--until-below %q is not a percentage above 0 and below 100, such as 1%%", f.untilBelow)
 	}
 	if f.timeout != "" && (w.timeout.UnmarshalText([]byte(f.timeout)) != nil || w.timeout <= 0) {

@@ -3,8 +3,10 @@ package client
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestDrainOfLastHealthyRegion(t *testing.T) {
@@ -47,4 +49,62 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 	run("apply -f -", "safetyRules: [{name: keep, atLeast: {regions: 1, healthy: true}}]", 0, "")
 	run("drain region/us-east --reason x", "", 1, "--override keep")
 	run("drain region/eu-central --reason x --wait", "", 0, "drained:")
+}
+
+func TestRequireSafe(t *testing.T) {
+	const staticRecord = "zone add example.com old 60 A 192.0.2.11"
+	unreliable := policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}}
+
+	for _, c := range []struct {
+		name, before string
+		troubled     bool // the drained servers are down, and their clients' new ones are unreliable
+		rate         int  // after the drain, of 100; negative without a log
+		flags        string
+		code         int
+		want         string
+	}{
+		{"safe", "", false, 0, "--require-safe", 0, "\nsafe to power off"},
+		{"traffic stays", "", false, 3, "--require-safe", 1, "stopped waiting after 1ms"},
+		{"own threshold", "", false, 3, "--require-safe --until-below 5%", 0, "\nsafe to power off"},
+		{"floor", "", false, 3, "--require-safe --floor 3", 0, "\nsafe to power off"},
+		{"not measured", "", false, -1, "--require-safe", 1, "traffic not measured"},
+		{"quiet for good", staticRecord, false, 0, "--require-safe", 1, "waiting will not make it safe"},
+		{"quiet for good, with JSON", staticRecord, false, 0, "--require-safe -o json", 1, "waiting will not make it safe"},
+		{"quiet is enough", staticRecord, false, 0, "--until-below 1%", 0, "the same address is also in"},
+		{"quiet for now", "", true, 0, "--require-safe", 1, "stopped waiting after 1ms: traffic is at 0%"},
+		{"giving way", "", false, 0, "--require-safe --give-way", 1, "cannot be used with --give-way"},
+	} {
+		node := loadedNode(t)
+		addr := apiServer(t, node).URL
+		runLine(t, addr, "apply -f -", thirdRegion)
+		if c.before != "" {
+			runLine(t, addr, c.before, "")
+		}
+
+		node.SetVerdict("web-ap/a@web", policy.Up)
+		node.SetVerdict("web-eu/a@web", policy.Up)
+		if c.troubled {
+			node.SetVerdict("web-us-east/a@web", policy.Down)
+			node.SetVerdict("web-us-east/b@web", policy.Down)
+			node.RecordVerdicts(policy.VerdictChange{Verdict: unreliable})
+		}
+
+		start := time.Unix(0, node.State().Clock).Add(time.Second) // when the drain will begin
+		node.SetTime(start.Add(200 * time.Second))
+		if c.rate >= 0 {
+			logTraffic(node, "endpoint/web-us-east/a", start, 100, c.rate)
+			logTraffic(node, "endpoint/web-us-east/b", start, 100, c.rate)
+		}
+
+		if out, code := runLine(t, addr, "drain region/us-east --reason x --timeout 1ms "+c.flags, ""); code != c.code || !strings.Contains(out, c.want) {
+			t.Errorf("%s: exit code %d, want %d and %q in\n%s", c.name, code, c.code, c.want, out)
+		}
+	}
+}
+
+func TestRequireSafeNeedsAVerdict(t *testing.T) {
+	err := checkSafeToPowerOff(api.Control{Target: "pool/web"}, &drainWait{below: 0.01, requireSafe: true})
+	if want := "the node gives no verdict"; err == nil || !strings.Contains(err.Error(), want) {
+		t.Errorf("got %v, want an error with %q", err, want)
+	}
 }

@@ -32,16 +32,19 @@ or an IP address, which covers every endpoint that has it. A name alone, such as
 do if only one target has it.
 
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
-still serve cached answers for one TTL, called the TTL window. Use --wait before you power
-anything off: it counts down and exits with 0 when the window closes. It exits with 1 if
-nodes are unreachable, a service is left with no working endpoint, or a service still
-answers with a drained address through another endpoint.
+still serve cached answers for one TTL, called the TTL window. --wait counts down, and
+exits with 0 when the window closes. It exits with 1 if nodes are unreachable, a service
+is left with no working endpoint, or a service still answers with a drained address
+through another endpoint.
 
 Clients with open connections can stay after that. Add --until-below to also wait until
 every log and load of every drained endpoint shows that they have left (see meridian
 observe and meridian load pull). While one is silent or missing it keeps waiting, and exits
 with 1 at --timeout. Repeat the command, with the same reason, to go on waiting for the
 same drain.
+
+Use --require-safe before you power anything off. It waits in the same way, but exits with
+0 only on the verdict safe, and not on quiet, where the traffic has left but could return.
 
 A drain holds even if everything else is down. On a terminal, the command asks before it
 takes a service's last working endpoints. With --give-way, TARGET serves clients again
@@ -51,7 +54,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 --back-when rolls them back. Both take one of these conditions:
 ` + conditionFormsHelp + `.`,
 		Example: `  meridian drain us-east --reason "power maintenance" --for 2h
-  meridian drain endpoint/web-us-east/a --reason "disk is failing" --wait --until-below 1%
+  meridian drain endpoint/web-us-east/a --reason "disk is failing" --require-safe --timeout 30m
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,
 		Args: exactlyOneArg("TARGET", targetForms), ValidArgsFunction: completeArgs(g, targetNames),
@@ -64,6 +67,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
 	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
+	c.Flags().BoolVar(&f.requireSafe, "require-safe", false, "exit with 0 only once TARGET is safe to power off (implies --until-below "+defaultUntilBelow+")")
 	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, such as 0.5 requests/s")
 	c.Flags().StringVar(&f.timeout, "timeout", "", "stop waiting after this long, such as 15m, and exit with 1 (default: never)")
 	return c

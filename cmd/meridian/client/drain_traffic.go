@@ -56,9 +56,12 @@ func curveOf(t *api.Tail) *tail.Curve {
 	return c
 }
 
-// trafficLeft reports whether the verdict shows that a drain's traffic has left. A node of an earlier release gives none,
-// so the total decides then.
+// trafficLeft reports whether the verdict shows that a drain's traffic has left, and is safe if wait requires that. A node
+// of an earlier release gives none, so the total decides then.
 func trafficLeft(v api.Control, wait *drainWait) bool {
+	if wait.requireSafe {
+		return v.Verdict != nil && v.Verdict.Result == tail.Safe
+	}
 	if v.Verdict == nil {
 		return curveOf(v.Tail).Below(wait.below)
 	}

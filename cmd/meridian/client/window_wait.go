@@ -35,10 +35,11 @@ var unreachableTimeout = func(w api.Window) time.Duration {
 
 // drainWait says what to wait for besides the TTL window.
 type drainWait struct {
-	below      float64        // the share of the traffic that may remain; 0 if it does not matter
-	percentage string         // the same, as the user wrote it
-	floor      float64        // a rate that may remain whatever its share is
-	timeout    units.Duration // 0 for none
+	below       float64        // the share of the traffic that may remain; 0 if it does not matter
+	percentage  string         // the same, as the user wrote it
+	floor       float64        // a rate that may remain whatever its share is
+	timeout     units.Duration // 0 for none
+	requireSafe bool           // the verdict quiet is not enough
 }
 
 // announce says what the wait for a new drain is for, and how long it may take.
@@ -57,6 +58,9 @@ func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) 
 
 	if wait.below > 0 {
 		what += ", and for its traffic to fall below " + wait.percentage
+	}
+	if wait.requireSafe {
+		what += " with the verdict safe"
 	}
 	announceWait(cmd, what, limit)
 }
