@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -128,5 +129,42 @@ func TestUndrainWaits(t *testing.T) {
 			t.Errorf("%s while %s: exit code %d, want %d and %q:\n%s", c.flags, c.state, code, c.code, c.want, &out.text)
 		}
 		cancel()
+	}
+}
+
+// expiring is a context whose deadline passes when its parent is cancelled.
+type expiring struct{ context.Context }
+
+func (c expiring) Err() error {
+	if c.Context.Err() != nil {
+		return context.DeadlineExceeded
+	}
+	return nil
+}
+
+// Value hides the parent, from which derived contexts would otherwise take their error.
+func (expiring) Value(any) any { return nil }
+
+func TestUndrainNamesTheWayOn(t *testing.T) {
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	node.SetVerdict("web-us-east/a@web", policy.Down)
+	node.SetVerdict("web-us-east/b@web", policy.Up)
+	runLine(t, addr, "drain region/us-east --reason deploy", "")
+
+	ctx, expire := context.WithCancel(t.Context())
+	defer expire()
+	out := &interrupter{cancel: expire}
+	execute(expiring{ctx}, []string{"undrain", "region/us-east", "--wait", "--timeout", "1h", "--addr", addr, "--token", webtest.Token}, strings.NewReader(""), out, out)
+
+	advice := regexp.MustCompile(`Server (\S+) is not back .*: meridian (.*)`).FindAllStringSubmatch(out.text.String(), -1)
+	if len(advice) != 1 || advice[0][1] != "192.0.2.11" {
+		t.Fatalf("got\n%s\nwant advice about 192.0.2.11 alone", &out.text)
+	}
+
+	for _, line := range []string{advice[0][2] + " --yes", "drain region/us-east --reason deploy", "undrain region/us-east --wait --timeout 1m"} {
+		if out, code := runLine(t, addr, line, ""); code != 0 {
+			t.Fatalf("%s: exit code %d, want 0:\n%s", line, code, out)
+		}
 	}
 }

@@ -83,11 +83,10 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 		}
 	}
 
-	when := "because the command was interrupted"
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		when = fmt.Sprint("after ", w.limit)
+		return fmt.Errorf("stopped waiting after %v: %s. The %s stays lifted%s", w.limit, last, lifted[0].Action, r.advice())
 	}
-	return fmt.Errorf("stopped waiting %s: %s. The %s stays lifted", when, last, lifted[0].Action)
+	return fmt.Errorf("stopped waiting because the command was interrupted: %s. The %s stays lifted", last, lifted[0].Action)
 }
 
 // readiness finds out whether a target can serve.
@@ -99,6 +98,7 @@ type readiness struct {
 	config      policy.Config
 	covered     map[string]bool // POOL/ENDPOINT; nil until config has been read
 	readyAt     uint64          // the log index since which the responding node has found no obstacle, or 0
+	unfit       []string        // POOL/ENDPOINT
 	unmonitored []string
 	unreachable []string
 }
@@ -167,25 +167,20 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	var unfit []string
-	r.unmonitored = nil
+	var problems []string
+	r.unfit, r.unmonitored = nil, nil
 	for _, h := range list.Items {
 		switch name := strings.TrimPrefix(h.Endpoint, "endpoint/"); {
 		case !r.covered[name]:
-		case h.State == "drained":
-			unfit = append(unfit, fmt.Sprintf("%s is still drained (%s)", name, strings.Join(h.Controls, ", ")))
 		case h.State == "unknown" && len(h.Checks) == 0:
 			r.unmonitored = append(r.unmonitored, name)
-		case h.State != "degraded":
-			unfit = append(unfit, fmt.Sprintf("%s is %s", name, h.State))
-		case h.Measured == "down":
-			unfit = append(unfit, name+" fails its probes")
-		case h.Unreliable != "":
-			unfit = append(unfit, name+" is unreliable")
+		case whyUnfit(h) != "":
+			r.unfit = append(r.unfit, name)
+			problems = append(problems, name+" "+whyUnfit(h))
 		}
 	}
-	if len(unfit) > 0 {
-		return shortList(unfit), nil
+	if len(problems) > 0 {
+		return shortList(problems), nil
 	}
 
 	index, err := strconv.ParseUint(resp.header.Get("X-Index"), 10, 64)
@@ -195,6 +190,21 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 
 	r.readyAt = cmp.Or(r.readyAt, index)
 	return "", nil
+}
+
+// whyUnfit says what keeps an endpoint that is not up from serving, or returns "" if it serves anyway.
+func whyUnfit(h api.EndpointHealth) string {
+	switch {
+	case h.State == "drained":
+		return "is still drained (" + strings.Join(h.Controls, ", ") + ")"
+	case h.State != "degraded":
+		return "is " + string(h.State)
+	case h.Measured == "down":
+		return "fails its probes"
+	case h.Unreliable != "":
+		return "is unreliable"
+	}
+	return ""
 }
 
 // laggingNode looks for a reachable node whose answers may differ from those of the responding one.
@@ -220,6 +230,41 @@ func (r *readiness) laggingNode(ctx context.Context) (string, error) {
 		}
 	}
 	return "", nil
+}
+
+// advice names the servers that have not come back, each on a new line with the command that goes on without it.
+func (r *readiness) advice() string {
+	const maxServers = 8
+	var lines []string
+	for _, pool := range r.config.Pools {
+		for _, e := range pool.Endpoints {
+			name := pool.Name + "/" + e.Name
+			if !slices.Contains(r.unfit, name) {
+				continue
+			}
+
+			line := "\n  " + removalAdvice(name, &e)
+			if len(lines) < maxServers && !slices.Contains(lines, line) {
+				lines = append(lines, line)
+			}
+		}
+	}
+
+	return strings.Join(lines, "")
+}
+
+// removalAdvice says how to go on without the endpoint e, whose name is POOL/ENDPOINT.
+func removalAdvice(name string, e *policy.Endpoint) string {
+	var host string
+	switch {
+	case len(e.Addrs()) > 0:
+		host = e.Addrs()[0].String()
+	case e.Hostname != "":
+		host = e.Hostname.String()
+	default:
+		return fmt.Sprintf("%s is not back in service. To go on without it: meridian delete endpoint/%[1]s", name)
+	}
+	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, ShellQuote(host))
 }
 
 // summary describes a target that is ready, and what is not known about it.
