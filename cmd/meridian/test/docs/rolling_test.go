@@ -14,16 +14,20 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// TestRollingDeployment runs the script of docs/drain.md as an operator. Each server stays away until it is found down.
-func TestRollingDeployment(t *testing.T) {
-	t.Parallel()
+// rollingScript returns the rolling deployment of docs/drain.md.
+func rollingScript(t *testing.T) string {
 	script := regexp.MustCompile("(?s)```sh\n(#!/bin/sh\n# Usage: rolling.*?)```").FindStringSubmatch(harness.ReadRepoFile(t, "docs/drain.md"))
 	if script == nil {
 		t.Fatal("the page has no script")
 	}
+	return script[1]
+}
 
+// TestRollingDeployment runs the script of docs/drain.md as an operator. Each server stays away until it is found down.
+func TestRollingDeployment(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
-	harness.WriteFile(t, filepath.Join(dir, "rolling.sh"), script[1])
+	harness.WriteFile(t, filepath.Join(dir, "rolling.sh"), rollingScript(t))
 	harness.WriteFile(t, filepath.Join(dir, "deploy"), "#!/bin/sh\necho restart\nread -r done\n")
 
 	c := harness.NewCluster(t)
