@@ -69,6 +69,14 @@ func startWatch(t *testing.T, addr string, args ...string) (out, errs *syncBuffe
 	}
 }
 
+// stopServer stops a server that has an event stream open. The listener goes first, because Close would wait for ever for
+// a stream that reconnects.
+func stopServer(s *httptest.Server) {
+	s.Listener.Close()
+	s.CloseClientConnections()
+	s.Close()
+}
+
 // TestWatchSurvivesNodeLoss stops the first node, then the second, and restarts the second.
 func TestWatchSurvivesNodeLoss(t *testing.T) {
 	node := loadedNode(t)
@@ -77,8 +85,7 @@ func TestWatchSurvivesNodeLoss(t *testing.T) {
 	out, errs, stop := startWatch(t, addr, "get", "controls", "-w", "200ms")
 	out.await(t, "There are no controls.", 1)
 
-	first.CloseClientConnections()
-	first.Close()
+	stopServer(first)
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "first is gone"); code != 0 {
 		t.Fatal(text)
 	}
@@ -88,8 +95,7 @@ func TestWatchSurvivesNodeLoss(t *testing.T) {
 	}
 
 	at := second.Listener.Addr().String()
-	second.CloseClientConnections()
-	second.Close()
+	stopServer(second)
 	errs.await(t, "nothing is listening at "+second.URL, 1)
 	listener, err := net.Listen("tcp", at)
 	if err != nil {
