@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -22,7 +23,7 @@ func (rn *runner) startStep(i int) {
 	st.StartedAt = rn.now
 	st.Index = rn.s.Index
 
-	if d := stepTimeout(st); d > 0 {
+	if d := stepTimeout(st); d > 0 && !rn.awaitsWindow(st) {
 		st.Until = rn.now + int64(d)
 	}
 
@@ -101,6 +102,11 @@ func stepTimeout(st *policy.DrillStepRun) units.Duration {
 	return 0
 }
 
+// awaitsWindow reports whether a step's Until is the end of a TTL window, which the leader has to find out.
+func (rn *runner) awaitsWindow(st *policy.DrillStepRun) bool {
+	return st.Kind == policy.StepWindow && rn.s.Feature >= feature.WindowTimeouts
+}
+
 // pollStep finishes or fails running step i if it is due, and reports whether the step changed.
 func (rn *runner) pollStep(i int) bool {
 	st := &rn.Run.Steps[i]
@@ -114,6 +120,11 @@ func (rn *runner) pollStep(i int) bool {
 	case policy.StepWindow:
 		if problem := stuckSwitchover(rn.s, &rn.Run.Plan); !problem.Empty() {
 			rn.failStep(i, CodeStep, problem)
+			return true
+		}
+
+		if !due && st.Timeout > 0 && rn.now >= st.StartedAt+int64(st.Timeout) && rn.awaitsWindow(st) {
+			rn.failStep(i, CodeTimeout, message.Coded(CodeTimeout, "timed out after %v", time.Duration(st.Timeout)))
 			return true
 		}
 

@@ -68,7 +68,10 @@ const (
 	Nodes      = 15 // root on any node is an admin, former addresses are remembered, and expired tokens make room
 
 	SecretHeaders = 15 // HTTP monitors take request headers from secrets
+
+	// Level 16 has a name for each of its subjects.
+	WindowTimeouts = 16 // the timeout of a drill's window step fails it, instead of standing for the end of the window
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = Addresses
+const Latest = WindowTimeouts
