@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -74,6 +75,10 @@ var examples = []example{
 	{NodeUnlisted, "", func(d *deployment) {
 		d.state.Members.Set("1", policy.Member{Node: "ns1", DNSAddress: "192.0.2.53:53"})
 		d.state.Members.Set("2", policy.Member{Node: "ns2", DNSAddress: "192.0.2.54:53"})
+	}},
+	{StaticSecondary, "", func(d *deployment) {
+		transfer := policy.ZoneTransfer{Name: "all", Zones: []dnszone.Name{dnszone.MustName("example.com")}, Secondaries: []string{"192.0.2.99"}}
+		d.apply(change.PutObject{Config: policy.Config{ZoneTransfers: []policy.ZoneTransfer{transfer}}})
 	}},
 }
 

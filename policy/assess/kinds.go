@@ -31,6 +31,7 @@ const (
 	AddressUnverified Code = "address-unverified" // an address has never passed a probe, or cannot be probed
 	NameserverMoved   Code = "nameserver-moved"   // a nameserver is at a node's former address
 	NodeUnlisted      Code = "node-unlisted"      // a zone lists other nodes, but not this one
+	StaticSecondary   Code = "static-secondary"   // a listed secondary of a zone with services does not follow health
 )
 
 // Remedies that several kinds share.
@@ -221,5 +222,11 @@ var kinds = []Kind{
 		Next:    "Unless that is intended",
 		Command: nameserversCommand,
 		Manual:  "/docs/zones#change-the-ip-address-of-a-nameserver",
+	},
+	{
+		Code: StaticSecondary, Severity: policy.SeverityNote, State: StateUp,
+		Next:    "Unless they answer no clients, set followHealth",
+		Command: "meridian zone transfer enable {name} --follow-health",
+		Manual:  "/docs/transfers#follow-failovers-and-drains",
 	},
 }
