@@ -96,7 +96,7 @@ func (r Requests) Percent() (percent float64, measured bool) {
 // Describe says how many of the requests failed. There must be some.
 func (r Requests) Describe() string {
 	percent, _ := r.Percent()
-	return fmt.Sprintf("%.0f%% of recent requests got a status of 500 or above", percent)
+	return fmt.Sprintf("%.0f%% of recent requests got no response, or a status of 500 or above", percent)
 }
 
 // Logged is what the access logs show of one endpoint.
