@@ -106,6 +106,20 @@ func (s *State) EndpointHas(e *Endpoint, k AnswerKind) bool {
 	return e.Has(k)
 }
 
+// ResolvedAddrs is like [Endpoint.Addrs], but returns the current addresses of a flattened host name.
+func (s *State) ResolvedAddrs(e *Endpoint) (list []netip.Addr) {
+	if !e.Flattens() {
+		return e.Addrs()
+	}
+
+	sets, _ := s.Flatten(e.Hostname)
+	for _, data := range slices.Concat(sets[IPv4].Data, sets[IPv6].Data) {
+		address, _ := netip.AddrFromSlice(data)
+		list = append(list, address)
+	}
+	return list
+}
+
 // Limits on external host names, which are those outside the hosted zones.
 const (
 	MaxResolutions       = 500  // names that one configuration may need resolved

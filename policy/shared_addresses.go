@@ -25,11 +25,39 @@ func (t Twins) String() string {
 	return text
 }
 
-// TwinsOf returns the twins of the endpoints with the given IDs. byName is the result of [State.EndpointsByName].
+// HostsOf returns, by ID, the addresses and the host name of each of some endpoints, as text. A flattened endpoint has
+// both. Endpoints that do not exist are left out.
+func (s *State) HostsOf(endpoints []string) map[string][]string {
+	wanted, pools := make(map[string]bool, len(endpoints)), map[string]bool{}
+	for _, id := range endpoints {
+		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		wanted[id], pools[pool] = true, true
+	}
+
+	hosts := make(map[string][]string, len(endpoints))
+	for name := range pools {
+		for pool, e := range s.CoveredEndpoints(Target{Kind: "pool", Name: name}) {
+			id := EndpointID(pool.Name, e.Name)
+			if !wanted[id] {
+				continue
+			}
+
+			for _, address := range s.ResolvedAddrs(e) {
+				hosts[id] = append(hosts[id], address.String())
+			}
+			if e.Hostname != "" {
+				hosts[id] = append(hosts[id], e.Hostname.String())
+			}
+		}
+	}
+	return hosts
+}
+
+// TwinsOf returns the twins of the endpoints with the given IDs. byName is the result of [State.EndpointsByHost].
 func (s *State) TwinsOf(endpoints []string, byName map[string][]string) Twins {
 	names := map[string]bool{}
-	for _, id := range endpoints {
-		for _, name := range s.ObservableNames(id) {
+	for _, hosts := range s.HostsOf(endpoints) {
+		for _, name := range hosts {
 			names[name] = true
 		}
 	}
@@ -68,4 +96,22 @@ func (s *State) TwinsOf(endpoints []string, byName map[string][]string) Twins {
 	}
 
 	return found
+}
+
+// EndpointsByHost is like [State.EndpointsByName], but also lists each flattened endpoint under its current addresses.
+func (s *State) EndpointsByHost() map[string][]string {
+	ids := s.EndpointsByName()
+	for pool, o := range s.FlatteningPools {
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			if !e.Flattens() {
+				continue
+			}
+
+			for _, address := range s.ResolvedAddrs(e) {
+				ids[address.String()] = append(ids[address.String()], EndpointID(pool, e.Name))
+			}
+		}
+	}
+	return ids
 }

@@ -25,10 +25,12 @@ const (
 	WindowIncomplete WindowState = "incomplete" // some node is unreachable, and may not have published
 )
 
-// WindowQuery asks how long resolvers may keep returning the endpoints that a change removes from answers.
+// WindowQuery asks how long resolvers may keep returning the addresses of the endpoints that a change removes from
+// answers.
 type WindowQuery struct {
-	Index       uint64    `json:"index"`     // log index of the change
-	Endpoints   []string  `json:"endpoints"` // "endpoint/web/a"
+	Index       uint64    `json:"index"`           // log index of the change
+	Endpoints   []string  `json:"endpoints"`       // "endpoint/web/a"
+	Hosts       []string  `json:"hosts,omitempty"` // addresses and host names, besides those that the endpoints have now
 	Services    []string  `json:"services,omitempty"`
 	By          []string  `json:"by,omitempty"` // controls ("control/c17"); endpoints that they removed count too, even if no longer covered
 	DecidedAt   time.Time `json:"decidedAt,omitzero"`
@@ -48,6 +50,67 @@ type Window struct {
 	Nodes       []NodeWindow `json:"nodes"`
 	// ClosedWhereReachable is true if the window is incomplete, but has closed on all the nodes that can be reached.
 	ClosedWhereReachable bool `json:"-"`
+	// Secondaries is the part of the listed secondaries, which the other fields include.
+	Secondaries SecondaryWindow `json:"-"`
+}
+
+// SecondaryWindow is the part of a TTL window that the listed secondaries hold open.
+type SecondaryWindow struct {
+	Behind   []string  // the zones whose secondaries may not have the version without the addresses yet, sorted
+	Static   []string  // the zones whose secondaries keep the addresses, because they do not follow health, sorted
+	ClosesAt time.Time // when the answers that they no longer give expire; zero if there are none
+	MaxTTL   uint32    // of those answers
+}
+
+// Serving names the secondaries that may still answer with the addresses, as in "the secondaries of example.com".
+func (w SecondaryWindow) Serving() (list []string) {
+	for _, zone := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.Behind, w.Static)))) {
+		list = append(list, "the secondaries of "+zone)
+	}
+	return list
+}
+
+// WithSecondaries returns the nodes' window with the part of the listed secondaries. serving holds the endpoints that
+// those may still answer with.
+func (w Window) WithSecondaries(part SecondaryWindow, serving []string, now time.Time) Window {
+	w.Secondaries = part
+	w.MaxTTL = max(w.MaxTTL, part.MaxTTL)
+	open := len(serving) > 0 || now.Before(part.ClosesAt)
+	w.ClosedWhereReachable = w.ClosedWhereReachable && !open
+
+	if w.ClosesAt.IsZero() { // the nodes come first
+		return w
+	}
+
+	if part.ClosesAt.After(w.ClosesAt) {
+		w.ClosesAt = part.ClosesAt
+	}
+	if len(serving) > 0 {
+		w.StillServed, w.ClosesAt = serving, time.Time{}
+	}
+	if open {
+		w.State = WindowDraining
+	}
+	return w
+}
+
+// Awaited says what keeps the window open, to follow "waiting for". It returns "" if only time has to pass, apart from
+// unreachable nodes.
+func (w Window) Awaited() string {
+	first := func(list []string) string { return strings.Join(list[:min(len(list), 3)], ", ") }
+	onNodes := slices.ContainsFunc(w.Nodes, func(n NodeWindow) bool { return len(n.StillServed) > 0 })
+
+	switch {
+	case w.State == WindowPublishing:
+		return "every node to publish the change"
+	case onNodes:
+		return first(w.StillServed) + " to leave the answers; nothing else is available, or panicThreshold or another control keeps it there"
+	case len(w.Secondaries.Static) > 0:
+		return first(SecondaryWindow{Static: w.Secondaries.Static}.Serving()) + ", which keep the addresses unless you set followHealth"
+	case len(w.Secondaries.Behind) > 0:
+		return first(w.Secondaries.Serving()) + " to drop the addresses; see meridian zone transfer status"
+	}
+	return ""
 }
 
 // NodeWindow is one node's part of a TTL window. All times are by the clock of the requesting node.
@@ -131,7 +194,9 @@ func (w Window) Unreachable() (nodes []string) {
 
 // Facts returns what keeps the window from showing that no client is sent to its endpoints any more.
 func (w Window) Facts() (f tail.Facts) {
-	switch {
+	switch secondaries := w.Secondaries.Serving(); {
+	case len(secondaries) > 0:
+		f.Obstacles = []string{strings.Join(secondaries[:min(len(secondaries), 3)], ", ") + " may still answer with the drained addresses"}
 	case len(w.StillServed) > 0:
 		f.Obstacles = []string{"answers still contain " + strings.Join(w.StillServed[:min(len(w.StillServed), 3)], ", ")}
 	case w.State == WindowIncomplete:
@@ -157,8 +222,11 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	}
 
 	q.Index, q.By = max(index, c.Moved), []string{"control/" + c.ID}
-	if t.Kind == "service" {
+	switch t.Kind {
+	case "service":
 		q.Services = []string{t.Name}
+	case "address":
+		q.Hosts = []string{t.Name}
 	}
 
 	q.Endpoints = append(q.Endpoints, s.EndpointsOf(t)...)
@@ -197,6 +265,9 @@ type Departure struct {
 	ClosesAt    time.Time       `json:"closesAt"`
 	LastAnswer  time.Time       `json:"lastAnswerAt,omitzero"`
 	Nodes       []NodeDeparture `json:"nodes"`
+	// Secondaries is the part of the listed secondaries, which ClosesAt and MaxTTL include. Only the latest departure of
+	// an endpoint from a service has it.
+	Secondaries SecondaryWindow `json:"-"`
 }
 
 // NodeDeparture is one node's part of a Departure.
@@ -303,7 +374,7 @@ type Observation struct {
 	Heartbeat time.Duration
 
 	HasStatus bool // the log shows how these requests were answered
-	Errors    int  // how many of them got a status of 500 or above
+	Errors    int  // how many of them got no response, or a status of 500 or above
 }
 
 // ClientPrefix truncates a client's prefix to at most /24 for IPv4 or /56 for IPv6.

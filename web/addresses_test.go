@@ -9,7 +9,7 @@ import (
 )
 
 func TestViewsNameADeadAddress(t *testing.T) {
-	r, _ := newFailoverRig(t)
+	r, node := newFailoverRig(t)
 	r.merge(`pools: [{name: web-us-east, region: us-east, monitor: web, endpoints: [{name: a, addresses: [192.0.2.11, 192.0.2.12, "2001:db8::1"]}]}]`)
 
 	judge := func(address string, status policy.Status, age time.Duration) {
@@ -31,11 +31,13 @@ func TestViewsNameADeadAddress(t *testing.T) {
 	r.call("GET", "/status", "").mentions(`"ok": true`, `Address 192.0.2.12 of web-us-east/a is down"`)
 	r.call("GET", "/health/web-us-east/a", "").mentions(`"state": "degraded"`, "192.0.2.12 is down (connection refused)")
 	r.call("GET", "/explain?name=www.example.com&type=A&client=198.51.100.1", "").mentions("192.0.2.12 is down")
+
+	node.windowOpen = true
 	if closes("192.0.2.12") {
 		t.Error("a dead address is told to close while resolvers may hold it")
 	}
 
-	judge("192.0.2.12", policy.Down, time.Hour)
+	node.windowOpen = false
 	if !closes("192.0.2.12") || closes("192.0.2.11") || closes("2001:db8::1") {
 		t.Error("want only the dead address to close its connections")
 	}

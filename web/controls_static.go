@@ -21,7 +21,7 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 
 	addresses := map[string]bool{} // keys are in RDATA form
 	for _, e := range s.CoveredEndpoints(t) {
-		for _, a := range e.Addrs() {
+		for _, a := range s.ResolvedAddrs(e) {
 			addresses[string(a.AsSlice())] = true
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -97,6 +98,9 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	if v.GiveWay {
 		facts.Caveats = append(facts.Caveats, "the drain gives way when nothing else works")
 	}
+	if v.ExpiresAt != 0 {
+		facts.Notes = append(facts.Notes, "clients return at "+expiryText(v)+", when the drain expires")
+	}
 	if strings.HasPrefix(v.Target, "service/") {
 		facts.Caveats = append(facts.Caveats, "other services may use the same servers")
 	}
@@ -113,6 +117,11 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 
 	answering := s.stillAnswering(state, v, twins.InUse)
 	a.Verdict.StillAnswering = answering[:min(len(answering), maxVerdictRows)]
+}
+
+// expiryText returns the time at which a control expires.
+func expiryText(v policy.Control) string {
+	return time.Unix(0, v.ExpiresAt).UTC().Format(time.DateTime) + "Z"
 }
 
 // addDestinations adds to facts how the clients of some drained endpoints fare. Unless their traffic is measured, the
@@ -151,7 +160,7 @@ func (s *server) twinsOf(state *policy.State, v policy.Control) policy.Twins {
 	if err != nil || t.Kind == "service" {
 		return policy.Twins{}
 	}
-	return state.TwinsOf(state.EndpointsOf(t), s.endpointNames.get(state))
+	return state.TwinsOf(state.EndpointsOf(t), s.endpointHosts.get(state))
 }
 
 // twinEvidence adds to facts what the drains of twins leave open, and returns the rows of the twins' own sources. Their
@@ -176,6 +185,10 @@ func (s *server) twinEvidence(ctx context.Context, state *policy.State, twins po
 		}
 		if v.GiveWay {
 			facts.Caveats = append(facts.Caveats, v.ID+", which drains the same address, gives way when nothing else works")
+		}
+
+		if v.ExpiresAt != 0 {
+			facts.Notes = append(facts.Notes, "clients return at "+expiryText(v)+", when "+v.ID+", which drains the same address, expires")
 		}
 
 		if c := traffic[v.ID].curve; c != nil {
@@ -235,10 +248,15 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 	if v.Action != policy.Drain {
 		return nil
 	}
-	if t := s.twinsOf(state, v); len(t.InUse) > 0 {
+
+	switch t := s.twinsOf(state, v); {
+	case len(t.InUse) == 0:
+		return nil
+	case strings.HasPrefix(v.Target, "address/"):
+		return []string{t.String() + "; a drain of an address does not cover a flattened hostname, so drain that endpoint too"}
+	default:
 		return []string{t.String() + "; to take a server out of every pool, drain its address"}
 	}
-	return nil
 }
 
 // renderVerdict converts a verdict to its API form.

@@ -113,8 +113,12 @@ func (s *server) GetDrill(c *gin.Context, id api.DrillPath) {
 		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drill %q", id))
 		return
 	}
+
+	out := s.renderDrill(state, &r)
+	s.addWaits(c.Request.Context(), state, &r, out.Steps)
+
 	setVersionHeaders(c, state, r.Seq)
-	s.writeJSON(c, http.StatusOK, s.renderDrill(state, &r))
+	s.writeJSON(c, http.StatusOK, out)
 }
 
 // PreflightDrill runs a drill plan's preflight checks without starting it.
@@ -179,6 +183,9 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 
 		if st.State == policy.StepRunning {
 			v.Until = clockTime(st.Until)
+			if st.Until == 0 && st.Timeout > 0 {
+				v.Until = clockTime(st.StartedAt + int64(st.Timeout))
+			}
 		}
 
 		for _, a := range st.Approvals {

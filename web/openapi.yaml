@@ -5366,6 +5366,7 @@ components:
         startedAt: {type: string, format: date-time, description: When the step started. Absent until then.}
         endedAt: {type: string, format: date-time, description: When the step ended. Absent until then.}
         until: {type: string, format: date-time, description: 'When the step will finish or time out, if known.'}
+        waitingFor: {type: string, description: 'What a running step waits for, in words. Lists of drills leave it out.', examples: [cached answers to expire]}
         controls: {type: array, items: {type: string}, description: 'The IDs of the step''s controls, including those already lifted by a restore.'}
         approvedBy: {type: array, items: {type: string}, description: Who approved it.}
         approvals: {type: integer, description: How many approvals the step needs.}
@@ -6080,7 +6081,8 @@ components:
     Window:
       type: object
       description: >-
-        The TTL window: how long resolvers that respect TTLs may still return the endpoints that a control removed.
+        The TTL window: how long resolvers that respect TTLs may still return the addresses that a control removed.
+        It includes all steered answers with them that have stopped, those of listed secondaries, and former records at the names of services.
         closesAt includes exactly one extra second, because resolvers count whole seconds.
         The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again.
         Use GET /residual to find those.
@@ -6127,9 +6129,9 @@ components:
         committedAt: {type: string, format: date-time, description: When the first node applied the change.}
         publishedAt: {type: string, format: date-time, description: When the last reachable node published the change.}
         maxTTL: {type: integer, minimum: 0, maximum: 2147483647, description: 'The highest TTL that any node served for the affected endpoints, in seconds.', examples: [30]}
-        closesAt: {type: string, format: date-time, description: When the endpoint expires from resolvers that respect TTLs.}
+        closesAt: {type: string, format: date-time, description: When the TTL window of the endpoint's addresses closes.}
         lastAnswerAt: {type: string, format: date-time, description: When the endpoint was last returned in an answer.}
-        unconfirmed: {type: array, items: {type: string}, description: 'Nodes that are unreachable or have no record of this removal. The times do not cover them.'}
+        unconfirmed: {type: array, items: {type: string}, description: 'Nodes that are unreachable or have no record of this removal, and entries such as `the secondaries of example.com` for listed secondaries that may still serve the endpoint. The times do not cover them.'}
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeDeparture'}, description: 'The times for each node, sorted by label.'}
       examples: [{"service": "www.example.com", "endpoint": "endpoint/web/a", "cause": "verdict", "publishedAt": "2026-01-02T03:04:06Z", "maxTTL": 30, "closesAt": "2026-01-02T03:04:37Z", "nodes": []}]
     NodeDeparture:
@@ -6163,7 +6165,7 @@ components:
         endpoint: {type: string, description: 'The endpoint''s address, host name or ID.', examples: [192.0.2.10]}
         service: {type: string, description: 'The queried name, from a query log. Either endpoint or service is required.', examples: [www.example.com]}
         count: {type: integer, minimum: 1, maximum: 1000000000, x-default: 1, description: The number of occurrences.}
-        errors: {type: integer, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: false, description: 'How many of `count` got a status of 500 or above from the endpoint. Send 0 if none did, and leave it out if that is not known.'}
+        errors: {type: integer, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: false, description: 'How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known.'}
         source: {type: string, maxLength: 64, description: The log that the observation came from., examples: [nginx]}
         heartbeat: {type: string, description: 'In place of client and count: the source has sent all of the endpoint''s requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.', examples: [1s]}
       examples: [{"client": "91.10.3.77", "endpoint": "192.0.2.10", "count": 3, "source": "nginx"}]
@@ -6180,7 +6182,7 @@ components:
       required: [drained, state]
       properties:
         close: {type: boolean, x-go-type-skip-optional-pointer: false, description: 'A failure or control has kept the server out of this node''s answers for the TTL window, and its clients have a working place to go. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.'}
-        drained: {type: boolean, description: 'The endpoint is drained, the TTL window has closed, and its clients have somewhere else to go.'}
+        drained: {type: boolean, description: 'The endpoint is drained, this node''s part of the TTL window has closed, and its clients have somewhere else to go.'}
         state:
           type: string
           examples: [drained]
@@ -6188,7 +6190,7 @@ components:
             serving: not drained.
             draining: DNS may still send clients here.
             needed: drained, but a service has nothing else that works.
-            drained: drained, and the TTL window has closed.
+            drained: drained, and this node's part of the TTL window has closed.
       examples: [{"close": true, "drained": true, "state": "drained"}]
     DrainVerdict:
       type: object
@@ -6236,7 +6238,7 @@ components:
       required: [count, errorPercent]
       properties:
         count: {type: integer, format: int64, description: 'The requests of the last 20 s, or of up to 5 minutes if there are few.'}
-        errorPercent: {type: number, format: double, description: The percentage that got a status of 500 or above.}
+        errorPercent: {type: number, format: double, description: 'The percentage that got no response, or a status of 500 or above.'}
         failing: {type: boolean, description: The endpoint is found to fail most of its requests. Never set for a source.}
       examples: [{"count": 400, "errorPercent": 2.5}]
     SourceList:

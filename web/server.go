@@ -70,6 +70,7 @@ type server struct {
 	revoked         revokedTokens
 	touching        sync.Map // the IDs of the tokens whose use is being recorded
 	endpointNames   endpointNameCache
+	endpointHosts   endpointHostCache
 	largestTTLs     largestTTLCache
 	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
 	memory          *budget.Pool

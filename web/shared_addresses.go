@@ -3,6 +3,7 @@ package web
 import (
 	"net/netip"
 	"slices"
+	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -24,7 +25,7 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 		}
 
 		for _, e := range s.CoveredEndpoints(t) {
-			for _, a := range e.Addrs() {
+			for _, a := range s.ResolvedAddrs(e) {
 				if !slices.Contains(drained[a], c.ID) {
 					drained[a] = append(drained[a], c.ID)
 				}
@@ -55,7 +56,7 @@ func noteUndrainedEndpoints(s *policy.State, drained map[netip.Addr][]string, no
 	for name, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			for _, a := range e.Addrs() {
+			for _, a := range s.ResolvedAddrs(e) {
 				if drained[a] != nil && controls.EffectOn(&o.Spec, e).Drained == "" {
 					note(a, "endpoint "+name+"/"+e.Name)
 				}
@@ -75,4 +76,23 @@ func noteStaticRecords(s *policy.State, drained map[netip.Addr][]string, note fu
 			}
 		}
 	}
+}
+
+// endpointHostCache holds the result of [policy.State.EndpointsByHost] for the latest pools and addresses.
+type endpointHostCache struct {
+	mu     sync.Mutex
+	sums   [3]uint64
+	byHost map[string][]string
+}
+
+// get returns the IDs of a state's endpoints by ID, address and hostname. The caller must not modify them.
+func (c *endpointHostCache) get(state *policy.State) map[string][]string {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	sums := [...]uint64{state.Pools.Sum(), state.Resolutions.Sum(), state.Zones.Sum()}
+	if c.byHost == nil || c.sums != sums {
+		c.byHost, c.sums = state.EndpointsByHost(), sums
+	}
+	return c.byHost
 }

@@ -39,9 +39,11 @@ func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.
 	}
 
 	members := func() []policy.MemberStatus { return s.cfg.Node.Cluster(c.Request.Context()).Members }
+	window := func(q policy.WindowQuery) policy.Window { return s.cfg.Node.Window(c.Request.Context(), q) }
+
 	state := s.cfg.Node.State()
 	limit := max(1, maxValidatedObjects/(state.IDs.Len()+1))
-	out, err := build(suggest.Cluster{State: state, Snapshot: snap, Members: members, MaxChanges: limit}, in)
+	out, err := build(suggest.Cluster{State: state, Snapshot: snap, Members: members, Window: window, MaxChanges: limit}, in)
 	if err != nil {
 		s.writeError(c, err)
 		return

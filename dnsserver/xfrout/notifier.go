@@ -46,6 +46,7 @@ type zoneWatch struct {
 	removed       bool
 	notifyPending bool // no NOTIFY was sent for wantSerial yet
 	notifiedAt    time.Time
+	caughtUpAt    time.Time // when it was first seen to have wantSerial
 	retryDelay    time.Duration
 	status        policy.TransferPeer
 	refusal       string // why this node last refused it a transfer, since it last made progress
@@ -71,9 +72,8 @@ func (s *Server) Run(ctx context.Context) error {
 	}
 }
 
-// syncWatches updates the watches and withdrawals for the change from prev to next.
+// syncWatches updates the watches for the change from prev to next.
 func (s *Server) syncWatches(ctx context.Context, prev, next *policy.State) {
-	s.recordWithdrawals(prev, next)
 	keys := next.Editions.Touched(prev.Editions)
 	if prev.ZoneTransfers.Sum() != next.ZoneTransfers.Sum() {
 		for key := range next.Editions.Refs {
@@ -91,6 +91,7 @@ func (s *Server) syncWatches(ctx context.Context, prev, next *policy.State) {
 func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone dnszone.Name) {
 	version, transferred := edition.VersionOf(state, zone)
 	secondaries := state.Secondaries(zone)
+	defer s.reportSerial(zone)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -117,7 +118,6 @@ func (s *Server) syncZoneWatches(ctx context.Context, state *policy.State, zone 
 	}
 
 	s.watches[zone] = watches
-	s.confirmWithdrawals(zone)
 	if !transferred {
 		delete(s.watches, zone)
 		delete(s.sent, zone)
@@ -265,6 +265,7 @@ func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 	if again {
 		notifyErr = s.notify(ctx, w.Secondary, w.zone, soa)
 	}
+	defer s.reportSerial(w.zone)
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -272,7 +273,6 @@ func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 		w.notifiedAt = began
 	}
 	w.recordPoll(serial, err, notifyErr)
-	s.confirmWithdrawals(w.zone)
 	if err != nil && w.catalog && (announce || again) && notifyErr == nil { // most consumers refuse queries for a catalog
 		w.status.Problem, w.status.BehindSince = "", time.Time{}
 	}
@@ -288,6 +288,31 @@ func (s *Server) poll(ctx context.Context, w *zoneWatch) {
 		w.timer.Reset(w.retryDelay)
 		w.retryDelay = min(2*w.retryDelay, maxRetryDelay)
 	}
+}
+
+// reportSerial passes the oldest serial of a zone's secondaries to Config.OnSerial, if it is known.
+func (s *Server) reportSerial(zone dnszone.Name) {
+	if serial, ok := s.oldestSerial(zone); ok && s.cfg.OnSerial != nil {
+		s.cfg.OnSerial(zone, serial)
+	}
+}
+
+// oldestSerial returns the oldest serial that a zone's secondaries have. ok is false if one has not told its own, or is
+// ahead, so that its copy is not Meridian's.
+func (s *Server) oldestSerial(zone dnszone.Name) (serial uint32, ok bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for _, w := range s.watches[zone] {
+		has := w.status.Serial
+		if has == nil || dnszone.SerialAfter(*has, w.wantSerial) {
+			return 0, false
+		}
+		if !ok || dnszone.SerialAfter(serial, *has) {
+			serial, ok = *has, true
+		}
+	}
+	return serial, ok
 }
 
 // recordPoll stores the result of a poll. A secondary that keeps advancing behind a busy zone does not accumulate lag.
@@ -309,6 +334,9 @@ func (w *zoneWatch) recordPoll(serial uint32, err, notifyErr error) {
 	}
 
 	if err == nil && serial == w.wantSerial {
+		if !seen.BehindSince.IsZero() {
+			w.caughtUpAt = time.Now()
+		}
 		seen.BehindSince = time.Time{}
 	} else if advanced || seen.BehindSince.IsZero() {
 		seen.BehindSince = seen.CheckedAt

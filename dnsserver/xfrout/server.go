@@ -47,6 +47,9 @@ type Config struct {
 	Log     *slog.Logger
 
 	AwaitZone func(context.Context, *policy.State, dnszone.Name) // waits until queries see the zone; a large one may lag State
+
+	// OnSerial is called when all of a zone's secondaries have been seen to have at least a serial. It may be nil.
+	OnSerial func(zone dnszone.Name, serial uint32)
 }
 
 // Server serves outgoing zone transfers and notifies secondaries, for one node.
@@ -64,9 +67,6 @@ type Server struct {
 	watches map[dnszone.Name][]*zoneWatch
 	sent    map[dnszone.Name]map[netip.Addr]policy.SentTransfer
 	running sync.WaitGroup
-
-	syncedState *policy.State                                 // the last state applied to withdrawn
-	withdrawn   map[dnszone.Name]map[steeredRecord]withdrawal // by zone
 }
 
 // New returns a server. It sends no NOTIFY until Run is called.
@@ -74,7 +74,6 @@ func New(cfg Config) *Server {
 	return &Server{
 		cfg: cfg, slots: make(chan struct{}, maxTransfers), cpu: make(cpuSlots, max(1, runtime.GOMAXPROCS(0)/2)), requests: newRequestCounter(), failures: newFailureCounter(),
 		peers: map[netip.AddrPort]*peerQueue{}, watches: map[dnszone.Name][]*zoneWatch{}, sent: map[dnszone.Name]map[netip.Addr]policy.SentTransfer{},
-		syncedState: policy.NewState(), withdrawn: map[dnszone.Name]map[steeredRecord]withdrawal{},
 	}
 }
 

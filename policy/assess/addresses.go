@@ -3,7 +3,6 @@ package assess
 import (
 	"net/netip"
 	"slices"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -93,24 +92,11 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 	return list
 }
 
-// Abandoned reports whether an address has been down for the longest TTL of its services, while one of the endpoints
-// that have it works at another. The server there should then close its connections, unless it is in some answer.
+// Abandoned reports whether an address is down, while one of the endpoints that have it works at another. The server there
+// should close its connections once its TTL window has closed.
 func (a *Assessment) Abandoned(address netip.Addr, endpoints []string) bool {
-	abandoned := false
-	for _, m := range membersOf(a.snap.PoolsOf(endpoints), endpoints) {
-		statuses := a.snap.AddressStatuses(a.spec(m.pool, m.index))
-		at := slices.IndexFunc(statuses, func(s policy.AddressStatus) bool { return s.Address == address && s.Status == policy.Down })
-		if at < 0 {
-			continue
-		}
-
-		for _, svc := range a.snap.ServicesOf([]string{m.ID}) {
-			window := time.Duration(svc.TTL)*time.Second + time.Duration(policy.WindowSlack)
-			if time.Unix(0, a.now).Sub(statuses[at].Since) < window {
-				return false
-			}
-			abandoned = abandoned || a.works(m)
-		}
-	}
-	return abandoned
+	isDown := func(s policy.AddressStatus) bool { return s.Address == address && s.Status == policy.Down }
+	return slices.ContainsFunc(membersOf(a.snap.PoolsOf(endpoints), endpoints), func(m member) bool {
+		return slices.ContainsFunc(a.snap.AddressStatuses(a.spec(m.pool, m.index)), isDown) && a.works(m) && len(a.snap.ServicesOf([]string{m.ID})) > 0
+	})
 }

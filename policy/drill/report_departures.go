@@ -51,6 +51,7 @@ func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departu
 	case len(own) > 0:
 		v.Missing = nil // a node that was unreachable during the run may have reported since
 		markIncomplete(&v, unconfirmed)
+		extendToWindowSteps(&v, r)
 	case v.At.First != 0: // no node saw the simulated outage move anybody
 		v.At.Closed = 0
 	}
@@ -103,6 +104,7 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 	}
 
 	for _, dep := range list {
+		v.At.Closed = max(v.At.Closed, nanos(dep.Secondaries.ClosesAt))
 		if at := nanos(dep.CommittedAt); at != 0 && dep.Cause != policy.DepartureIsland && (v.At.Committed == 0 || at < v.At.Committed) {
 			v.At.Committed = at
 		}
@@ -137,7 +139,18 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 	for _, name := range slices.Sorted(maps.Keys(nodes)) {
 		v.Nodes = append(v.Nodes, nodes[name])
 	}
-	return unconfirmed
+	return append(unconfirmed, LaggingSecondaries(list)...)
+}
+
+// LaggingSecondaries names the secondaries that follow health, but have not confirmed some departures.
+func LaggingSecondaries(list []policy.Departure) []string {
+	var all policy.SecondaryWindow
+	for i := range list {
+		all.Behind = append(all.Behind, list[i].Secondaries.Behind...)
+	}
+
+	names := all.Serving()
+	return names[:min(len(names), maxNamed)]
 }
 
 // confirmDepartures returns list plus the equivalent removals by nodes in island mode, and the nodes that may have gone

@@ -61,7 +61,8 @@ type Failover struct {
 	Removed                   bool  // some ended only because their endpoints were deleted
 
 	Nodes       []policy.EvacuationNode
-	Unconfirmed []string // the nodes that may have gone on returning the endpoints
+	Unconfirmed []string // the nodes and secondaries that may have gone on returning the endpoints
+	Transferred int64    // when the answers of the secondaries that follow health expired; 0 if there are none
 
 	Elected   int64           // if it began without a leader, when there was one again
 	Undecided bool            // it also ended without one
@@ -73,7 +74,7 @@ type Failover struct {
 // window has closed and the endpoints have recovered, or have stayed down for half an hour.
 func (f Failover) Report(s *policy.State, now int64) (v policy.EvacuationReport, due bool) {
 	v = policy.EvacuationReport{Kind: "failover", Result: "recovered", Nodes: f.Nodes}
-	v.At = policy.EvacuationTimes{First: f.First, Decided: f.Decided, Committed: f.Committed}
+	v.At = policy.EvacuationTimes{First: f.First, Decided: f.Decided, Committed: f.Committed, Closed: f.Transferred}
 	for _, n := range f.Nodes {
 		v.At.Published, v.At.Closed = max(v.At.Published, n.Published), max(v.At.Closed, n.Closes)
 	}

@@ -55,3 +55,22 @@ func (c *TransferredName) splitEndpoints(s *policy.State, leaving map[string]boo
 		}
 	}
 }
+
+// RecordsOf returns the RDATA of those of an endpoint's records that secondaries get for the name.
+func (c *TransferredName) RecordsOf(s *policy.State, e *policy.Endpoint) (records [][]byte) {
+	own := Answers(s, e)
+	if own.CNAME != "" {
+		own.Sets = []dnszone.RRset{{Type: dnszone.TypeCNAME, Data: [][]byte{[]byte(own.CNAME)}}}
+	}
+
+	flat, _ := s.Flats.Get(c.Name.Key())
+	transferred := dnszone.Owner{RRsets: flat.Sets}
+	for _, set := range own.Sets {
+		for _, data := range set.Data {
+			if has := transferred.Find(set.Type); has != nil && has.Has(data) {
+				records = append(records, data)
+			}
+		}
+	}
+	return records
+}

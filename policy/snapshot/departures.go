@@ -16,8 +16,8 @@ func (svc *Service) EachServedEndpoint(yield func(endpoint string, ttl uint32)) 
 	}
 }
 
-// servedTTLs returns the largest TTL of each endpoint that the service may answer with.
-func (svc *Service) servedTTLs() map[string]uint32 {
+// servedSets yields each answer set that some client may get, with its largest TTL.
+func (svc *Service) servedSets(yield func(set *AnswerSet, ttl uint32) bool) {
 	most := append(make([]uint32, 0, fewSets), make([]uint32, len(svc.Sets))...) // TTL+1 of each set that some class gets
 	add := func(o *outcome) {
 		for _, set := range o.sets {
@@ -44,18 +44,21 @@ func (svc *Service) servedTTLs() map[string]uint32 {
 		}
 	}
 
-	found := map[string]uint32{}
 	for i, m := range most {
-		if m == 0 {
-			continue
-		}
-		for _, e := range svc.Sets[i].Endpoints {
-			if ttl, ok := found[e]; !ok || m-1 > ttl {
-				found[e] = m - 1
-			}
+		if m > 0 && !yield(&svc.Sets[i], m-1) {
+			return
 		}
 	}
+}
 
+// servedTTLs returns the largest TTL of each endpoint that the service may answer with.
+func (svc *Service) servedTTLs() map[string]uint32 {
+	found := map[string]uint32{}
+	for set, ttl := range svc.servedSets {
+		for _, e := range set.Endpoints {
+			found[e] = max(found[e], ttl)
+		}
+	}
 	return found
 }
 
@@ -74,21 +77,40 @@ type ServiceRef struct {
 	At int32
 }
 
-// DeparturesSince returns the departures between prev and s, each with at least one service. It skips services that both snapshots
-// share, and compares identically steered services only once.
+// DeparturesSince returns the departures between prev and s, each with at least one service.
 func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
+	for _, c := range s.changedSince(prev) {
+		var now map[string]uint32
+		if c.is != nil {
+			now = c.is.servedTTLs()
+		}
+
+		for endpoint, ttl := range c.was.servedTTLs() {
+			left, stays := now[endpoint]
+			if !stays || left < ttl {
+				list = append(list, Departure{Services: c.services, Endpoint: endpoint, TTL: ttl, Stays: stays})
+			}
+		}
+	}
+
+	return list
+}
+
+// A serviceChange holds two versions of a group of identically steered services.
+type serviceChange struct {
+	services []ServiceRef
+	was, is  *Service // the first of the group; is is nil if they were deleted
+}
+
+// changedSince returns the services of prev that s does not share.
+func (s *Snapshot) changedSince(prev *Snapshot) (list []serviceChange) {
 	type step struct {
 		was, is  *steer.Tree // the tree determines the answers
 		declared bool        // the service's configuration changed
 	}
-	groups := map[step][]ServiceRef{}
-	first := map[step][2]*Service{}
-	var order []step
-	compare := func(i int32, old, svc *Service) {
-		if old == svc {
-			return
-		}
 
+	groups := map[step]int{}
+	compare := func(i int32, old, svc *Service) {
 		k := step{was: old.tree}
 		if svc != nil {
 			k.is, k.declared = svc.tree, svc.spec.Rev != old.spec.Rev
@@ -96,10 +118,14 @@ func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 		if k.was == k.is {
 			return
 		}
-		if groups[k] == nil {
-			order, first[k] = append(order, k), [2]*Service{old, svc}
+
+		at, ok := groups[k]
+		if !ok {
+			at = len(list)
+			groups[k] = at
+			list = append(list, serviceChange{was: old, is: svc})
 		}
-		groups[k] = append(groups[k], ServiceRef{old.ID, i})
+		list[at].services = append(list[at].services, ServiceRef{old.ID, i})
 	}
 
 	if prev.index == s.index { // most services have the same index in both
@@ -113,20 +139,6 @@ func (s *Snapshot) DeparturesSince(prev *Snapshot) (list []Departure) {
 	} else {
 		for i, old := range prev.Services.All() {
 			compare(int32(i), old, s.serviceByID(old.ID))
-		}
-	}
-
-	for _, k := range order {
-		var now map[string]uint32
-		if svc := first[k][1]; svc != nil {
-			now = svc.servedTTLs()
-		}
-
-		for endpoint, ttl := range first[k][0].servedTTLs() {
-			left, stays := now[endpoint]
-			if !stays || left < ttl {
-				list = append(list, Departure{Services: groups[k], Endpoint: endpoint, TTL: ttl, Stays: stays})
-			}
 		}
 	}
 
@@ -146,17 +158,8 @@ func (svc *Service) hasAnyEndpoint(endpoints map[string]bool) bool {
 // EachServing calls yield for each service and each of the endpoints that it currently answers with, passing the largest
 // TTL.
 func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, service, endpoint string, ttl uint32)) {
-	var pools []int32
-	for id := range endpoints {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-		if at, ok := s.poolIndex(pool); ok {
-			pools = append(pools, at)
-		}
-	}
-
-	slices.Sort(pools)
 	byTree := map[*steer.Tree]map[string]uint32{} // by tree: the TTLs of the requested endpoints that it serves
-	for _, i := range s.dependentsOf(slices.Compact(pools)) {
+	for _, i := range s.usersOf(endpoints) {
 		svc := s.Services.At(i)
 		if len(svc.Sets) <= fewSets && !svc.hasAnyEndpoint(endpoints) {
 			continue
@@ -179,4 +182,18 @@ func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, s
 			yield(i, svc.ID, endpoint, ttl)
 		}
 	}
+}
+
+// usersOf returns the indexes of the services that use the pools of some endpoints.
+func (s *Snapshot) usersOf(endpoints map[string]bool) []int32 {
+	var pools []int32
+	for id := range endpoints {
+		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		if at, ok := s.poolIndex(pool); ok {
+			pools = append(pools, at)
+		}
+	}
+
+	slices.Sort(pools)
+	return s.dependentsOf(slices.Compact(pools))
 }

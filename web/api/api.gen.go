@@ -1773,7 +1773,7 @@ type Control struct {
 	// Examples: {"below":0.01,"result":"unknown","rows":[{"complete":false,"endpoint":"endpoint/web/a","state":"unknown"}],"text":"traffic not measured"}
 	Verdict *DrainVerdict `json:"verdict,omitempty,omitzero"`
 
-	// Window The TTL window: how long resolvers that respect TTLs may still return the endpoints that a control removed. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
+	// Window The TTL window: how long resolvers that respect TTLs may still return the addresses that a control removed. It includes all steered answers with them that have stopped, those of listed secondaries, and former records at the names of services. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
 	//
 	// Examples: {"closesAt":"2026-01-02T03:04:37Z","decidedAt":"2026-01-02T03:04:05Z","maxTTL":30,"nodes":[{"closesAt":"2026-01-02T03:04:36Z","id":"6f1c","maxTTL":30,"node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}],"publishedAt":"2026-01-02T03:04:06Z","state":"draining"}
 	Window Window `json:"window"`
@@ -1908,7 +1908,7 @@ type ControlCreated struct {
 	// Warnings Warnings about settings that are valid but probably unintended.
 	Warnings []string `json:"warnings"`
 
-	// Window The TTL window: how long resolvers that respect TTLs may still return the endpoints that a control removed. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
+	// Window The TTL window: how long resolvers that respect TTLs may still return the addresses that a control removed. It includes all steered answers with them that have stopped, those of listed secondaries, and former records at the names of services. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
 	//
 	// Examples: {"closesAt":"2026-01-02T03:04:37Z","decidedAt":"2026-01-02T03:04:05Z","maxTTL":30,"nodes":[{"closesAt":"2026-01-02T03:04:36Z","id":"6f1c","maxTTL":30,"node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}],"publishedAt":"2026-01-02T03:04:06Z","state":"draining"}
 	Window Window `json:"window"`
@@ -2355,7 +2355,7 @@ type Departure struct {
 	// Examples: verdict
 	Cause string `json:"cause"`
 
-	// ClosesAt When the endpoint expires from resolvers that respect TTLs.
+	// ClosesAt When the TTL window of the endpoint's addresses closes.
 	ClosesAt time.Time `json:"closesAt"`
 
 	// CommittedAt When the first node applied the change.
@@ -2391,7 +2391,7 @@ type Departure struct {
 	// Examples: www.example.com
 	Service string `json:"service"`
 
-	// Unconfirmed Nodes that are unreachable or have no record of this removal. The times do not cover them.
+	// Unconfirmed Nodes that are unreachable or have no record of this removal, and entries such as `the secondaries of example.com` for listed secondaries that may still serve the endpoint. The times do not cover them.
 	Unconfirmed []string `json:"unconfirmed,omitempty,omitzero"`
 }
 
@@ -2770,10 +2770,10 @@ type DrainStatus struct {
 	// Close A failure or control has kept the server out of this node's answers for the TTL window, and its clients have a working place to go. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.
 	Close *bool `json:"close,omitempty"`
 
-	// Drained The endpoint is drained, the TTL window has closed, and its clients have somewhere else to go.
+	// Drained The endpoint is drained, this node's part of the TTL window has closed, and its clients have somewhere else to go.
 	Drained bool `json:"drained"`
 
-	// State serving: not drained. draining: DNS may still send clients here. needed: drained, but a service has nothing else that works. drained: drained, and the TTL window has closed.
+	// State serving: not drained. draining: DNS may still send clients here. needed: drained, but a service has nothing else that works. drained: drained, and this node's part of the TTL window has closed.
 	//
 	// Examples: drained
 	State string `json:"state"`
@@ -3269,6 +3269,11 @@ type DrillStepRun struct {
 
 	// Until When the step will finish or time out, if known.
 	Until time.Time `json:"until,omitempty,omitzero"`
+
+	// WaitingFor What a running step waits for, in words. Lists of drills leave it out.
+	//
+	// Examples: cached answers to expire
+	WaitingFor string `json:"waitingFor,omitempty,omitzero"`
 }
 
 // DrillStepRunKind The action.
@@ -4851,7 +4856,7 @@ type LoggedRequests struct {
 	// Count The requests of the last 20 s, or of up to 5 minutes if there are few.
 	Count int64 `json:"count"`
 
-	// ErrorPercent The percentage that got a status of 500 or above.
+	// ErrorPercent The percentage that got no response, or a status of 500 or above.
 	ErrorPercent float64 `json:"errorPercent"`
 
 	// Failing The endpoint is found to fail most of its requests. Never set for a source.
@@ -5683,7 +5688,7 @@ type Observation struct {
 	// Examples: 192.0.2.10
 	Endpoint string `json:"endpoint,omitempty,omitzero"`
 
-	// Errors How many of `count` got a status of 500 or above from the endpoint. Send 0 if none did, and leave it out if that is not known.
+	// Errors How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known.
 	Errors *int `json:"errors,omitempty"`
 
 	// Heartbeat In place of client and count: the source has sent all of the endpoint's requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.
@@ -9856,7 +9861,7 @@ type Where struct {
 	Subdivision string `json:"subdivision,omitempty,omitzero"`
 }
 
-// Window The TTL window: how long resolvers that respect TTLs may still return the endpoints that a control removed. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
+// Window The TTL window: how long resolvers that respect TTLs may still return the addresses that a control removed. It includes all steered answers with them that have stopped, those of listed secondaries, and former records at the names of services. closesAt includes exactly one extra second, because resolvers count whole seconds. The window does not cover resolvers that enforce a minimum TTL or serve stale answers, or clients that never resolve again. Use GET /residual to find those.
 //
 // Examples: {"closesAt":"2026-01-02T03:04:37Z","decidedAt":"2026-01-02T03:04:05Z","maxTTL":30,"nodes":[{"closesAt":"2026-01-02T03:04:36Z","id":"6f1c","maxTTL":30,"node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}],"publishedAt":"2026-01-02T03:04:06Z","state":"draining"}
 type Window struct {

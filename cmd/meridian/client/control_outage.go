@@ -26,7 +26,11 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 // checkSafeToPowerOff returns an error if services still need the servers that a control covers, which no waiting changes.
 // That another service has their address is an error only if the user asked about their traffic.
 func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
-	const advice = "to take a server out of every pool, drain its address"
+	advice := "to take a server out of every pool, drain its address"
+	if strings.HasPrefix(v.Target, "address/") {
+		advice = "a drain of an address does not cover a flattened hostname, so drain that endpoint too"
+	}
+
 	cannotHelp := wait.below > 0 && v.Verdict != nil && trafficLeft(v, wait) // the drained servers are broken too
 	switch {
 	case len(v.Outages) > 0 && !cannotHelp:

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -61,8 +62,9 @@ func checkHasTarget(plan *api.DrillPlan, practice bool) error {
 
 // run follows a run until it ends, and prints its result. It returns an error if the run fails or is aborted, and
 // errFound if it had to meet its target and did not.
-func (f *drillFollower) run(ctx context.Context, out io.Writer, conn *apiClient, id string) error {
-	r, err := followTimeline(ctx, out, conn, id)
+func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *apiClient, id string) error {
+	ctx := cmd.Context()
+	r, err := followTimeline(ctx, out, cmd.ErrOrStderr(), conn, id)
 	if err != nil {
 		return err
 	}
@@ -127,9 +129,11 @@ func openConnectionsText(r *api.ReportResidual) string {
 		countText(r.Count, "request"), countText(r.Clients, "client network"), advice)
 }
 
-// followTimeline prints a run's timeline as it grows, and returns the run once it has ended.
-func followTimeline(ctx context.Context, out io.Writer, conn *apiClient, id string) (api.Drill, error) {
+// followTimeline prints a run's timeline as it grows, and to progress what its steps wait for. It returns the run once
+// it has ended.
+func followTimeline(ctx context.Context, out, progress io.Writer, conn *apiClient, id string) (api.Drill, error) {
 	shown, index := 0, ""
+	var waits []string
 	last := time.Time{}
 	for {
 		query := func(_ context.Context, req *http.Request) error {
@@ -158,6 +162,14 @@ func followTimeline(ctx context.Context, out io.Writer, conn *apiClient, id stri
 		if r.Over {
 			return r, nil
 		}
+
+		current := stepWaits(r)
+		for _, text := range current {
+			if !slices.Contains(waits, text) {
+				fmt.Fprintln(progress, text)
+			}
+		}
+		waits = current
 
 		index = res.header.Get("X-Index")
 		if _, err := strconv.ParseUint(index, 10, 64); err != nil {

@@ -51,7 +51,7 @@ func drillShowCommand(g *globalFlags) *cobra.Command {
 				if err != nil {
 					return err
 				}
-				return follow.run(cmd.Context(), cmd.OutOrStdout(), conn, args[0])
+				return follow.run(cmd, cmd.OutOrStdout(), conn, args[0])
 			}
 
 			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
@@ -94,6 +94,9 @@ func printDrill(out io.Writer, r api.Drill) {
 	if !r.Over {
 		fmt.Fprintf(out, "Times out at %s.\n", formatTimeMillis(r.ExpiresAt))
 	}
+	for _, text := range stepWaits(r) {
+		fmt.Fprintln(out, text)
+	}
 
 	fmt.Fprintln(out)
 	printDrillSteps(out, r)
@@ -106,6 +109,22 @@ func printDrill(out io.Writer, r api.Drill) {
 	for _, n := range r.Timeline {
 		printTimelineEntry(out, n.At, 16, string(n.Phase), n.Text)
 	}
+}
+
+// stepWaits returns a sentence for each running step, which says what it waits for and until when.
+func stepWaits(r api.Drill) (list []string) {
+	for _, st := range r.Steps {
+		if st.WaitingFor == "" {
+			continue
+		}
+
+		until := "until " + formatTime(st.Until)
+		if st.Until.IsZero() {
+			until = "at most until " + formatTime(r.ExpiresAt)
+		}
+		list = append(list, fmt.Sprintf("Step %s waits, %s, for %s.", st.Name, until, st.WaitingFor))
+	}
+	return list
 }
 
 func printDrillSteps(out io.Writer, r api.Drill) {

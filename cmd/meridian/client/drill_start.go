@@ -171,7 +171,7 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 				printUndo(out, "drill", "abort", created.Id)
 				return nil
 			}
-			return follow.run(cmd.Context(), out, conn, created.Id)
+			return follow.run(cmd, out, conn, created.Id)
 		},
 	}
 

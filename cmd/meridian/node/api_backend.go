@@ -175,9 +175,10 @@ func (n *Node) Departures(ctx context.Context) policy.Departures {
 	return n.windows.LatestDepartures(ctx)
 }
 
-// WindowClosed reports whether, and since when, all of this node's answers with some endpoints have expired.
-func (n *Node) WindowClosed(endpoints []string) (since time.Time, closed bool) {
-	return n.recorder.Tracker.ClosedSince(endpoints)
+// WindowClosed reports whether, and since when, all of this node's answers with some endpoints or addresses have
+// expired.
+func (n *Node) WindowClosed(names []string) (since time.Time, closed bool) {
+	return n.recorder.Tracker.ClosedSince(names)
 }
 
 // Observe records which clients were seen at endpoints, as reported by access logs.
@@ -286,17 +287,12 @@ func (n *Node) ServersNeeding(ctx context.Context, s *zonesign.Signing, tags []u
 
 // Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
-	w := n.windows.AcrossNodes(ctx, q)
-	return n.outgoing.ExtendWindow(n.State(), q, w)
+	return n.windows.Window(ctx, q)
 }
 
 // Windows is like Window for several changes, but does not wait for nodes to publish them.
 func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.Window {
-	windows := n.windows.QueryNodes(ctx, list, false)
-	for i, q := range list {
-		windows[i] = n.outgoing.ExtendWindow(n.State(), q, windows[i])
-	}
-	return windows
+	return n.windows.Windows(ctx, list, false)
 }
 
 // Certificates returns the certificates that endpoints presented to this node's probes.

@@ -36,7 +36,7 @@ func (j *simJudge) checkWindows(v *simVantage) {
 		}
 
 		q := s.WindowOf(c, j.drains[id])
-		w := v.windows.QueryNodes(j.ctx, []policy.WindowQuery{q}, false)[0]
+		w := v.windows.Windows(j.ctx, []policy.WindowQuery{q}, false)[0]
 		for _, name := range q.Endpoints {
 			// A closed window no longer counts the answers that earlier changes ended, so only the future matters.
 			if until := j.held[j.byID[name].index]; !w.ClosesAt.IsZero() && until.After(timing.Later(w.ClosesAt, time.Now())) {

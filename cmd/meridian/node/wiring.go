@@ -149,7 +149,7 @@ func (n *Node) connectZones() {
 	wall := func() time.Time { return n.wall() }
 	n.outgoing = transfers.NewOutgoing(transfers.OutgoingDeps{
 		Node: n.cfg.Node, State: n.State, Changed: n.Changed, AwaitPublished: n.publisher.Wait, Peers: n.peers,
-		DNS: n.dns, Unseal: n.dir.Unseal, TSIGKey: n.tsigKey, Guard: guard, Log: n.log,
+		DNS: n.dns, Unseal: n.dir.Unseal, TSIGKey: n.tsigKey, Guard: guard, OnSerial: n.recorder.Tracker.NoteSerial, Log: n.log,
 	}, n.port, n.registry)
 	n.incoming = &transfers.Incoming{
 		ID: n.id.Get, State: n.State, Peers: n.peers, Leaders: n.leaders, AddressOf: n.members.AddressOf, SetLocal: n.publisher.UpdateLocal, Wall: wall,

@@ -2,23 +2,17 @@ package suggest
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
-	"math"
 	"net/netip"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
-
-// maxTTL is the longest TTL that a service can have.
-const maxTTL = 24 * time.Hour
 
 // A move is an endpoint before and after an edit. One of the two may be nil.
 type move struct {
@@ -140,12 +134,12 @@ func (ed *editor) describeDeparture(affected []string) (others []string, keepFor
 		ed.warn("the server %s is still used by %s, so do not switch it off yet", hosts, brief(uses))
 	}
 
-	if len(affected) == 0 {
+	ttl := ed.cacheTime(affected, sortedKeys(gone))
+	if len(affected) == 0 && ttl == 0 {
 		ed.note("No service uses %s.", hosts)
 		return others, 0
 	}
 
-	ttl := ed.cacheTime(affected)
 	ed.note("Keep %s working for at least %d s after the change, until cached answers expire. Open connections may last longer.",
 		hosts, ttl/time.Second)
 	if slices.ContainsFunc(affected, ed.isTransferred) {
@@ -193,30 +187,23 @@ func (ed *editor) remainingUses(hosts map[string]bool) (services, rest []string)
 	return distinct(services), distinct(rest)
 }
 
-// cacheTime returns how long resolvers may keep the answers that some services have given. People lower a TTL just before
-// they move a server, so an earlier TTL counts in full until it has run out.
-func (ed *editor) cacheTime(services []string) (longest time.Duration) {
-	ttlOf := func(svc *policy.Service) time.Duration { return time.Duration(svc.TTLRange().Max) * time.Second }
-	wanted := map[string]bool{}
-	for _, id := range services {
-		wanted["service/"+id] = true
-		longest = max(longest, ttlOf(ed.service(id)))
+// cacheTime returns how long resolvers may keep the answers that some services have given, and any other answers with some
+// hosts. People lower a TTL just before they move a server, so an earlier TTL counts in full until it has run out.
+func (ed *editor) cacheTime(services, hosts []string) time.Duration {
+	q := policy.WindowQuery{Index: ed.State.Index, Hosts: hosts}
+	for _, m := range ed.moves() {
+		if m.was != nil {
+			q.Endpoints = append(q.Endpoints, policy.EndpointID(m.pool.Name, m.was.Name))
+		}
 	}
 
-	ed.State.Audit.Descend(auditlog.Key(math.MaxUint64), func(_ string, r auditlog.Record) bool {
-		entry, err := r.Decode()
-		if err != nil {
-			return true
-		}
+	var longest uint32
+	if ed.Window != nil {
+		longest = ed.Window(q).MaxTTL
+	}
 
-		age := time.Duration(ed.State.Clock - entry.Clock)
-		for _, edit := range entry.Edits {
-			var old policy.Service
-			if wanted[edit.Object] && json.Unmarshal(edit.Before, &old) == nil && ttlOf(&old) > age {
-				longest = max(longest, ttlOf(&old))
-			}
-		}
-		return age < maxTTL
-	})
-	return longest
+	for _, id := range services {
+		longest = max(longest, uint32(ed.service(id).TTLRange().Max))
+	}
+	return time.Duration(longest) * time.Second
 }

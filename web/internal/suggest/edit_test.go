@@ -6,9 +6,11 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/suggest"
@@ -34,13 +36,21 @@ type rig struct {
 	cluster func() suggest.Cluster
 }
 
+// formerTTL is the window of a node that has given out 192.0.2.2 with a TTL of 60.
+func formerTTL(q policy.WindowQuery) policy.Window {
+	if slices.Contains(q.Hosts, "192.0.2.2") {
+		return policy.Window{MaxTTL: 60}
+	}
+	return policy.Window{}
+}
+
 // newRig returns an API with the fleet, into which it merges a document.
 func newRig(t *testing.T, document string) *rig {
 	node := webtest.New()
 	r := &rig{t: t, handler: web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})}
 	r.cluster = func() suggest.Cluster {
 		snap, _ := node.Snapshot()
-		return suggest.Cluster{State: node.State(), Snapshot: snap, MaxChanges: 100}
+		return suggest.Cluster{State: node.State(), Snapshot: snap, MaxChanges: 100, Window: formerTTL}
 	}
 
 	r.must("PUT /zones/example.com", "text/dns", webtest.Zone)

@@ -31,6 +31,8 @@ type Cluster struct {
 	Snapshot *snapshot.Snapshot           // locates addresses
 	Members  func() []policy.MemberStatus // with their DNS addresses; called only for a new zone
 
+	Window func(policy.WindowQuery) policy.Window // may be nil
+
 	MaxChanges int // the most changes of the configuration that one batch may hold
 }
 

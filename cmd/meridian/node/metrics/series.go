@@ -47,7 +47,7 @@ var (
 	panicDesc         = newDesc("meridian_pool_panic", "1 while a pool is below its panicThreshold and serves endpoints that are down.", "pool")
 
 	endpointStateDesc  = newDesc("meridian_endpoint_state", "1 for the state of an endpoint, 0 for the other states.", "pool", "endpoint", "region", "state")
-	endpointWindowDesc = newDesc("meridian_endpoint_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers with an endpoint.", "pool", "endpoint", "region")
+	endpointWindowDesc = newDesc("meridian_endpoint_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers with the addresses of an endpoint.", "pool", "endpoint", "region")
 	certificateDesc    = newDesc("meridian_endpoint_certificate_expiry_timestamp_seconds", "When the certificate that an endpoint showed this node's probes expires.", "pool", "endpoint")
 	lifetimeDesc       = newDesc("meridian_endpoint_certificate_lifetime_seconds", "The whole period of validity of the certificate that an endpoint showed this node's probes.", "pool", "endpoint")
 )
@@ -103,8 +103,10 @@ func (s sink) sendTotals(found *summary, w Windows) {
 	s.gauge(omittedDesc, float64(found.allEndpoints.sum()-len(found.endpoints)), "endpoint")
 
 	longest := w.Untracked
-	for _, left := range w.Endpoints {
-		longest = max(longest, left)
+	for _, windows := range []map[string]time.Duration{w.Endpoints, w.Services} {
+		for _, left := range windows {
+			longest = max(longest, left)
+		}
 	}
 	s.gauge(windowDesc, longest.Seconds())
 }

@@ -296,7 +296,7 @@ func (l *trafficLab) startServer(name, meridian string) (flag string) {
 	pid := filepath.Join(l.dir, "pid")
 	l.manual = strings.NewReplacer(
 		"/etc/"+name, l.dir, "/var/log/nginx", l.dir, "ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name,
-		"\nmeridian ", "\n"+meridian+" ", "watch.sh endpoint", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" endpoint",
+		"\nmeridian ", "\n"+meridian+" ", "watch.sh 192.0.2.10", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" "+l.Regions[0].Host(),
 		"nginx -s reload", program+" -c "+config+" -s reload", "systemctl reload haproxy", "sh -c 'kill -USR2 $(cat "+pid+")'",
 	).Replace(harness.ReadRepoFile(l.T, "docs/drain.md"))
 

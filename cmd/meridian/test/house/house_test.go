@@ -189,7 +189,7 @@ var allowedImports = map[string][]string{
 	component + "dnsquery":   {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
 	component + "dnsreach":   {"policy", "cmd/meridian/internal/dnsaddr", "cmd/meridian/internal/dnsclient", component + "datadir", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
 	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
-	component + "drills":     {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
+	component + "drills":     {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/edition", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
 	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", "cmd/meridian/node/notify", component + "alarms", component + "find"},
 	component + "find":       {"policy"},
 	component + "freshness":  {"policy", component + "rpc"},
@@ -210,7 +210,7 @@ var allowedImports = map[string][]string{
 	component + "traffic":    {"policy/assess", "dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
 	component + "transfers":  {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
 	component + "vantage":    {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc", component + "timing", "cmd/meridian/internal/resolver"},
-	component + "window":     {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/snapshot", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
+	component + "window":     {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/edition", "policy/snapshot", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
 }
 
 // bannedImports lists direct imports that packages must not have, with the reasons.

@@ -43,7 +43,7 @@ func (env *ClusterEnv) Departures(ctx context.Context) policy.Departures {
 
 	for i := range d.Items {
 		dep := &d.Items[i]
-		shift(&dep.CommittedAt, &dep.PublishedAt, &dep.ClosesAt, &dep.LastAnswer)
+		shift(&dep.CommittedAt, &dep.PublishedAt, &dep.ClosesAt, &dep.LastAnswer, &dep.Secondaries.ClosesAt)
 		for k := range dep.Nodes {
 			n := &dep.Nodes[k]
 			shift(&n.PublishedAt, &n.ClosesAt, &n.LastAnswer)

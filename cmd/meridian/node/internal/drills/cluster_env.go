@@ -1,12 +1,15 @@
 package drills
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/capacity"
@@ -40,7 +43,7 @@ type ClusterEnv struct {
 
 // Windows reads the nodes' TTL windows and departures.
 type Windows interface {
-	AcrossNodes(ctx context.Context, q policy.WindowQuery) policy.Window
+	Window(ctx context.Context, q policy.WindowQuery) policy.Window
 	Departures(ctx context.Context) policy.Departures
 	LastPromotion() time.Time
 }
@@ -50,26 +53,19 @@ func (env *ClusterEnv) served() *snapshot.Snapshot { return env.Snapshot() }
 func (env *ClusterEnv) logs() assess.Logs { return env.Logs() }
 
 // windowEnd returns when no resolver holds an answer from before the change at index, and the nodes that cannot be
-// reached. It asks every node when it published the change, and which TTLs it served before.
+// reached. While that is not known, the error says what it waits for.
 func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy.Drill, index uint64, back bool) (until time.Time, lost []string, err error) {
-	plan := &r.Plan
 	if !back {
-		w := env.AcrossNodes(ctx, policy.WindowQuery{Index: index, Endpoints: drill.Endpoints(s, plan), By: drill.Controls(r)})
-		for i := range w.Nodes {
-			if at := w.Nodes[i].ClosesAt; at.After(until) {
-				until = at
-			}
+		w := env.Window(ctx, drill.WindowOf(s, r, index))
+		if awaited := w.Awaited(); awaited != "" {
+			return until, nil, errors.New("waiting for " + awaited)
 		}
 
-		switch {
-		case w.State == policy.WindowPublishing:
-			return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to reach the DNS answers of every node")
-		case len(w.StillServed) > 0:
-			return until, nil, fmt.Errorf("the endpoints %v are still served in DNS answers", w.StillServed)
-		case until.IsZero():
-			until = time.Now()
+		until = w.Secondaries.ClosesAt
+		for i := range w.Nodes {
+			until = timing.Later(until, w.Nodes[i].ClosesAt)
 		}
-		return env.onStateClock()(until), w.Unreachable(), nil
+		return env.onStateClock()(cmp.Or(until, time.Now())), w.Unreachable(), nil
 	}
 
 	nodes := env.Settle(ctx, index)
@@ -78,14 +74,14 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		case p.PublishedAt.After(until):
 			until = p.PublishedAt
 		case p.PublishedAt.IsZero() && p.Reachable:
-			return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to reach the DNS answers of node %s", p.Node)
+			return until, nil, fmt.Errorf("waiting for node %s to publish the change", p.Node)
 		case p.PublishedAt.IsZero():
 			lost = append(lost, p.Node)
 		}
 	}
 
 	if until.IsZero() {
-		return until, nil, fmt.Errorf("the failover drill is waiting for its latest change to take effect: no node's DNS answers reflect it yet")
+		return until, nil, errors.New("waiting for any node to publish the change")
 	}
 
 	if now := env.onStateClock()(time.Now()); until.After(now) { // a node's own clock is ahead
@@ -93,7 +89,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 	}
 
 	slices.Sort(lost)
-	return until.Add(time.Duration(drill.Window(s, plan))), lost, nil
+	return until.Add(time.Duration(drill.Window(s, &r.Plan))), lost, nil
 }
 
 // callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.

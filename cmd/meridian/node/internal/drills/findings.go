@@ -26,6 +26,8 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan
 		return list
 	}
 
+	list = append(list, checkSecondaries(s, out)...)
+
 	// add adds a check whose text lists names. Without any, it passes with the text fine, or is left out.
 	add := func(name, result, format string, names []string, fine string) {
 		if len(names) > 0 {

@@ -202,7 +202,7 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 	case policy.StepPreflight:
 		out.Checks = d.env.CheckCluster(ctx, s, &r.Plan)
 	case policy.StepWindow:
-		until, nodes, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, a.Step), !r.Active())
+		until, nodes, err := d.env.windowEnd(ctx, s, r, drill.LastChange(r, a.Step), !r.Active())
 		if err != nil {
 			d.Log.Debug("the end of a TTL window is not known yet", "drill", r.ID, "error", err)
 			return out, false
@@ -223,16 +223,6 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 	}
 
 	return out, true
-}
-
-// lastChangeIndex returns the log index of the last change to the answers made by the steps before step.
-func lastChangeIndex(r *policy.Drill, step int) (index uint64) {
-	for i := range r.Steps {
-		if st := &r.Steps[i]; st.Group < r.Steps[step].Group && st.State == policy.StepDone && st.Kind != policy.StepWindow && st.Kind != policy.StepUntilBelow {
-			index = max(index, st.Index)
-		}
-	}
-	return index
 }
 
 // startScheduled starts the scheduled drills that are due, once for each scheduled time.

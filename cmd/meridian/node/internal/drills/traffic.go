@@ -33,11 +33,14 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 	for {
 		s := d.State()
 		endpoints, since := drill.OutNow(s, r)
-		closes, lost, err := d.env.windowEnd(ctx, s, r, lastChangeIndex(r, step), false)
+		closes, lost, err := d.env.windowEnd(ctx, s, r, drill.LastChange(r, step), false)
 		var facts tail.Facts
-		if err != nil || time.Now().Before(closes) {
+		switch {
+		case err != nil:
+			facts.Obstacles = []string{"the TTL window is " + err.Error()}
+		case d.Clock() < closes.UnixNano():
 			facts.Obstacles = []string{"the TTL window has not closed on every node"}
-		} else {
+		default:
 			facts = d.destinationFacts(endpoints)
 		}
 		if len(lost) > 0 {
@@ -83,7 +86,7 @@ func twinsOf(s *policy.State, targets, endpoints []string) policy.Twins {
 	if slices.ContainsFunc(targets, func(id string) bool { return strings.HasPrefix(id, "service/") }) {
 		return policy.Twins{}
 	}
-	return s.TwinsOf(endpoints, s.EndpointsByName())
+	return s.TwinsOf(endpoints, s.EndpointsByHost())
 }
 
 // addTail adds to a report how the traffic at its endpoints left.

@@ -99,7 +99,8 @@ func (a *reporter) isMinority(witnesses []string, at int64) bool {
 // failoverReport returns the report of some waves, with the timings of the first, or nil if it is not due.
 func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Departures) (_ *policy.EvacuationReport, index uint64) {
 	first := waves[0]
-	first.addDepartures(a.story, d)
+	departures := first.departuresIn(a.story, d)
+	first.addDepartures(departures)
 
 	f := drill.Failover{Endpoints: map[string]bool{}, Absorbed: len(a.effects) == 0, Decided: first.From, Witnesses: first.seenBy}
 	for _, w := range waves {
@@ -146,6 +147,12 @@ func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Depa
 	f.Undecided = f.Elected != 0 && !confirmed && f.Committed == 0
 	f.Minority = f.Undecided && a.isMinority(slices.Sorted(maps.Keys(first.seenBy)), first.From)
 	a.addNodes(&f, first, d)
+
+	f.Unconfirmed = append(f.Unconfirmed, drill.LaggingSecondaries(departures)...)
+	for i := range departures {
+		f.Transferred = max(f.Transferred, nanos(departures[i].Secondaries.ClosesAt))
+	}
+
 	if v, due := f.Report(s, a.now); due {
 		return &v, index
 	}

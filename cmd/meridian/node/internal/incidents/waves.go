@@ -125,19 +125,26 @@ func (st *story) decidedBy(f *failure) int64 {
 	return max(f.Since+gatherGap, st.electedAfter(f.Since)+confirmationWait)
 }
 
-// addDepartures adds the removals of the nodes that have no periods of the wave, as release 0.5.0 does not.
-func (w *wave) addDepartures(st *story, d *policy.Departures) {
-	recorded, byTarget := maps.Clone(w.seenBy), map[string]*failure{}
+// departuresIn returns those of the departures that the wave's failures caused.
+func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Departure) {
+	byTarget := map[string]*failure{}
 	for _, f := range w.failures {
 		byTarget[f.target] = f
 	}
 
 	for _, dep := range d.Items {
 		f, at := byTarget[dep.Endpoint], cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt))
-		if f == nil || !isFailover(dep.Cause) || at < earliest(f.First, f.Since) || at > min(f.To, st.decidedBy(f)) {
-			continue
+		if f != nil && isFailover(dep.Cause) && at >= earliest(f.First, f.Since) && at <= min(f.To, st.decidedBy(f)) {
+			list = append(list, dep)
 		}
+	}
+	return list
+}
 
+// addDepartures adds the removals of the nodes that have no periods of the wave, as release 0.5.0 does not.
+func (w *wave) addDepartures(departures []policy.Departure) {
+	recorded := maps.Clone(w.seenBy)
+	for _, dep := range departures {
 		for _, n := range dep.Nodes {
 			if !recorded[n.Node] {
 				p := &period{Services: []string{dep.Service}, Targets: []string{dep.Endpoint}, LastAnswer: nanos(n.LastAnswer), node: n.Node}

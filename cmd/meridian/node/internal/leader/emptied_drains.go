@@ -2,9 +2,9 @@ package leader
 
 import (
 	"context"
-	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 )
@@ -13,7 +13,7 @@ import (
 const showClosedWindow = 5 * time.Second
 
 // EndEmptiedDrains ends the drains whose endpoints were deleted, once their TTL windows have closed. It does not wait
-// for a node that is out of reach, which will apply the deletion first.
+// for a node that is out of reach, or for a secondary that lags, because those will get the deletion first.
 func (d *Duties) EndEmptiedDrains(ctx context.Context) {
 	s := d.State()
 	var ids []string
@@ -28,10 +28,9 @@ func (d *Duties) EndEmptiedDrains(ctx context.Context) {
 		return
 	}
 
-	justClosed := func(n policy.NodeWindow) bool { return time.Since(n.ClosesAt) < showClosedWindow }
 	due := map[string]uint64{}
 	for i, w := range d.Windows(ctx, queries) {
-		if (w.State == policy.WindowDrained || w.ClosedWhereReachable) && !slices.ContainsFunc(w.Nodes, justClosed) {
+		if hasBeenShownClosed(w) {
 			due[ids[i]] = queries[i].Index
 		}
 	}
@@ -39,4 +38,18 @@ func (d *Duties) EndEmptiedDrains(ctx context.Context) {
 	if len(due) > 0 {
 		d.TryCommit(ctx, change.EndDrains{Drains: due})
 	}
+}
+
+// hasBeenShownClosed reports whether the known parts of a window have been closed for showClosedWindow.
+func hasBeenShownClosed(w policy.Window) bool {
+	closes := w.Secondaries.ClosesAt
+	for i := range w.Nodes {
+		n := &w.Nodes[i]
+		if len(n.StillServed) > 0 {
+			return false
+		}
+		closes = timing.Later(closes, n.ClosesAt)
+	}
+
+	return w.State != policy.WindowPublishing && !closes.IsZero() && time.Since(closes) >= showClosedWindow
 }

@@ -64,14 +64,19 @@ func TestRemoveAfterCountsOnlyLoneFailures(t *testing.T) {
 }
 
 func TestEmptiedDrainWaitsForItsWindow(t *testing.T) {
+	open, closed := policy.NodeWindow{ClosesAt: time.Now().Add(time.Hour)}, policy.NodeWindow{ClosesAt: time.Now().Add(-time.Hour)}
+	lagging := policy.SecondaryWindow{Behind: []string{"example.com"}}
+
 	for name, c := range map[string]struct {
 		window policy.Window
 		ended  bool
 	}{
-		"open":               {policy.Window{State: policy.WindowDraining}, false},
-		"open without ns3":   {policy.Window{State: policy.WindowIncomplete}, false},
-		"closed":             {policy.Window{State: policy.WindowDrained}, true},
-		"closed without ns3": {policy.Window{State: policy.WindowIncomplete, ClosedWhereReachable: true}, true},
+		"open":                {policy.Window{State: policy.WindowDraining, Nodes: []policy.NodeWindow{closed, open}}, false},
+		"open without ns3":    {policy.Window{State: policy.WindowIncomplete, Nodes: []policy.NodeWindow{open, {}}}, false},
+		"open at a secondary": {policy.Window{State: policy.WindowDraining, Nodes: []policy.NodeWindow{closed}, Secondaries: policy.SecondaryWindow{ClosesAt: open.ClosesAt}}, false},
+		"closed":              {policy.Window{State: policy.WindowDrained, Nodes: []policy.NodeWindow{closed}}, true},
+		"closed without ns3":  {policy.Window{State: policy.WindowIncomplete, Nodes: []policy.NodeWindow{closed, {}}}, true},
+		"a secondary lags":    {policy.Window{State: policy.WindowDraining, Nodes: []policy.NodeWindow{closed}, Secondaries: lagging}, true},
 	} {
 		s := nodetest.State(3)
 		s.Feature = feature.Latest

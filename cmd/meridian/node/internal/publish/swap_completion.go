@@ -16,6 +16,7 @@ import (
 // Swap describes the replacement of one snapshot by the next, once the old one is out of use.
 type Swap struct {
 	Old, Next   *snapshot.Snapshot // old is nil for the first snapshot
+	Source      *policy.State      // the replicated state that Next was compiled from; nil for a fallback
 	Applied     time.Time
 	UnusedAt    time.Time                                                      // when old went out of use; zero means now
 	LastAnswers func(service int32, yield func(endpoint string, at time.Time)) // yields when old last served each endpoint
@@ -88,7 +89,7 @@ func (p *Publisher) awaitRetired(ctx context.Context, d pendingSwap) bool {
 
 // completeSwap records a swap as published, now that no earlier view is in use, and starts computing its effects.
 func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
-	l := Swap{Next: d.next.Snapshot(), Applied: p.AppliedAt(d.at.Index), UnusedAt: time.Now()}
+	l := Swap{Next: d.next.Snapshot(), Source: d.source, Applied: p.AppliedAt(d.at.Index), UnusedAt: time.Now()}
 	if d.old != nil {
 		l.Old = d.old.Snapshot()
 		l.LastAnswers = func(service int32, yield func(string, time.Time)) { p.server.LastServed(d.old, service, yield) }
@@ -101,7 +102,7 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 	p.processors.Go(func() {
 		defer close(settled)
 		<-before // keep swaps in order
-		p.processSwap(ctx, l, d.source, found)
+		p.processSwap(ctx, l, found)
 	})
 
 	timeout := time.NewTimer(departureWait)
@@ -123,8 +124,8 @@ func (p *Publisher) completeSwap(ctx context.Context, d pendingSwap) {
 }
 
 // processSwap finishes evaluating the new snapshot, passes the swap to the callback, closes found, and emits the swap's
-// events. source is as in pendingSwap.
-func (p *Publisher) processSwap(ctx context.Context, l Swap, source *policy.State, found chan<- struct{}) {
+// events.
+func (p *Publisher) processSwap(ctx context.Context, l Swap, found chan<- struct{}) {
 	defer p.evaluating.begin("evaluating the services for index %d", l.Next.State.Index)()
 
 	if p.skipped != nil { // a broken snapshot cannot be compared with
@@ -146,8 +147,8 @@ func (p *Publisher) processSwap(ctx context.Context, l Swap, source *policy.Stat
 		return
 	}
 
-	if ctx.Err() == nil && source != nil {
-		p.markEvaluated(source)
+	if ctx.Err() == nil && l.Source != nil {
+		p.markEvaluated(l.Source)
 	}
 	if ctx.Err() == nil && p.swapCallback != nil {
 		p.swapCallback(l)

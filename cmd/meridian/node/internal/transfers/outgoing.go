@@ -33,7 +33,8 @@ type OutgoingDeps struct {
 	DNS            *dnsserver.Server
 	Unseal         func(name string, sealed []byte) ([]byte, error)
 	TSIGKey        func(dnszone.Name) *tsig.Key
-	Guard          probes.Guard // restricts the secondaries that may be contacted
+	OnSerial       func(zone dnszone.Name, serial uint32) // see [xfrout.Config]
+	Guard          probes.Guard                           // restricts the secondaries that may be contacted
 	Log            *slog.Logger
 }
 
@@ -55,7 +56,7 @@ func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Register
 
 	o.Server = xfrout.New(xfrout.Config{
 		Node: o.Node, State: o.servedState, Changed: o.Changed, Unseal: o.Unseal, Key: o.TSIGKey, Sources: sources,
-		Guard: o.Guard.Check, Log: o.Log, AwaitZone: o.awaitIndexed,
+		Guard: o.Guard.Check, Log: o.Log, AwaitZone: o.awaitIndexed, OnSerial: o.OnSerial,
 	})
 	registry.MustRegister(o.Server)
 

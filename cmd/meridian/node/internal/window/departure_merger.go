@@ -46,7 +46,7 @@ func (svc *Service) LocalDepartures() []departureReply {
 
 		d := departureReply{
 			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
-			Left: now.Sub(e.leftAt), TTL: e.ttl, ToGo: e.until.Add(time.Duration(policy.WindowSlack)).Sub(now),
+			Left: now.Sub(e.leftAt), TTL: e.window.ttl, ToGo: e.window.closesAt().Sub(now),
 		}
 		for _, t := range []struct {
 			at time.Time
@@ -110,6 +110,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 	}
 
 	out.Items = j.list()
+	svc.Recorder.Tracker.addSecondaries(out.Items)
 	return out
 }
 

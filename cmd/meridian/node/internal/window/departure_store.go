@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
@@ -28,7 +29,8 @@ import (
 //   - Endpoints that the journal's state serves count as served until they leave again.
 //   - Departures in the file count as recorded.
 //   - If the file is missing, damaged or older than the journal's state, departures may have been lost. Every endpoint
-//     that the journal's state does not serve then counts as served until now, with its service's largest TTL.
+//     that the journal's state does not serve then counts as served until now, with its service's largest TTL. So do the
+//     addresses and records that the audit log shows to have been replaced, and whatever secondaries were given.
 //
 // One case is missed: an endpoint that entered the answers less than minSaveInterval before the crash, by a change that
 // neither the file nor the journal has, and that left again before this node returned.
@@ -50,6 +52,7 @@ type fileContents struct {
 	Epoch     uint64        `json:"epoch"`
 	Index     uint64        `json:"index"` // of the published state
 	Departed  []fileEntry   `json:"departed"`
+	Hosts     []hostEntry   `json:"hosts"` // nil in the files of releases up to 0.6.0
 	DroppedTo time.Duration `json:"droppedToGo,omitempty"`
 	Dropped   uint32        `json:"droppedTTL,omitempty"`
 }
@@ -69,6 +72,22 @@ type fileEntry struct {
 	TTL      uint32        `json:"ttl"`
 	ToGo     time.Duration `json:"toGo"` // negative if the window has closed
 	Stays    bool          `json:"stays,omitempty"`
+
+	WindowTTL uint32        `json:"windowTTL,omitempty"` // if other answers with its addresses last longer
+	Longer    time.Duration `json:"longer,omitempty"`    // by how much
+}
+
+// hostEntry is one entry of the hostLog in the file.
+type hostEntry struct {
+	Host      string        `json:"host,omitempty"`
+	Endpoint  string        `json:"endpoint,omitempty"`
+	Record    dnszone.Name  `json:"record,omitempty"`
+	Zone      dnszone.Name  `json:"zone,omitempty"`
+	Secondary bool          `json:"secondary,omitempty"`
+	TTL       uint32        `json:"ttl"`
+	ToGo      time.Duration `json:"toGo,omitempty"`
+	Awaits    dnszone.Name  `json:"awaits,omitempty"` // the zone whose secondaries have yet to reach Serial
+	Serial    uint32        `json:"serial,omitempty"`
 }
 
 // Store saves a tracker's departures to disk, and restores them at startup.
@@ -79,18 +98,20 @@ type Store struct {
 	log     *slog.Logger
 	wake    chan struct{}
 	loaded  bool // the file existed and was intact
+	noHosts bool // it was written by a release that kept no addresses
 	reached policy.Position
 	saved   int // the tracker's change count at the last synced write
 	failed  bool
 
 	// Reused by each save, which would otherwise leave megabytes of garbage.
 	departed []fileEntry
+	hosts    []hostEntry
 	text     bytes.Buffer
 }
 
 // NewStore loads the file in dir into t. It sets a damaged file aside.
 func NewStore(t *tracker, dir string, clock bootClock, log *slog.Logger) *Store {
-	k := &Store{tracker: t, path: filepath.Join(dir, datadir.WindowFile), clock: clock, log: log, wake: make(chan struct{}, 1)}
+	k := &Store{tracker: t, path: filepath.Join(dir, datadir.WindowFile), clock: clock, log: log, wake: make(chan struct{}, 1), hosts: []hostEntry{}}
 	t.onChange = func() { timing.Wake(k.wake) }
 	if err := k.load(); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		_ = datadir.New(dir).SetAside(datadir.WindowFile, datadir.DamagedSuffix)
@@ -127,14 +148,28 @@ func (st *Store) load() error {
 	}
 
 	for _, e := range r.Departed {
+		own := expiry{e.TTL, now.Add(e.ToGo - since)}
 		t.list = append(t.list, Departure{
 			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, index: e.Index, decided: e.Decided,
-			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), ttl: e.TTL, until: now.Add(e.ToGo - since), stillServed: e.Stays,
-			returnedAt: ago(e.Returned),
+			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), stillServed: e.Stays,
+			returnedAt: ago(e.Returned), expiry: own, window: expiry{max(e.TTL, e.WindowTTL), own.until.Add(e.Longer)},
 		})
 	}
 
-	t.dropped = Departure{ttl: r.Dropped, until: now.Add(r.DroppedTo - since)}
+	for _, e := range r.Hosts {
+		o := origin{host: e.Host, endpoint: e.Endpoint, record: e.Record, zone: e.Zone, secondary: e.Secondary}
+		if e.Awaits != "" {
+			t.hosts.await(e.Awaits, o, withdrawal{e.Serial, e.TTL})
+		} else {
+			t.hosts.stop(o, expiry{e.TTL, now.Add(e.ToGo - since)})
+		}
+	}
+
+	if r.DroppedTo > 0 {
+		t.hosts.lose(expiry{r.Dropped, now.Add(r.DroppedTo - since)})
+	}
+
+	st.noHosts = r.Hosts == nil
 	st.loaded, st.reached = true, policy.Position{Epoch: r.Epoch, Index: r.Index}
 	return nil
 }
@@ -142,15 +177,28 @@ func (st *Store) load() error {
 // accountForRestart accounts for departures that the previous process may have failed to save. journalled is the
 // journal's state, and now is its snapshot, or nil if it did not compile.
 func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snapshot) {
-	st.tracker.mu.Lock()
-	defer st.tracker.mu.Unlock()
 	if journalled == nil {
 		return
 	}
-	if now != nil && st.loaded && !st.reached.Before(journalled.Position()) {
-		return
+
+	t := st.tracker
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	complete := now != nil && st.loaded && !st.reached.Before(journalled.Position())
+	if !complete {
+		t.assumeAllServed(journalled, now)
 	}
-	st.tracker.assumeAllServed(journalled, now)
+
+	switch {
+	case st.noHosts:
+		t.assumeHosts(journalled)
+		t.assumeEditedServed(journalled, 0)
+	case !complete:
+		t.assumeEditedServed(journalled, st.reached.Index)
+	default:
+		t.transferred = journalled
+	}
 }
 
 // Run saves the file whenever the tracker changes, and once more when ctx is done.
@@ -219,12 +267,42 @@ func (st *Store) contents() (r fileContents, entries int) {
 			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
 			Returned: age(e.returnedAt),
 		}
+		if e.window.until.After(e.until) {
+			r.Departed[i].WindowTTL, r.Departed[i].Longer = e.window.ttl, e.window.until.Sub(e.until)
+		}
 	}
 
-	if t.dropped.until.After(now) {
-		r.Dropped, r.DroppedTo = t.dropped.ttl, t.dropped.until.Sub(now)
+	st.hosts = t.hosts.appendEntries(st.hosts[:0], now)
+	r.Hosts = st.hosts
+
+	if lost := t.hosts.lost; lost.until.After(now) {
+		r.Dropped, r.DroppedTo = lost.ttl, lost.until.Sub(now)
 	}
-	return r, t.changes
+	return r, t.changes + t.hosts.changes
+}
+
+// appendEntries appends the entries that can still hold a window open.
+func (l *hostLog) appendEntries(list []hostEntry, now time.Time) []hostEntry {
+	entry := func(o origin, ttl uint32) hostEntry {
+		return hostEntry{Host: o.host, Endpoint: o.endpoint, Record: o.record, Zone: o.zone, Secondary: o.secondary, TTL: ttl}
+	}
+
+	for o, cached := range l.stopped {
+		if cached.isOpen(now) || o.zone != "" {
+			e := entry(o, cached.ttl)
+			e.ToGo = cached.until.Sub(now)
+			list = append(list, e)
+		}
+	}
+
+	for zone, waiting := range l.waiting {
+		for o, w := range waiting {
+			e := entry(o, w.ttl)
+			e.Awaits, e.Serial = zone, w.serial
+			list = append(list, e)
+		}
+	}
+	return list
 }
 
 // checksumLineLength is the length of the checksum line.

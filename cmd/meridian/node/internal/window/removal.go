@@ -25,6 +25,6 @@ type Removal struct {
 // include adds a departure to the total.
 func (r *Removal) include(e *Departure) {
 	r.LastAnswer = timing.Later(r.LastAnswer, e.lastAnswer)
-	r.Expires = timing.Later(r.Expires, e.until)
-	r.TTL = max(r.TTL, e.ttl)
+	r.Expires = timing.Later(r.Expires, e.window.until)
+	r.TTL = max(r.TTL, e.window.ttl)
 }

@@ -51,12 +51,17 @@ func (q *quota) admit(e *Departure) bool {
 
 // prune drops expired entries that are not among the latest, and enforces the size limit.
 func (t *tracker) prune(now time.Time) {
-	if len(t.list) <= keepDepartures || (len(t.list) <= maxDepartures && now.Sub(t.pruned) < pruneInterval) {
+	if len(t.list) <= maxDepartures && len(t.hosts.stopped) <= maxStopped && now.Sub(t.pruned) < pruneInterval {
 		return
 	}
-	t.pruned = now
 
-	cached := func(e *Departure) bool { return e.until.Add(time.Duration(policy.WindowSlack)).After(now) }
+	t.pruned = now
+	t.hosts.prune(now)
+	if len(t.list) <= keepDepartures {
+		return
+	}
+
+	cached := func(e *Departure) bool { return e.isOpen(now) }
 
 	var q quota
 	latest, excess := make([]bool, len(t.list)), -maxDepartures
@@ -77,9 +82,7 @@ func (t *tracker) prune(now time.Time) {
 			kept = append(kept, *e)
 		case cached(e):
 			excess--
-			if e.until.After(t.dropped.until) {
-				t.dropped = *e
-			}
+			t.hosts.lose(e.expiry)
 		}
 	}
 

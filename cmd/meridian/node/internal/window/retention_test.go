@@ -17,7 +17,7 @@ func TestFailoverIsRememberedAfterDrainAndReturn(t *testing.T) {
 		for i, cause := range causes {
 			w.advance(time.Minute)
 			for range services {
-				w.tracker.add(Departure{cause: cause, index: uint64(40 + i), until: w.now.Add(30 * time.Second)}, nil)
+				w.tracker.add(Departure{cause: cause, index: uint64(40 + i), expiry: expiryFrom(w.now, 30)}, nil)
 			}
 			w.tracker.prune(w.now)
 		}

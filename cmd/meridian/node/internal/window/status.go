@@ -1,6 +1,7 @@
 package window
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -70,14 +71,14 @@ type Publications interface {
 	PredatesProcess(index uint64) bool
 }
 
-// AcrossNodes returns the TTL window of a change across the nodes, waiting for them to publish it. It ignores
-// secondaries.
-func (svc *Service) AcrossNodes(ctx context.Context, q policy.WindowQuery) policy.Window {
-	return svc.QueryNodes(ctx, []policy.WindowQuery{q}, true)[0]
+// Window returns the TTL window of a change, waiting for the nodes to publish it.
+func (svc *Service) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
+	return svc.Windows(ctx, []policy.WindowQuery{q}, true)[0]
 }
 
-// QueryNodes asks every node about several windows, and merges the replies. If wait is set, nodes wait for publication.
-func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
+// Windows asks every node about several windows, and merges the replies with what this node knows of the listed
+// secondaries. If wait is set, nodes wait for publication.
+func (svc *Service) Windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
 	limit := rpc.ConfirmTimeout
 	if !wait {
 		limit = noWaitTimeout
@@ -96,7 +97,7 @@ func (svc *Service) QueryNodes(ctx context.Context, list []policy.WindowQuery, w
 		if !svc.mayServeAgain(q) {
 			nodes = known
 		}
-		windows[k] = policy.MergeNodeWindows(q, nodes, time.Now())
+		windows[k] = svc.Recorder.Tracker.withSecondaries(q, policy.MergeNodeWindows(q, nodes, time.Now()))
 	}
 
 	return windows
@@ -183,16 +184,11 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		return t
 	}
 
-	endpoints := make(map[string]bool, len(q.Endpoints))
-	for _, e := range q.Endpoints {
-		endpoints[e] = true
-	}
-	for _, e := range svc.Recorder.Tracker.removedBy(q.By) {
-		endpoints[e] = true
-	}
+	q.Endpoints = slices.Concat(q.Endpoints, svc.Recorder.Tracker.removedBy(q.By))
+	endpoints := setOf(q.Endpoints)
 
 	in, view := serviceFilter(q.Services), svc.DNS.View() // the current view may be newer than the tracker
-	h := svc.Recorder.Tracker.cachedUntilExcept(view.Snapshot(), endpoints, q.Services, q.Index)
+	h := svc.Recorder.Tracker.cachedUntilExcept(view.Snapshot(), q)
 	view.Snapshot().EachServing(endpoints, func(at int32, service, endpoint string, ttl uint32) {
 		if !in(service) {
 			return
@@ -228,11 +224,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 	t.Last = age(h.last)
 
 	if len(t.Served) == 0 {
-		closes := published // if nothing was ever served
-		if !h.until.IsZero() {
-			closes = h.until.Add(time.Duration(policy.WindowSlack))
-		}
-		d := closes.Sub(now)
+		d := cmp.Or(h.closesAt(), published).Sub(now) // the latter if nothing was ever served
 		t.ToGo = &d
 	}
 	return t
@@ -249,7 +241,7 @@ type replyCache struct {
 // merge stores the nodes' replies to q, and returns them with cached ones in place of those of unreachable nodes.
 func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []policy.NodeWindow {
 	sum := sha256.New() // the lists of names may be long
-	fmt.Fprint(sum, q.Index, "/", strings.Join(q.Services, ","), "/", strings.Join(q.Endpoints, ","), "/", strings.Join(q.By, ","))
+	fmt.Fprint(sum, q.Index, "/", strings.Join(q.Services, ","), "/", strings.Join(q.Endpoints, ","), "/", strings.Join(q.By, ","), "/", strings.Join(q.Hosts, ","))
 	key := string(sum.Sum(nil))
 
 	c.mu.Lock()

@@ -57,7 +57,7 @@ func (w *trackerFixture) publish(s *policy.State) []Departure {
 		w.t.Fatal(err)
 	}
 
-	l := publish.Swap{Old: w.snap, Next: next, LastAnswers: func(_ int32, yield func(string, time.Time)) {
+	l := publish.Swap{Old: w.snap, Next: next, Source: s, LastAnswers: func(_ int32, yield func(string, time.Time)) {
 		if !w.given.IsZero() {
 			yield(epA, w.given)
 		}
@@ -72,7 +72,7 @@ func (w *trackerFixture) advance(d time.Duration) { w.now = w.now.Add(d) }
 // timeLeft returns the time left in an endpoint's window, without the slack. It returns the maximum if the endpoint is
 // served.
 func (w *trackerFixture) timeLeft(endpoint string) time.Duration {
-	h := w.tracker.cachedUntil(map[string]bool{endpoint: true}, nil, 0)
+	h := w.tracker.cachedUntil(policy.WindowQuery{Endpoints: []string{endpoint}})
 	if h.served[endpoint] {
 		return math.MaxInt64
 	}
@@ -205,7 +205,7 @@ func TestEndpointServedAgainHasNoWindow(t *testing.T) {
 	all := s.Clone()
 	all.Controls.Set("c14", policy.Control{ID: "c14", Target: "pool/web", Action: policy.Drain, CreatedAt: 9})
 	w.publish(all)
-	if h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 14); !h.served[epA] {
+	if h := w.tracker.cachedUntil(policy.WindowQuery{Endpoints: []string{epA}, Index: 14}); !h.served[epA] {
 		t.Error("no warning that a drained endpoint is answered because nothing else is left")
 	}
 }
@@ -221,7 +221,7 @@ func TestTheTrackerIsBounded(t *testing.T) {
 		w.tracker.mu.Lock()
 		w.tracker.add(Departure{
 			service: "other.example.com", endpoint: fmt.Sprint("endpoint/other/", i), cause: policy.DepartureVerdict,
-			leftAt: w.now, until: w.now.Add(20 * time.Second),
+			leftAt: w.now, expiry: expiryFrom(w.now, 20),
 		}, nil)
 		w.tracker.mu.Unlock()
 		if i%keepDepartures == 0 {
@@ -238,7 +238,7 @@ func TestTheTrackerIsBounded(t *testing.T) {
 	if n > maxDepartures {
 		t.Errorf("%d departures are kept", n)
 	}
-	if h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 0); h.until.Before(long) {
+	if h := w.tracker.cachedUntil(policy.WindowQuery{Endpoints: []string{epA}}); h.until.Before(long) {
 		t.Error("a window that there was no room for closes too early")
 	}
 }
@@ -294,7 +294,7 @@ func TestPropertyWindows(t *testing.T) {
 			w.publish(s)
 			for _, name := range names {
 				e := "endpoint/web/" + name
-				h := w.tracker.cachedUntil(map[string]bool{e: true}, nil, 0)
+				h := w.tracker.cachedUntil(policy.WindowQuery{Endpoints: []string{e}})
 				if h.served[e] {
 					continue
 				}
@@ -312,7 +312,7 @@ func TestPropertyWindows(t *testing.T) {
 		// The window is not padded: it matches the cache of a resolver that asked at the last moment.
 		fetch()
 		w.publish(withDrain(s, "c-last", epA))
-		h := w.tracker.cachedUntil(map[string]bool{epA: true}, nil, 0)
+		h := w.tracker.cachedUntil(policy.WindowQuery{Endpoints: []string{epA}})
 		if hold, closes := held[epA], h.until.Add(time.Duration(policy.WindowSlack)); always && !h.served[epA] && hold.After(w.now) && closes.Sub(hold) > 250*time.Millisecond {
 			t.Fatalf("the window closes %v after the last resolver is through with it", closes.Sub(hold))
 		}

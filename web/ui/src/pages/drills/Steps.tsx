@@ -32,6 +32,7 @@ export function Steps({ steps, live, planned }: { steps: readonly StepRun[]; liv
               {s.controls?.length ? <Text size="xs" c="dimmed">{s.controls.length === 1 ? 'control' : 'controls'} <span className="mono">{s.controls.join(', ')}</span></Text> : null}
               {s.code ? <Text size="xs" c="dimmed">returned HTTP {s.code}</Text> : null}
               {s.unreachable?.length ? <Text size="xs" c="var(--m-down-text)">Unreachable and may still return old answers: {s.unreachable.join(', ')}</Text> : null}
+              {s.waitingFor && <Text size="xs" c="dimmed">waiting for {s.waitingFor}</Text>}
               {s.problem && <Text size="xs" c="var(--m-down-text)">{s.problem}</Text>}
             </p>
             <Text size="xs" c="dimmed" className="num">{planned ? (i > 0 && steps[i - 1]!.group === s.group ? 'in parallel' : '') : s.state === 'would' && a !== undefined ? `+${span(a - from)}` : a !== undefined && b !== undefined && s.state !== 'skipped' ? `${stepWord[s.state]}, ${b - a < 1 ? '< 1 ms' : b - a < 1000 ? `${b - a} ms` : span(b - a)}` : stepWord[s.state]}</Text>

@@ -1,0 +1,103 @@
+package window
+
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// cacheStatus is this node's part of a TTL window.
+type cacheStatus struct {
+	expiry
+	left    time.Time // the latest of the endpoints' first departures at or after the given index
+	applied time.Time
+	last    time.Time
+	served  map[string]bool // the endpoints that are served, or were until a moment ago
+}
+
+// cachedUntil returns this node's part of the window in q. It ignores q.By.
+func (t *tracker) cachedUntil(q policy.WindowQuery) cacheStatus { return t.cachedUntilExcept(nil, q) }
+
+// cachedUntilExcept is like cachedUntil, but ignores what the snapshot seen is serving, which the caller checks itself.
+func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, q policy.WindowQuery) (h cacheStatus) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	now, of, endpoints := t.now(), serviceFilter(q.Services), setOf(q.Endpoints)
+	h.served = map[string]bool{}
+	if t.settled != nil && t.settled != seen {
+		t.settled.EachServing(endpoints, func(_ int32, service, endpoint string, ttl uint32) {
+			if of(service) {
+				h.served[endpoint] = true
+				h.ttl = max(h.ttl, ttl)
+			}
+		})
+	}
+
+	first := map[[2]string]bool{}
+	for i := range t.entriesOf(endpoints) {
+		e := &t.list[i]
+		if !of(e.service) || (e.index < q.Index && !e.window.isOpen(now)) { // it belongs to an earlier change
+			continue
+		}
+
+		h.include(e.window)
+		h.last = timing.Later(h.last, e.lastAnswer)
+
+		if pair := [2]string{e.service, e.endpoint}; !e.stillServed && e.index >= q.Index && !first[pair] {
+			first[pair] = true
+			if e.leftAt.After(h.left) {
+				h.left, h.applied = e.leftAt, e.applied
+			}
+		}
+	}
+
+	if t.settled != nil && len(t.hosts.stopped) > 0 {
+		hosts := t.settled.State.HostsOf(q.Endpoints)
+		hosts[""] = q.Hosts
+		for _, w := range t.hosts.windows(t.settled, anyOf(hosts), now) {
+			h.include(w.own)
+		}
+	}
+
+	if len(q.Endpoints)+len(q.Hosts) > 0 && t.hosts.lost.isOpen(now) {
+		h.include(t.hosts.lost)
+	}
+	return h
+}
+
+// ClosedSince returns when the last of this node's answers with some endpoints or addresses expired, or the zero time if
+// it remembers none. closed is false while it serves one of the endpoints, or resolvers may cache such an answer.
+func (t *tracker) ClosedSince(names []string) (at time.Time, closed bool) {
+	t.mu.Lock()
+	started := t.settled != nil // until then, the previous process's answers are not accounted for
+	t.mu.Unlock()
+
+	var q policy.WindowQuery
+	for _, name := range names {
+		if isEndpoint(name) {
+			q.Endpoints = append(q.Endpoints, name)
+		} else {
+			q.Hosts = append(q.Hosts, name)
+		}
+	}
+
+	cached := t.cachedUntil(q)
+	return cached.closesAt(), started && len(cached.served) == 0 && !cached.isOpen(t.now())
+}
+
+// serviceFilter returns a function that reports whether a service is in services. An empty list matches all.
+func serviceFilter(services []string) func(service string) bool {
+	in := setOf(services)
+	return func(service string) bool { return len(in) == 0 || in[service] }
+}
+
+func setOf(names []string) map[string]bool {
+	set := make(map[string]bool, len(names))
+	for _, name := range names {
+		set[name] = true
+	}
+	return set
+}

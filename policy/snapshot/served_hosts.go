@@ -1,0 +1,136 @@
+package snapshot
+
+import (
+	"bytes"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// An EndpointHost is an address or hostname in the answers of an endpoint, as [dnszone.RRset.Hosts] writes it.
+type EndpointHost struct{ Endpoint, Host string }
+
+// HostsWithdrawnSince returns the hosts that a service of prev answered with, and in s does not, or only with a lower
+// TTL. The values are their largest TTLs in prev.
+func (s *Snapshot) HostsWithdrawnSince(prev *Snapshot) map[EndpointHost]uint32 {
+	withdrawn := map[EndpointHost]uint32{}
+	was, is := map[EndpointHost]uint32{}, map[EndpointHost]uint32{}
+	for _, c := range s.changedSince(prev) {
+		clear(was)
+		clear(is)
+
+		c.was.addServedHosts(was)
+		if c.is != nil {
+			c.is.addServedHosts(is)
+		}
+
+		for h, ttl := range was {
+			if left, stays := is[h]; !stays || left < ttl {
+				withdrawn[h] = max(withdrawn[h], ttl)
+			}
+		}
+	}
+	return withdrawn
+}
+
+// ServedHosts returns the hosts that some endpoints are answered with, and their largest TTLs. It may include other
+// endpoints of their services.
+func (s *Snapshot) ServedHosts(endpoints map[string]bool) map[EndpointHost]uint32 {
+	served, seen := map[EndpointHost]uint32{}, map[*steer.Tree]bool{}
+	for _, i := range s.usersOf(endpoints) {
+		if svc := s.Services.At(i); !seen[svc.tree] && svc.hasAnyEndpoint(endpoints) {
+			seen[svc.tree] = true
+			svc.addServedHosts(served)
+		}
+	}
+	return served
+}
+
+// AnswersWith reports whether the service gives some clients an address or a hostname.
+func (svc *Service) AnswersWith(host string) bool {
+	hosts := map[EndpointHost]uint32{}
+	svc.addServedHosts(hosts)
+
+	for h := range hosts {
+		if h.Host == host {
+			return true
+		}
+	}
+	return false
+}
+
+// OutsideRecords returns the RDATA of all that the outside of the service answers with. svc may be nil.
+func (svc *Service) OutsideRecords() map[string]bool {
+	if svc == nil {
+		return nil
+	}
+
+	given := map[string]bool{}
+	for _, offer := range svc.Offers() {
+		if offer.Inside {
+			break
+		}
+
+		for _, i := range offer.Sets {
+			given[string(svc.Sets[i].CNAME)] = true
+			for _, data := range svc.Sets[i].Data {
+				given[string(data)] = true
+			}
+		}
+	}
+	return given
+}
+
+// addServedHosts adds to hosts those that the service may answer with, and their largest TTLs.
+func (svc *Service) addServedHosts(hosts map[EndpointHost]uint32) {
+	var answers map[string]*steer.Answers // by endpoint
+	for set, ttl := range svc.servedSets {
+		add := func(endpoint, host string) {
+			h := EndpointHost{endpoint, host}
+			hosts[h] = max(hosts[h], ttl)
+		}
+
+		if set.CNAME != "" {
+			add(set.Endpoints[len(set.Endpoints)-1], set.CNAME.String())
+			continue
+		}
+
+		if len(set.Endpoints) > 1 && answers == nil {
+			answers = svc.answersByEndpoint()
+		}
+
+		for _, endpoint := range set.Endpoints {
+			own := dnszone.RRset{Type: set.Type, Data: set.Data}
+			if len(set.Endpoints) > 1 {
+				own.Data = recordsIn(set, answers[endpoint])
+			}
+			for host := range own.Hosts {
+				add(endpoint, host)
+			}
+		}
+	}
+}
+
+// answersByEndpoint returns the records of each of the service's endpoints.
+func (svc *Service) answersByEndpoint() map[string]*steer.Answers {
+	answers := map[string]*steer.Answers{}
+	for _, p := range svc.Pools() {
+		for i := range p.Members {
+			answers[p.Members[i].ID] = &p.Answers[i]
+		}
+	}
+	return answers
+}
+
+// recordsIn returns those of an endpoint's records that an answer set has.
+func recordsIn(set *AnswerSet, own *steer.Answers) (data [][]byte) {
+	for _, records := range own.Sets {
+		for _, d := range records.Data {
+			if records.Type == set.Type && slices.ContainsFunc(set.Data, func(other []byte) bool { return bytes.Equal(d, other) }) {
+				data = append(data, d)
+			}
+		}
+	}
+	return data
+}
