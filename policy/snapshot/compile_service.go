@@ -139,11 +139,8 @@ func (s *Snapshot) evaluatedSide(last *Service, pool func(name string) *steer.Po
 
 // fullTree rebuilds a service's tree with its branches. A compiled service keeps only the bare tree.
 func (s *Snapshot) fullTree(svc *Service) *steer.Tree {
-	pools := make(map[string]*steer.Pool, len(svc.tree.Pools))
-	for _, p := range svc.tree.Pools {
-		pools[p.Name] = p
-	}
-	tree := s.rebuildTree(svc, func(name string) *steer.Pool { return pools[name] })
+	pools, _ := svc.poolsAssuming(nil)
+	tree := s.rebuildTree(svc, pools)
 	tree.Kept = svc.tree.Kept
 	return tree
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -29,10 +30,10 @@ const minDiverted = 1e-4
 // clients, in no particular order. Clients that only move within their pool count if they have all left a region.
 func (s *Snapshot) Diversions(svc *Service, impaired func(*steer.Pool, *steer.Member) bool) []Diversion {
 	found := map[Site]*Diversion{}
+	restored := whatif.Restored(func(p *steer.Pool, i int) bool { return impaired(p, &p.Members[i]) })
 	for side := range svc.sides {
-		pools, restored := restoredPools(side.tree.Pools, impaired)
-		if restored || side.shedsClients() {
-			side.compareWith(s.rebuildTree(side, func(name string) *steer.Pool { return pools[name] }), found)
+		if pools, changed := side.poolsAssuming(restored); changed || side.shedsClients() {
+			side.compareWith(s.rebuildTree(side, pools), found)
 		}
 	}
 
@@ -41,40 +42,6 @@ func (s *Snapshot) Diversions(svc *Service, impaired func(*steer.Pool, *steer.Me
 		list = append(list, *d)
 	}
 	return list
-}
-
-// restoredPools returns the pools by name, with the impaired members up and free of controls. It reports whether there
-// were any.
-func restoredPools(list []*steer.Pool, impaired func(*steer.Pool, *steer.Member) bool) (pools map[string]*steer.Pool, restored bool) {
-	pools = make(map[string]*steer.Pool, len(list))
-	for _, p := range list {
-		whole := p
-		for i := range p.Members {
-			if !impaired(p, &p.Members[i]) {
-				continue
-			}
-
-			if whole == p {
-				whole = new(*p)
-				whole.Members = slices.Clone(p.Members)
-			}
-
-			m := &whole.Members[i]
-			m.Remarks = &steer.Remarks{Role: m.Role}
-			m.Status, m.Measured = policy.Up, policy.Up
-			m.Share, m.Ramp = 100, 100
-			m.Pending, m.Provisional = false, false
-			m.Fallback = steer.NoFallback
-		}
-
-		if whole != p {
-			whole.UpdatePanic()
-			restored = true
-		}
-		pools[p.Name] = whole
-	}
-
-	return pools, restored
 }
 
 // shedsClients reports whether part of any class of one side of a service is shed.

@@ -85,6 +85,14 @@ func (s *Snapshot) WithControl(c policy.Control) (*Snapshot, error) {
 	return Compile(s, s.State.WithControls([]policy.Control{c}), s.local)
 }
 
+// WithoutControl returns the snapshot that this node would serve without one of the cluster's controls.
+func (s *Snapshot) WithoutControl(id string) (*Snapshot, error) {
+	state := *s.State
+	state.Controls = state.Controls.Copy()
+	state.Controls.Delete(id)
+	return Compile(s, &state, s.local)
+}
+
 // Replicated compiles a state without the verdicts and controls that only this node has, so that every node gets the
 // same result. It shares what it can with s, which may be nil.
 func (s *Snapshot) Replicated(state *policy.State) (*Snapshot, error) {

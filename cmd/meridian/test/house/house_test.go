@@ -101,8 +101,9 @@ var allowedImports = map[string][]string{
 	"policy/geo/gen":            {"policy/geo"},
 	"policy/steer":              {"policy", "policy/geo"},
 	"policy/internal/grade":     {"policy", "policy/health", "policy/steer"},
+	"policy/internal/whatif":    {"policy", "policy/edition", "policy/health", "policy/steer"},
 	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/internal/grade", "policy/steer"},
-	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/steer"},
+	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer"},
 	"policy/drill":              {"policy/capacity", "policy", "policy/health", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/zonefile"},
@@ -113,9 +114,9 @@ var allowedImports = map[string][]string{
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/zonefile"}, // records are text in State and are converted to wire format here
+	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"policy/internal/auditscan": {"policy/auditlog"},
-	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/internal/auditscan", "policy/internal/grade", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
+	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/internal/auditscan", "policy/internal/grade", "policy/internal/whatif", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
 	"policy/shed":               {"policy", "policy/change", "policy/snapshot"},
 	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
 	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
