@@ -145,6 +145,9 @@ type Verdict struct {
 	// check any of its addresses. They are set only where addresses have checks, from feature.Addresses.
 	PassedIPv4 bool `json:"passedIPv4,omitempty"`
 	PassedIPv6 bool `json:"passedIPv6,omitempty"`
+	// DownWhileDrained is true if the check went down while its endpoint was drained, and has not been up since. From
+	// feature.IdleFailures.
+	DownWhileDrained bool `json:"downWhileDrained,omitempty"`
 }
 
 // VerdictChange is a verdict that differs from the stored one, with the previous status.

@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // RecordVerdicts records the health verdicts that the leader decided in one round.
@@ -13,6 +14,7 @@ type RecordVerdicts struct {
 
 func (b RecordVerdicts) apply(tx *txn) error {
 	live, seenPools := map[string]bool{}, map[string]bool{} // only for the affected pools
+	drained := map[string]bool{}
 	var pools []string
 	for _, e := range b.Edges {
 		if pool, _, _ := strings.Cut(e.Check, "/"); !seenPools[pool] {
@@ -21,6 +23,7 @@ func (b RecordVerdicts) apply(tx *txn) error {
 			if o, ok := tx.Pools.Get(pool); ok {
 				addChecks(live, &o.Spec)
 				tx.addAddressChecks(live, &o.Spec)
+				tx.addDrainedChecks(drained, &o.Spec)
 			}
 		}
 
@@ -36,6 +39,9 @@ func (b RecordVerdicts) apply(tx *txn) error {
 			e.Resumed = true // an operator may have resumed it since; only coming up clears that
 		}
 
+		fails := e.Status == policy.Down && current.Status != policy.Down
+		e.DownWhileDrained = e.Status != policy.Up && (current.DownWhileDrained || (fails && drained[e.Check]))
+
 		e.PassedIPv4, e.PassedIPv6 = current.PassedIPv4, current.PassedIPv6
 		tx.Verdicts.Set(e.Check, e.Verdict)
 		if e.Status == policy.Up {
@@ -45,4 +51,24 @@ func (b RecordVerdicts) apply(tx *txn) error {
 
 	tx.updatePrimaries(pools)
 	return nil
+}
+
+// addDrainedChecks adds the checks of a pool's drained endpoints to a set, if verdicts record drains.
+func (tx *txn) addDrainedChecks(checks map[string]bool, pool *policy.Pool) {
+	if tx.Feature < feature.IdleFailures || tx.Controls.Len() == 0 {
+		return
+	}
+
+	controls := tx.ActiveControls("")
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if controls.EffectOn(pool, e).Drained == "" {
+			continue
+		}
+
+		names, _ := pool.MonitorsOf(e).Names()
+		for _, name := range names {
+			checks[policy.CheckID(pool, e, name)] = true
+		}
+	}
 }

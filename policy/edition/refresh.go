@@ -101,7 +101,7 @@ func affectedByHealth(oldState, newState *policy.State) selection {
 		c.pools[pool] = true
 	}
 
-	c.all = len(c.pools) > 0 && !health.SameDomains(health.DownDomains(oldState, nil), health.DownDomains(newState, nil))
+	c.all = !health.SameDomains(health.DownDomains(oldState, nil), health.DownDomains(newState, nil))
 	return c
 }
 

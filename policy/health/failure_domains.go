@@ -5,10 +5,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -16,7 +14,8 @@ import (
 // the checks that only this node considers down (island mode). The result is nil if no domain has a rule.
 //
 // A domain counts as down when at least its downWhen share of endpoints is down, by their verdicts or because a smaller
-// domain is. Only endpoints with a weight and a monitor count. Below feature.ServerRates, flaky ones count as up.
+// domain is. Only endpoints with a weight and a monitor count. Below feature.ServerRates, flaky ones count as up. From
+// feature.IdleFailures, so do those that are unused, healthy standbys, or went down while they were drained.
 func DownDomains(s *policy.State, down map[string]bool) map[string]string {
 	return DownDomainsAssuming(s, down, nil)
 }
@@ -27,7 +26,8 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 		return nil
 	}
 
-	sites := maps.Clone(countSites(s))
+	counted := countSites(s)
+	sites := maps.Clone(counted.sites)
 	pools := map[string]bool{}
 	for check := range down {
 		pools[poolOf(check)] = true
@@ -35,9 +35,12 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 	for id := range assumed {
 		pools[poolOf(strings.TrimPrefix(id, "endpoint/"))] = true
 	}
+
+	stored := counter{state: s, uses: counted.uses}
+	supposed := counter{state: s, uses: counted.uses, down: down, assumed: assumed, controls: s.ActiveControls("")}
 	for pool := range pools {
-		sites.add(-1, s, pool, nil, nil)
-		sites.add(1, s, pool, down, assumed)
+		stored.add(sites, -1, pool)
+		supposed.add(sites, 1, pool)
 	}
 
 	found := map[string]string{}
@@ -58,97 +61,18 @@ func poolOf(check string) string {
 	return pool
 }
 
-// A site holds the endpoints that have the same failure domains.
-type site struct{ region, az string }
-
-// endpointCount counts the endpoints that have a weight and a monitor.
-type endpointCount struct{ all, down int }
-
-// siteCounts holds the count of each site that has such an endpoint.
-type siteCounts map[site]endpointCount
-
-// add adds n for each endpoint of a pool of s, if there is such a pool.
-func (sites siteCounts) add(n int, s *policy.State, pool string, down map[string]bool, assumed map[string]policy.Status) {
-	o := s.Pools.Ref(pool)
-	if o == nil {
-		return
-	}
-
-	for i := range o.Spec.Endpoints {
-		e := &o.Spec.Endpoints[i]
-		h := s.HealthOfChecks(&o.Spec, e, down) // a countedState has no more than that needs
-		if e.WeightOr1() == 0 || len(h.Checks) == 0 {
-			continue
-		}
-		if status, ok := assumed[policy.EndpointID(pool, e.Name)]; ok {
-			h.Status, h.Flaky = status, false
-		}
-
-		at := site{e.RegionOr(&o.Spec), e.AZ}
-		c := sites[at]
-		c.all += n
-		if h.Status == policy.Down && (!h.Flaky || s.Feature >= feature.ServerRates) {
-			c.down += n
-		}
-
-		sites[at] = c
-		if c.all == 0 {
-			delete(sites, at)
-		}
-	}
-}
-
-// countedState holds the pools and verdicts of a state, and their counts.
-type countedState struct {
-	state *policy.State
-	sites siteCounts
-}
-
-// lastCounted is the most recent result of countSites. It is only an optimization: the counts of any state can be derived
-// from those of any other.
-var lastCounted atomic.Pointer[countedState]
-
-// countSites returns the counts of a state, which the caller must not modify. It visits only the pools that differ from
-// the state that was counted last, so that a verdict costs the same however many endpoints there are.
-func countSites(s *policy.State) siteCounts {
-	last := lastCounted.Load()
-	if last == nil || last.state.Feature != s.Feature || len(s.Pools.Touched(last.state.Pools)) > s.Pools.Len()/2 { // count afresh
-		last = &countedState{policy.NewState(), siteCounts{}}
-	}
-
-	pools := s.Pools.Touched(last.state.Pools)
-	for _, check := range s.Verdicts.Touched(last.state.Verdicts) {
-		pools = append(pools, poolOf(check))
-	}
-	if len(pools) == 0 {
-		return last.sites
-	}
-
-	sites := maps.Clone(last.sites)
-	slices.Sort(pools)
-	for _, pool := range slices.Compact(pools) {
-		sites.add(-1, last.state, pool, nil, nil)
-		sites.add(1, s, pool, nil, nil)
-	}
-
-	counted := &policy.State{Pools: s.Pools.Copy(), Verdicts: s.Verdicts.Copy()} // copied, because s may still be modified
-	counted.Feature = s.Feature
-	lastCounted.Store(&countedState{counted, sites})
-	return sites
-}
-
 // markDownDomains adds the domains of one kind that count as down to found. All endpoints of the smaller domains in found
-// count as down.
+// count as down, unless they are idle.
 func (sites siteCounts) markDownDomains(s *policy.State, kind string, found map[string]string) {
 	counts := map[string]endpointCount{}
 	for at, c := range sites {
 		domains := s.Domains(&policy.Pool{Region: at.region}, &policy.Endpoint{AZ: at.az})
 		if slices.ContainsFunc(domains, func(id string) bool { return found[id] != "" }) {
-			c.down = c.all
+			c.down = c.all - c.idle
 		}
 		for _, id := range domains {
 			if strings.HasPrefix(id, kind) {
-				counts[id] = endpointCount{counts[id].all + c.all, counts[id].down + c.down}
+				counts[id] = endpointCount{all: counts[id].all + c.all, down: counts[id].down + c.down}
 			}
 		}
 	}
