@@ -16,7 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
-	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // Options holds the context of a safety check: who makes the change, when, and with which overrides.
@@ -98,6 +97,9 @@ func Evaluate(before, after *policy.State, by Options) Findings {
 		var texts []message.Text
 		if !loadsOnly && slices.ContainsFunc(actors, rule.AppliesToActor) {
 			texts = ck.limitBreaches(rule)
+			if len(texts) == 0 {
+				texts = ck.deadAnswerBreaches(rule)
+			}
 		}
 		if !by.Alone {
 			texts = slices.Concat(texts, ck.loadBreaches(rule), ck.timingBreaches(rule))
@@ -167,29 +169,15 @@ type checker struct {
 	deleted       map[dnszone.Name]string
 }
 
-// stateView is a state with cached results about it.
+// stateView is one of the two states of a change.
 type stateView struct {
 	*policy.State
-	undrained map[string]steer.EndpointCounts // by service ID
 	// needsVerdict keeps monitored endpoints from counting as healthy until they have a verdict.
 	needsVerdict bool
 }
 
 func newStateView(s *policy.State) stateView {
-	return stateView{State: s, undrained: map[string]steer.EndpointCounts{}}
-}
-
-// undrainedOf returns the endpoints of a service that no control drains.
-func (s stateView) undrainedOf(id string) (l steer.EndpointCounts, ok bool) {
-	if l, ok := s.undrained[id]; ok {
-		return l, true
-	}
-	o, ok := s.Services.Get(id)
-	if ok {
-		l = steer.CountUndrained(s.State, &o.Spec)
-		s.undrained[id] = l
-	}
-	return l, ok
+	return stateView{State: s}
 }
 
 // formerID returns the ID that a service had before the change: its own, or that of a deleted service that had one of

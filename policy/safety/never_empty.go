@@ -2,56 +2,83 @@ package safety
 
 import (
 	"slices"
-	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// emptiedServices describes the services that the change leaves with only drained endpoints for some kind of answer.
+// emptiedServices describes the services whose clients the change sends to drained endpoints, even if all are healthy.
 func (ck checker) emptiedServices() (list []message.Text) {
-	for id, o := range ck.affectedServices() {
-		former, ok := ck.formerID(&o.Spec)
-		if !ok {
-			continue
-		}
-
-		is, _ := ck.after.undrainedOf(id)
-		if !is.Drained() {
-			continue
-		}
-
-		was, _ := ck.before.undrainedOf(former)
-		remedy := sync.OnceValue(func() message.Text {
-			return ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, &o.Spec, nil) })
-		})
-		list = append(list, emptiedTree(id, &was, &is, remedy)...)
-		if was.Inside != nil && is.Inside != nil {
-			list = append(list, emptiedTree(id+" (inside)", was.Inside, is.Inside, remedy)...)
-		}
+	if ck.after.Feature < feature.SteeredRules {
+		return ck.legacyEmptiedServices()
 	}
 
-	return list
-}
-
-// emptiedTree describes how one side of a service, which messages call id, is left with only drained endpoints.
-func emptiedTree(id string, was, is *steer.EndpointCounts, remedy func() message.Text) (list []message.Text) {
-	for k := range policy.AnswerKinds {
-		if was.Endpoints[k] > 0 && is.Endpoints[k] == 0 && is.Out[k] > 0 {
-			list = append(list, message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, k, remedy()))
-		}
-	}
-
-	for _, f := range is.Fenced {
-		i := slices.IndexFunc(was.Fenced, func(old steer.FencedCounts) bool { return old.Path == f.Path })
-		for k := range policy.AnswerKinds {
-			if i >= 0 && was.Fenced[i].Endpoints[k] > 0 && f.Endpoints[k] == 0 && f.Out[k] > 0 && is.Endpoints[k] > 0 {
-				list = append(list, message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, k, f.Path, remedy()))
+	before := newRating(ck.before.State, whatif.ControlsOnly, rateDrains)
+	after := newRating(ck.after.State, whatif.ControlsOnly, rateDrains)
+	for _, o := range ck.affectedServices() {
+		groups := ck.worseOff(&o.Spec, before, after)
+		for _, g := range groups {
+			whole := g
+			whole.fence = ""
+			if g == whole || !slices.Contains(groups, whole) {
+				list = append(list, ck.describeEmptied(&o.Spec, g))
 			}
 		}
 	}
 	return list
+}
+
+// rateDrains rates an answer by whether it has drained endpoints for lack of others.
+func rateDrains(side whatif.Side, a *whatif.Answer) harm {
+	switch {
+	case len(a.Picks) == 0 && a.Tier == steer.Nothing && !a.IPv4Only, a.Fence != "" && !hasKind(a.Branch, a.Kind):
+		return unrated
+	case !a.Has(whatif.Drained):
+		return unharmed
+	}
+
+	// An undrained hostname has both families, even where the steering prefers a drained address to it.
+	side.Tree = new(*side.Tree)
+	side.Tree.PerFamily = true
+	if apart := side.Answer(a.Clients, a.Kind); !apart.Has(whatif.Drained) {
+		return unharmed
+	}
+	return allHarmed
+}
+
+// hasKind reports whether a branch or its last resort has endpoints for a kind of answer. n may be nil.
+func hasKind(n *steer.Node, k policy.AnswerKind) bool {
+	switch {
+	case n == nil:
+		return false
+	case n.Resort != nil && hasKind(n.Resort.Branch, k):
+		return true
+	case n.Pool != nil:
+		return slices.ContainsFunc(n.Pool.Members, func(m steer.Member) bool { return m.Has[k] })
+	}
+	return slices.ContainsFunc(n.Children, func(child *steer.Node) bool { return hasKind(child, k) })
+}
+
+// describeEmptied says that a group of a service's clients would get drained endpoints, and what to do instead.
+func (ck checker) describeEmptied(svc *policy.Service, g clientGroup) message.Text {
+	id := svc.ID()
+	if slices.ContainsFunc(ck.controls.put, func(c policy.Control) bool { return c.Target == "service/"+id }) {
+		return message.Sprintf("service %s would have no undrained %s endpoint left, because a control on a service covers all of its pools; "+
+			"drain a region, pool or endpoint instead, or send its clients to its last resort with: meridian force down service/%s", id, g.kind, id)
+	}
+
+	if g.inside {
+		id += " (inside)"
+	}
+
+	remedy := ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, svc, nil) })
+	if g.fence != "" {
+		return message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, g.kind, g.fence, remedy)
+	}
+	return message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, g.kind, remedy)
 }
 
 // affectedServices iterates in order over the services that may have lost undrained endpoints. One change usually

@@ -34,7 +34,7 @@ type index struct {
 type shape struct {
 	trees  []int32
 	sites  []siteEndpoints
-	fences bool // a fenced branch or an inside keeps its clients
+	fences bool // see confines
 }
 
 // siteEndpoints summarizes the endpoints that a pool has at one site.
@@ -117,7 +117,7 @@ func newIndex(s *policy.State) *index {
 
 // shapeOf returns a service's shape and a key that identifies it. It adds any new sites to the index.
 func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]string]int32) (sh shape, text []byte) {
-	sh.fences = svc.Inside != nil || s.HasFence(&svc.Steer)
+	sh.fences = confines(s, svc)
 	text = fmt.Append(text, sh.fences, svc.Inside != nil)
 
 	var labels map[string]string // the last that were quoted, which the next endpoint usually has too
@@ -152,6 +152,12 @@ func (x *index) shapeOf(s *policy.State, svc *policy.Service, sites map[[3]strin
 	}
 
 	return sh, text
+}
+
+// confines reports whether some clients of a service may be unable to get some of its endpoints: because of a fence, an
+// inside, or a template whose last resort hides the service's own.
+func confines(s *policy.State, svc *policy.Service) bool {
+	return svc.Inside != nil || s.HasFence(&svc.Steer) || (svc.Steer.Template != "" && svc.LastResort != nil)
 }
 
 // endpointsOf iterates over the endpoints of a service, each once.
@@ -214,7 +220,7 @@ func (x *index) possiblyEmpty(s *policy.State) []string {
 		for pool, e := range endpointsOf(s, svc) {
 			count(isOut(pool, e), kindsOf(s, e))
 		}
-		return out&^left != 0 || (out != 0 && (svc.Inside != nil || s.HasFence(&svc.Steer)))
+		return out&^left != 0 || (out != 0 && confines(s, svc))
 	})
 }
 
