@@ -103,7 +103,7 @@ func (v *survey) describe(f *finding) problem {
 			p.Next = "Repair it. If a database has a primary elsewhere, bring its servers here back as replicas. To see the probes"
 		}
 		if sample.Measured != policy.Down {
-			p.Cause = sample.Why
+			v.describeBystander(sample, &p)
 		}
 		f.addSelection(&p)
 		if f.Effect == assess.NoEffect && !v.usesAny(f.Pools) {
@@ -129,6 +129,18 @@ func (v *survey) describe(f *finding) problem {
 	return p
 }
 
+// describeBystander corrects the line of endpoints that count as down although the cluster's probes pass.
+func (v *survey) describeBystander(sample *steer.Member, p *problem) {
+	p.Cause = sample.Why
+	domain, _, _ := strings.Cut(sample.Why, " ")
+	if why := v.snap.DownDomain(domain); why != "" {
+		p.sample, p.Since = "", time.Time{}
+		p.Cause, p.Manual = why, "/docs/health#fail-over-a-whole-region-early"
+		p.Next = "These servers pass their probes. Repair the failed ones of " + domain + ", or raise its downWhen. To see them"
+		p.Command = "meridian get health --state down"
+	}
+}
+
 // addSelection corrects the line of endpoints that are down under a monitor that selects one server.
 func (f *finding) addSelection(p *problem) {
 	if f.Tie != "" {
@@ -143,15 +155,19 @@ func (f *finding) addSelection(p *problem) {
 	}
 }
 
-// compareSamples orders members by how well they stand for a finding: those with a failure rate first, and then by ID.
+// compareSamples orders members by how well they stand for a finding: those with a failure rate first, then those that fail
+// their probes, and then by ID.
 func compareSamples(a, b *steer.Member) int {
-	switch {
-	case a.Failures.Impaired == b.Failures.Impaired:
-		return strings.Compare(a.ID, b.ID)
-	case a.Failures.Impaired:
-		return -1
+	rank := func(m *steer.Member) int {
+		switch {
+		case m.Failures.Impaired:
+			return 0
+		case m.Measured == policy.Down:
+			return 1
+		}
+		return 2
 	}
-	return 1
+	return cmp.Or(cmp.Compare(rank(a), rank(b)), strings.Compare(a.ID, b.ID))
 }
 
 // describeUnreliable adds the rate and the next step to the line of an unreliable pool or endpoint.
