@@ -75,7 +75,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	for _, id := range result.Made {
 		if state := s.cfg.Node.State(); state.Controls.Has(id) {
 			outages, _ := s.outageWarnings(state, id)
-			result.Warnings = append(result.Warnings, outages...)
+			result.Warnings = slices.Concat(result.Warnings, outages, s.pageWarnings(state, id))
 		}
 	}
 

@@ -76,6 +76,15 @@ func (s *server) predictOutages(state *policy.State, id string) []string {
 	return warnings
 }
 
+// pageWarnings warns of the pools that are down, and page, because of the control id once it has taken full effect.
+func (s *server) pageWarnings(state *policy.State, id string) []string {
+	snap := s.servedWith(state, id, true)
+	if snap == nil || !state.Controls.Has(id) {
+		return nil
+	}
+	return status.PageWarnings(snap, state.Controls.Ref(id))
+}
+
 // unreliableWarnings warns of the pools to which the control id may move clients, if they fail probes or requests.
 func (s *server) unreliableWarnings(state *policy.State, id string) []string {
 	logs := s.loggedRequests()

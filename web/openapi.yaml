@@ -6429,7 +6429,8 @@ components:
         allowed: {type: boolean, description: Always true. A control that is not allowed returns an error.}
         warnings: {type: array, items: {type: string}, description: Warnings about the control.}
         capacity: {$ref: '#/components/schemas/Forecast', description: The loads once the control has its full effect.}
-        outages: {type: array, items: {type: string}, description: 'The warnings about services that would have no working, undrained endpoint.'}
+        outages: {type: array, items: {type: string}, description: 'The warnings about services that would have no working, undrained endpoint, or would send clients to dead ones in panic mode.'}
+        pages: {type: array, items: {type: string}, description: 'The warnings about pools that would count as down, because their undrained endpoints have failed.'}
       examples: [{"target": "region/us-east", "action": "drain", "allowed": true, "warnings": []}]
     SafetyReport:
       type: object
@@ -7548,6 +7549,7 @@ components:
         reachFellAt: {type: integer, format: int64, description: 'The state clock when `reach` last fell below 2.'}
         passedIPv4: {type: boolean, description: One of the endpoint's IPv4 addresses has passed this check. Only where each address is probed.}
         passedIPv6: {type: boolean, description: The same for IPv6.}
+        downWhileDrained: {type: boolean, description: 'It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.'}
         rivals: {type: array, description: Other endpoints in the pool that also pass the exclusive monitor., items: {type: string}}
       examples: [{"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}]
     FailureVerdict:
@@ -7781,7 +7783,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}

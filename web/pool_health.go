@@ -1,14 +1,17 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -58,13 +61,10 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 	})
 
 	snap, _ := s.cfg.Node.Snapshot() // nil while the node starts
+	states := poolStates(state, snap, pools)
 	for i := range list {
-		p, minAvailable := &list[i], 1
-		if o := state.Pools.Ref(p.Pool); o != nil {
-			minAvailable = o.Spec.MinAvailable.Of(len(o.Spec.Endpoints))
-		}
-
-		pool := pools[p.Pool].Pool(minAvailable)
+		p := &list[i]
+		pool := cmp.Or(states[p.Pool], assess.StateUnknown) // it may have just been deleted
 		lost := snap != nil && snap.DownDomain("region/"+p.Region) != ""
 		p.State = api.EndpointState(sites[i].Site(pool))
 		p.PoolState = api.EndpointState(pool)
@@ -73,4 +73,24 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 
 	c.Header("X-Index", strconv.FormatUint(s.cfg.Node.State().Index, 10))
 	s.writeJSON(c, http.StatusOK, api.PoolHealthList{Items: list})
+}
+
+// poolStates returns the states of some pools, by name. Without a snapshot, only the numbers of their endpoints count.
+func poolStates(state *policy.State, snap *snapshot.Snapshot, pools tallies) map[string]assess.State {
+	states := make(map[string]assess.State, len(pools))
+	if snap != nil {
+		a := assess.Of(snap, time.Now().UnixNano())
+		for _, p := range snap.Pools() {
+			if t := pools[p.Name]; t != nil {
+				states[p.Name] = a.PoolState(p, t)
+			}
+		}
+	}
+
+	for name, o := range state.Pools.Refs {
+		if t := pools[name]; t != nil && states[name] == "" {
+			states[name] = t.Pool(o.Spec.MinAvailable.Of(len(o.Spec.Endpoints)))
+		}
+	}
+	return states
 }

@@ -71,11 +71,11 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
-	outages := s.predictOutages(next, out.Made)
+	outages, pages := s.predictOutages(next, out.Made), s.pageWarnings(next, out.Made)
 	forecast := s.controlForecast(next, out.Made, s.demand(c.Request.Context(), false))
 	assess.MarkOverloaded(forecast)
-	out.Warnings = slices.Concat(outages, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
-	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})
+	out.Warnings = slices.Concat(outages, pages, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
+	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Pages: pages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})
 }
 
 // GetSafety responds with the status of each safety rule, and with the regions and providers that could be drained now.

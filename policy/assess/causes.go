@@ -96,11 +96,11 @@ func (t *Tracer) Trace(a *Assessment) ([]State, []*Cause) {
 // their first choice.
 func stateOf(o *Outage, u *Usage, diverted bool) State {
 	switch {
-	case o.Down():
+	case o.State() == StateDown:
 		return StateDown
-	case u.Errors:
+	case u.Errors, o.State() == StateDegraded:
 		return StateDegraded
-	case diverted, o != nil && o.Code.Kind().State == StateFallback:
+	case diverted, o.State() == StateFallback:
 		return StateFallback
 	case u.ServesUnknown():
 		return StateUnknown

@@ -18,7 +18,7 @@ func (a *Assessment) Counts() (querystats.EndpointCount, querystats.ServiceCount
 		switch id := o.Detail.Service; {
 		case o.Code == OnDrained:
 			drained = append(drained, querystats.FailingService{Service: id, Serves: o.Code.Kind().serves})
-		case o.Severity != policy.SeverityCritical:
+		case o.Severity != policy.SeverityCritical, o.State() == StateDegraded:
 		case o.Tier == steer.DrainedDown:
 			down = append(down, querystats.FailingService{Service: id, Serves: querystats.ServesDrainedDown})
 		default:

@@ -33,6 +33,10 @@ var examples = []example{
 		d.do("down us", "down eu")
 	}},
 	{NothingWorks, "service/" + www, func(d *deployment) { d.do("down us", "down eu") }},
+	{InPanic, "service/" + www, func(d *deployment) {
+		d.editPool("us", "panicThreshold: 60%, "+threeEndpoints)
+		d.setVerdicts(policy.Down, "us/b@m", "us/c@m")
+	}},
 	{OnLastResort, "service/" + www, func(d *deployment) {
 		d.editService("lastResort: {pool: sorry}")
 		d.do("down us", "down eu")

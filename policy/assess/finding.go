@@ -70,7 +70,9 @@ func Kinds() []Kind { return slices.Clone(kinds) }
 func (c Code) Kind() Kind { return kindsByCode[c] }
 
 // IsOutage reports whether the findings of a kind are each an [Outage].
-func (k Kind) IsOutage() bool { return k.State == StateDown || k.State == StateFallback }
+func (k Kind) IsOutage() bool {
+	return k.State == StateDown || k.State == StateFallback || k.Code == InPanic
+}
 
 // A Finding is something that is wrong for clients, or puts them at risk.
 type Finding struct {

@@ -19,6 +19,9 @@ func (a *Assessment) Group(failing []Place) map[string]string {
 	fails := make(map[string]bool, len(failing))
 	for _, p := range failing {
 		fails[p.Target] = true
+		for _, id := range p.Missed {
+			fails[id] = true
+		}
 	}
 
 	groups := make(map[string]string, len(failing))

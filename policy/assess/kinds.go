@@ -15,6 +15,7 @@ const (
 	NoPrimary    Code = "no-primary"    // database writers have no server
 	NoAnswer     Code = "no-answer"     // clients get no address
 	NothingWorks Code = "nothing-works" // clients get only endpoints that are down
+	InPanic      Code = "panic"         // some clients get endpoints that are down, because a pool is in panic mode
 	OnLastResort Code = "last-resort"   // clients get a last resort that is not known to be down
 	OnDrained    Code = "on-drained"    // clients get drained endpoints, because nothing else is undrained
 	GaveWay      Code = "gave-way"      // clients get drained endpoints, because their drain gives way
@@ -96,6 +97,15 @@ var kinds = []Kind{
 		Manual:  "/docs/troubleshooting#a-service-is-down",
 		Past:    "had nowhere to go, and got the addresses of endpoints that were down",
 		serves:  querystats.ServesLastResort,
+	},
+	{
+		Code: InPanic, Severity: policy.SeverityCritical, State: StateDegraded,
+		Singular: "sends clients to dead servers", Plural: "send clients to dead servers",
+		Cause:   "a pool has lost too many servers, so panicThreshold keeps them all in the answers",
+		Next:    "Bring them back, or drain the pool so that its clients fail over. To see which they are",
+		Command: explainCommand,
+		Manual:  "/docs/health#keep-a-failing-pool",
+		Past:    "also got the addresses of endpoints that were down, because of panicThreshold",
 	},
 	{
 		Code: OnLastResort, Severity: policy.SeverityCritical, State: StateFallback,

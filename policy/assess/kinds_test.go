@@ -69,9 +69,9 @@ func TestEveryKindIsComplete(t *testing.T) {
 		if k.IsOutage() {
 			need(k.findPlaces == nil, "to be found in outage.go, because its State makes it an outage")
 			need(k.Past != "", "Past, for incidents")
-			need(k.serves != "" || k.Severity != policy.SeverityCritical, "serves, for /stats")
+			need(k.serves != "" || k.Severity != policy.SeverityCritical || k.State == StateDegraded, "serves, for /stats")
 		}
-		if k.State == StateDegraded {
+		if k.State == StateDegraded && !k.IsOutage() {
 			need(k.Past != "" && k.afterDrain != "", "Past and afterDrain, for incidents and drains")
 		}
 		need(k.afterDrain == "" || strings.Count(k.afterDrain, "%s") == 1, "one %s in afterDrain")

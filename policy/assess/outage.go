@@ -28,9 +28,17 @@ type Outage struct {
 	Side     string       // "inside" or "outside" if only that side of the service is down
 }
 
-// Down reports whether nothing works for the clients. o may be nil.
+// Down reports whether nothing works for some clients. o may be nil.
 func (o *Outage) Down() bool {
 	return o != nil && o.Severity == policy.SeverityCritical && o.Code.Kind().State != StateFallback
+}
+
+// State returns the state that the outage puts its service in, or StateUp if it does not decide that. o may be nil.
+func (o *Outage) State() State {
+	if o == nil || (o.Code.Kind().State == StateDown && !o.Down()) {
+		return StateUp
+	}
+	return o.Code.Kind().State
 }
 
 // Outages returns the worst outage of each service that has one, sorted by service.
@@ -170,7 +178,7 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 		worst.Detail.Kind = at.Kind.String()
 	}
 
-	if worst.Down() && slices.ContainsFunc(offers, func(o snapshot.Offer) bool { return !down[o.Inside] }) {
+	if worst.State() == StateDown && slices.ContainsFunc(offers, func(o snapshot.Offer) bool { return !down[o.Inside] }) {
 		worst.Side = "outside"
 		if at.Inside {
 			worst.Side = "inside"
@@ -185,6 +193,8 @@ type answered struct {
 	hopeful   bool // some may work
 	gaveWay   bool
 	returning bool          // all have just been undrained
+	panicking string        // a pool whose dead endpoints are among them because it is in panic mode
+	unplanned bool          // some of those have not just been undrained
 	vacant    []*steer.Pool // those of their pools that have no primary
 }
 
@@ -209,6 +219,10 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 			got.hopeful = got.hopeful || grade.MayServe(m) || (m.Primary && !vacant)
 			got.returning = got.returning && a.returning(p, i)
 			got.gaveWay = got.gaveWay || (m.Drained != "" && m.GivesWay && offer.Tier == steer.BelowMin)
+			if a.deadInPanic(p, i) {
+				got.panicking = cmp.Or(got.panicking, p.Name)
+				got.unplanned = got.unplanned || !a.returning(p, i)
+			}
 			if vacant && !slices.Contains(got.vacant, p) {
 				got.vacant = append(got.vacant, p)
 			}
@@ -226,6 +240,8 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		o.Code = NoAnswer
 	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, !got.hopeful:
 		o.Code = NothingWorks
+	case got.panicking != "":
+		o.Code = InPanic
 	case offer.Tier == steer.LastResort:
 		o.Code = OnLastResort
 	case offer.Tier == steer.Drained:
@@ -253,6 +269,10 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	o.Severity = o.Code.Kind().Severity
 	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
 	a.addControls(o, svc.ID, choices, offer.Kind, got)
+	if o.Code == InPanic {
+		o.Detail.Panic, o.Detail.Fenced, o.Planned = got.panicking, false, !got.unplanned
+		a.narrowToPanic(o, svc)
+	}
 	return o
 }
 

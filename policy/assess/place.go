@@ -32,9 +32,14 @@ type Place struct {
 	Unmonitored bool
 	// Tie is set if a pool or endpoint is down because several servers pass an exclusive monitor, and says so.
 	Tie string
+	// Missed is set for a pool that has enough endpoints that pass their probes, but is down because a service sends it no
+	// clients. It holds the IDs of the failed, undrained endpoints that the pool would need.
+	Missed []string
+	// Domain says why some of those count as down with their failure domain, if any do.
+	Domain string
 
 	failedDrained int
-	tally         Tally // by the probes alone, so that no control raises or ends a notice
+	tally         Tally // by the probes alone, so that no control ends a notice
 }
 
 // add counts an endpoint.
@@ -64,7 +69,7 @@ func (a *Assessment) EachPlace(visit func(Place)) {
 	regions := map[string]*Place{}
 	for _, p := range a.snap.Pools() {
 		if len(p.Members) > 0 {
-			a.visitPool(p, regions, visit)
+			visit(a.visitPool(p, regions, visit))
 		}
 	}
 
@@ -76,8 +81,8 @@ func (a *Assessment) EachPlace(visit func(Place)) {
 	}
 }
 
-// visitPool visits a pool's endpoints and then the pool, and counts the endpoints in their regions.
-func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit func(Place)) {
+// visitPool visits a pool's endpoints, counts them in their regions, and returns the pool.
+func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit func(Place)) Place {
 	pool := Place{Target: "pool/" + p.Name, Pools: []string{p.Name}, Tie: a.tie(p)}
 	for i := range p.Members {
 		m, condition := &p.Members[i], a.Endpoint(p, i)
@@ -120,12 +125,15 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	pool.Incident = a.PoolIncident(p)
 	pool.Unmonitored = pool.tally.unmonitored > 0 && !pool.tally.enough(pool.tally.usable()-pool.tally.unmonitored, p.Min)
 	pool.Down = pool.tally.Pool(p.Min) == StateDown
-	if pool.Down {
+	switch failed := a.failedMembers(p); {
+	case pool.Down:
 		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
-	} else {
+	case a.deserted(p, failed):
+		a.markDeserted(&pool, p, failed)
+	default:
 		pool.Planned = !slices.ContainsFunc(p.Members, func(m steer.Member) bool { return m.Drained == "" })
 	}
-	visit(pool)
+	return pool
 }
 
 // deadAfter is how long an unreliable endpoint that passes no probes must be down before that is more than chance.

@@ -20,6 +20,7 @@ type Outage struct {
 	Fenced  bool   // it affects only the clients of a fenced branch
 	Inside  bool   // it affects only inside sources
 	Resort  bool   // the clients get a working last resort
+	Panic   string // a pool that has working endpoints, but is in panic mode, so that some clients get dead ones
 
 	// Pool is set if the service is for database writers and its pool has had no primary since Since.
 	Pool  string
@@ -37,6 +38,10 @@ func (o *Outage) Due(now int64) bool { return o.Pool == "" || now-o.Since >= int
 func (o *Outage) Summary() string {
 	if o.Pool != "" {
 		return fmt.Sprintf("service %s takes no writes: pool %s has had no primary since %s", o.Service, o.Pool, clockText(o.Since))
+	}
+
+	if o.Panic != "" {
+		return fmt.Sprintf("service %s sends some clients to dead endpoints, because pool %s is in panic mode", o.Service, o.Panic)
 	}
 
 	text := "service " + o.Service + " has no working "

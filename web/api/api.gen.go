@@ -1998,8 +1998,11 @@ type ControlRehearsal struct {
 	// Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
 	Capacity *Forecast `json:"capacity,omitempty"`
 
-	// Outages The warnings about services that would have no working, undrained endpoint.
+	// Outages The warnings about services that would have no working, undrained endpoint, or would send clients to dead ones in panic mode.
 	Outages []string `json:"outages,omitempty,omitzero"`
+
+	// Pages The warnings about pools that would count as down, because their undrained endpoints have failed.
+	Pages []string `json:"pages,omitempty,omitzero"`
 
 	// Target The target.
 	//
@@ -8566,7 +8569,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -9638,6 +9641,9 @@ type Verdict struct {
 	// Examples: web-us-east/a@web
 	Check string `json:"check"`
 
+	// DownWhileDrained It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.
+	DownWhileDrained bool `json:"downWhileDrained,omitempty,omitzero"`
+
 	// Failures The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
 	//
 	// Examples: {"began":1767323045000000000,"pool":true,"ramp":0,"rate":48,"since":1767323045000000000,"state":"unreliable","wait":"1m0s"}
@@ -9719,6 +9725,9 @@ type VerdictEdge struct {
 
 	// Circuit The verdict in circuit breaker terms: closed is up, half-open is up with reduced weight, open is down. Absent while unknown.
 	Circuit Circuit `json:"circuit,omitempty,omitzero"`
+
+	// DownWhileDrained It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.
+	DownWhileDrained bool `json:"downWhileDrained,omitempty,omitzero"`
 
 	// Failures The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
 	//

@@ -2,6 +2,7 @@ package client
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -10,17 +11,18 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// confirmOutages asks for confirmation on a terminal before a control leaves a service with no working endpoint.
-// Scripts get the warning with the result instead.
+// confirmOutages asks for confirmation on a terminal before a control leaves clients with no working endpoint, or causes a
+// page. Scripts get the warning with the result instead.
 func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest) error {
 	if !isTerminal(cmd.InOrStdin()) {
 		return nil
 	}
 	preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
-	if err != nil || len(preview.Outages) == 0 {
+	warnings := slices.Concat(preview.Outages, preview.Pages)
+	if err != nil || len(warnings) == 0 {
 		return nil //nolint:nilerr // the request itself reports the error
 	}
-	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(preview.Outages, "\n  ")))
+	return Confirm(cmd, false, fmt.Sprintf("warning: after this %s:\n  %s", body.Action, strings.Join(warnings, "\n  ")))
 }
 
 // checkSafeToPowerOff returns an error if services still need the servers that a control covers, which no waiting changes.
@@ -34,7 +36,7 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	cannotHelp := wait.below > 0 && v.Verdict != nil && trafficLeft(v, wait) // the drained servers are broken too
 	switch {
 	case len(v.Outages) > 0 && !cannotHelp:
-		return fmt.Errorf("do not power off %s: some services have no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
+		return fmt.Errorf("do not power off %s: some clients get no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
 	case v.Verdict == nil && wait.requireSafe:
 		return fmt.Errorf("cannot tell whether %s is safe to power off, because the node gives no verdict; upgrade it", v.Target)
 	case v.Verdict == nil:

@@ -51,6 +51,29 @@ func UnreliableWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []
 	return warnings
 }
 
+// PageWarnings returns a warning for each pool that is down, and so pages, only with a control in snap. Pools beyond maxNames
+// are only counted.
+func PageWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
+	list := assess.DesertedBy(snap, c.ID)
+	for _, p := range list[:min(len(list), maxNames)] {
+		warnings = append(warnings, fmt.Sprintf("with this %s, pool %s counts as down, which pages: it gets no clients, because %s failed; "+
+			"to avoid that, first repair or drain what has failed", c.Action, p.Pools[0], hasOrHave(p.Missed)))
+	}
+
+	if more := len(list) - maxNames; more > 0 {
+		warnings = append(warnings, "the same holds for "+count(more, "more pool"))
+	}
+	return warnings
+}
+
+// hasOrHave returns some names with the verb that follows them.
+func hasOrHave(names []string) string {
+	if len(names) == 1 {
+		return names[0] + " has"
+	}
+	return joinNames(names) + " have"
+}
+
 // RequestWarnings warns if a control in snap moves clients to endpoints that fail most of their requests.
 func RequestWarnings(snap *snapshot.Snapshot, c *policy.Control, logs assess.Logs) []string {
 	var pools []string

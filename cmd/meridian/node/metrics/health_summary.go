@@ -118,7 +118,7 @@ func (s *summary) addPools(a *assess.Assessment, snap *snapshot.Snapshot, c *Con
 	for _, pool := range snap.Pools() {
 		pool = withoutForces(pool, simulated)
 		counts, tally := s.addEndpoints(a, pool, endpoints <= most || listed[pool.Name])
-		state := labelOf(tally.Pool(pool.Min))
+		state := labelOf(a.PoolState(pool, &tally))
 		if state == stateUnknown { // pools have no such label
 			state = stateUp
 		}
@@ -184,7 +184,7 @@ func serviceState(service assess.Service, simulated []string) healthState {
 	switch o := service.Outage; {
 	case o != nil && o.Code == assess.OnLastResort && o.Planned && slices.ContainsFunc(o.Detail.Controls, isSimulated):
 		return stateDegraded
-	case o != nil && o.Severity == policy.SeverityCritical:
+	case o != nil && o.Severity == policy.SeverityCritical && o.State() != assess.StateDegraded:
 		return stateDown
 	case o != nil && o.Code == assess.OnDrained:
 		return stateDrained

@@ -32,6 +32,8 @@ type condition struct {
 	event             string // the event type for downText; default "pool"
 	clients           string // the end of that message: where they went
 	due               int64  // the state's clock at which time alone changes it, or 0
+	deserted          bool   // of a pool that is down only because it has lost its clients
+	weakened          bool   // some of its endpoints are down
 	booting           bool   // of a new endpoint that has not been up yet
 
 	// These are for pages.
@@ -172,6 +174,9 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 		}
 
 		n := c.notice(next, key)
+		if !c.down && before.deserted && c.weakened {
+			n.Text = strings.Replace(key, "/", " ", 1) + " no longer loses clients to the failure, but some of its endpoints are still down"
+		}
 		if !c.down && lostMonitor(next, key, oldConds, nextConds) {
 			n.Text = unmonitoredText(key)
 		}

@@ -82,8 +82,13 @@ func (ev *evaluation) servicesOf(pools []string) (list []string) {
 // addPlace adds the condition of an endpoint, pool or region.
 func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 	kind, _, _ := strings.Cut(p.Target, "/")
+	if len(p.Missed) > 0 && !slices.ContainsFunc(p.Missed, func(id string) bool { return !ev.conds[id].booting }) {
+		p.Down = false
+	}
+
 	c := condition{down: p.Down, flaps: p.Flaps, since: p.Since, regions: p.Regions, services: ev.servicesOf(p.Pools)}
 	c.unmonitored, c.planned = p.Unmonitored, p.Planned
+	c.deserted, c.weakened = len(p.Missed) > 0, p.Failed > 0
 	c.severity = notification.Critical
 	if kind == "endpoint" || p.Planned || len(c.services) == 0 {
 		c.severity = notification.Warning
@@ -101,7 +106,7 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 		c.passes = p.Verdict.Waits == policy.WaitsForPenalty
 		ev.addProbes(p, c.passes)
 	default:
-		c.text = cmp.Or(c.tie, ev.snap.DownDomain(p.Target), describeFailed(p))
+		c.text = cmp.Or(c.tie, ev.snap.DownDomain(p.Target), p.Domain, describeFailed(p))
 		c.passes = p.Failed > 0 && ev.probes[p.Target].passing == p.Failed
 		c.probeError = ev.probes[p.Target].sample
 		switch {

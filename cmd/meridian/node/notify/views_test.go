@@ -307,7 +307,7 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 //   - A forced endpoint counts as the operator says, because the probes may be what is broken.
 //   - The metrics call a service degraded as soon as a spare fails, and have no state for unknown or unmonitored.
 //     They call a pool of unknown health up.
-//   - Notifications about endpoints, pools and regions follow the probes alone, so that no control raises or ends one.
+//   - Notifications about endpoints, pools and regions follow the probes, so that no control alone raises one.
 //   - MeridianRegionDown cannot tell pending endpoints from unmonitored ones, so it fires for a region that is only degraded.
 func TestViewsAgree(t *testing.T) {
 	seen := map[string]int{}
@@ -377,7 +377,7 @@ func (s *situation) compareViews() string {
 	require(report.Ok == (state == "up" || state == "unmonitored"), "the exit code of status follows the state")
 	require(outage == metric("down"), "the metrics agree on an outage")
 	require(outage == (stats.Services.Down == 1), "/stats agrees on an outage")
-	require(outage || !pagedOutage, "only an outage pages as one")
+	require(outage || !pagedOutage || some(func(v *server) bool { return v.dead }), "only an outage or a panic pages as one")
 	require(!outage || pagedOutage || s.forced || (s.drained && (got == nil || !hopeless)), "an unplanned outage pages")
 	require(len(check.Critical) > 0 || !(pagedOutage || overloaded), "cluster check fails for an unplanned outage or overload")
 	require(state != "unknown" || (pending && strings.Contains(series, `meridian_findings{code="unknown"`)), "the metrics agree on what is unknown")
