@@ -16,7 +16,8 @@ import (
 // nil, if none of its inputs changed.
 func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *policy.Object[policy.Service]) (*Service, error) {
 	pool := s.poolsOf(old, id, &o.Spec)
-	if old != nil && !s.hasAutomationRule(&o.Spec) && old.spec == o && s.canReuseClassifiers(prev) && (prev.rtt == s.rtt || !old.usesLatency) &&
+	if old != nil && old.spec == o && !s.hasAutomationRule(&o.Spec) && !prev.hasAutomationRule(&o.Spec) &&
+		s.canReuseClassifiers(prev) && (prev.rtt == s.rtt || !old.usesLatency) &&
 		prev.State.Templates.Sum() == s.State.Templates.Sum() && (!old.hasCapacity() || s.sameDemand(prev, old)) && old.usesPools(pool) {
 		for side := range old.sides {
 			s.addClassifier(side.classifier)
