@@ -121,16 +121,21 @@ func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params
 	s.writeJSON(c, http.StatusOK, report)
 }
 
-// controlForecast predicts the loads once the control with the given ID in next has its full effect. It returns nil if
-// the states cannot be compiled.
-func (s *server) controlForecast(next *policy.State, id string, demand *capacity.Demand) *capacity.Forecast {
+// compareControl compares next without the control of the given ID, and with its full effect.
+func (s *server) compareControl(next *policy.State, id string, demand *capacity.Demand) (*snapshot.Comparison, error) {
 	control, _ := next.Controls.Get(id)
 	control.Phase, control.Ramp = policy.InForce, nil
 	before := *next
 	before.Controls = next.Controls.Copy()
 	before.Controls.Delete(id)
 
-	comparison, err := s.compare(&before, next.WithControls([]policy.Control{control}), demand)
+	return s.compare(&before, next.WithControls([]policy.Control{control}), demand)
+}
+
+// controlForecast predicts the loads once the control with the given ID in next has its full effect. It returns nil if
+// the states cannot be compiled.
+func (s *server) controlForecast(next *policy.State, id string, demand *capacity.Demand) *capacity.Forecast {
+	comparison, err := s.compareControl(next, id, demand)
 	if err != nil {
 		return nil
 	}

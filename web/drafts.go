@@ -204,9 +204,11 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 
 	resp.Changes = append(p.diff.edits, signingEdits(state, next)...)
 	resp.More = p.diff.more
-	resp.Records = p.diff.records
+	resp.Records = p.Records
 	resp.Ttls = p.TTLs
 	resp.Rechecked = p.Rechecked
+	resp.DependsOn = p.DependsOn
+	resp.Others = p.Others
 	resp.Effects = append(resp.Effects, p.Effects...)
 	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.reduced, p.dangling, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
 	resp.Health = compareHealth(p.before, p.after)

@@ -123,10 +123,10 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 		return p, err
 	}
 
-	p.diff = diffStates(state, next, p.before, p.after)
+	p.diff = diffStates(state, next)
 	p.capacity = s.changeForecast(p.Settled, next)
 	p.lost, p.dangling = change.LossWarnings(state, next)
-	p.reduced = impact.ReducedNames(state, next)
+	p.reduced = append(p.after.LossWarnings(p.before), impact.ReducedNames(state, next)...)
 	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next),
 		suggest.CertificateWarnings(state, next), suggest.LeftoverWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
@@ -152,7 +152,8 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 		ConfigResult: api.ConfigResult{
 			DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),
 			Warnings: append([]string{}, slices.Concat(out.Warnings, standing, p.warnings)...), WarningCodes: warningCodes(out),
-			More: p.diff.more, Records: p.diff.records, Ttls: p.TTLs, Rechecked: p.Rechecked, Deletes: &p.diff.deletes,
+			More: p.diff.more, Deletes: &p.diff.deletes,
+			Records: p.Records, Ttls: p.TTLs, Rechecked: p.Rechecked, DependsOn: p.DependsOn, Others: p.Others,
 		},
 		Changes: p.diff.edits, Effects: append([]snapshot.Effect{}, p.Effects...), Capacity: p.capacity,
 	}, nil

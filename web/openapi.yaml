@@ -4124,10 +4124,12 @@ components:
         more: {type: integer, description: 'Dry run only: the number of differences not listed in `changes`.'}
         deletes: {$ref: '#/components/schemas/Deletions'}
         capacity: {$ref: '#/components/schemas/Forecast', description: 'Dry run only: the loads after the change. Absent if no capacity is configured, or no region or pool gains clients.'}
-        effects: {type: array, description: 'Dry run only: the effect on answers for up to 100 services, largest first.', items: {$ref: '#/components/schemas/Effect'}}
+        effects: {type: array, description: 'Dry run only: the effect on answers for the 100 services that matter most, largest first.', items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: 'Dry run only: the number of static records that would change. These affect all clients.'}
         ttls: {type: integer, description: 'Dry run only: the number of services whose clients would get the same records with another TTL.'}
-        rechecked: {type: integer, description: 'Dry run only: the number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.'}
+        rechecked: {type: integer, description: 'Dry run only: the number of services whose answers depend on results that are not known yet, as when endpoints would be checked in a new way. `effects` assumes that their health stays the same.'}
+        dependsOn: {type: array, items: {type: string}, description: 'Dry run only: what the answers of the `rechecked` services depend on: new or changed health `checks`, `lookups` of new hostnames, or `loads` that may be shed differently.'}
+        others: {type: array, items: {type: string}, description: 'Dry run only: descriptions of what else would change: the names that wildcards answer, and the transfers and signing of zones. No answers change only if this, `effects`, `records`, `ttls` and `rechecked` are all empty.'}
       examples: [{"dryRun": true, "revision": 17, "index": 42, "warnings": [], "changes": [{"op": "change", "object": "pool/web-eu", "field": "endpoints[a].weight", "old": "1", "new": "2"}]}]
     Deletions:
       type: object
@@ -4150,7 +4152,10 @@ components:
         type: {type: string, description: The record type compared., examples: [A]}
         alsoTypes: {type: array, items: {type: string}, description: Further record types with the same effect.}
         atFirst: {$ref: '#/components/schemas/FirstEffect'}
-        moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients that get a different answer.}
+        moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get a different answer.}
+        unanswered: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get no records any more. It is part of `moved`.}
+        rank: {type: integer, description: 'The order of importance within a list, from 1: first by `unanswered`, then by the clients that get other records, and then by those that had none.'}
+        routes: {type: array, description: 'Up to 30 sums of the moves of all countries, largest first.', items: {$ref: '#/components/schemas/EffectRoute'}}
         source: {type: string, description: 'The source of the clients'' weights: `requests`, `queries` or `population`.', examples: [requests]}
         moves: {type: array, description: 'Up to 30 moves, largest first.', items: {$ref: '#/components/schemas/Move'}}
         more: {type: integer, description: The number of moves not listed.}
@@ -4161,10 +4166,21 @@ components:
       x-go-type-skip-optional-pointer: false
       required: [moved, moves]
       properties:
-        moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients that get a different answer.}
+        moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get a different answer.}
+        unanswered: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get no records any more. It is part of `moved`.}
         moves: {type: array, description: 'Up to 30 moves, largest first.', items: {$ref: '#/components/schemas/Move'}}
         more: {type: integer, description: The number of moves not listed.}
       examples: [{"moved": 0, "moves": []}]
+    EffectRoute:
+      type: object
+      description: The clients of a service, in all countries, that move from one destination to another.
+      required: [from, to, share]
+      properties:
+        from: {type: string, description: As in a move., examples: [eu-central]}
+        to: {type: string, description: As in a move., examples: [us-east]}
+        share: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients.}
+        countries: {type: array, items: {type: string}, description: Up to 3 countries that have most of these clients. Absent if all countries move alike.}
+      examples: [{"from": "eu-central", "to": "us-east", "share": 0.25, "countries": ["DE", "FR", "GB"]}]
     Move:
       type: object
       description: Clients in one country that move to a different destination.
@@ -4173,7 +4189,7 @@ components:
         country: {type: string, description: 'ISO 3166-1 alpha-2; empty where it is not known.', examples: [DE]}
         from: {type: string, description: 'The old region, or the old endpoint if the region stays the same, with its records if the endpoint does too. Ordinary records stand for themselves. "nothing" means no answer.', examples: [eu-central]}
         to: {type: string, examples: [us-east], description: 'The new destination, in the same format as `from`.'}
-        share: {type: number, format: double, minimum: 0, maximum: 1, description: The share of all clients.}
+        share: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients.}
         ofCountry: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the country's clients.}
       examples: [{"country": "DE", "from": "eu-central", "to": "us-east", "share": 0.25, "ofCountry": 1}]
     Edit:
@@ -5777,7 +5793,9 @@ components:
         effects: {type: array, description: The effect on clients' answers., items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: The number of static records that would change. These affect all clients.}
         ttls: {type: integer, description: The number of services whose clients would get the same records with another TTL.}
-        rechecked: {type: integer, description: 'The number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.'}
+        rechecked: {type: integer, description: 'The number of services whose answers depend on results that are not known yet, as when endpoints would be checked in a new way. `effects` assumes that their health stays the same.'}
+        dependsOn: {type: array, items: {type: string}, description: 'What the answers of the `rechecked` services depend on: new or changed health `checks`, `lookups` of new hostnames, or `loads` that may be shed differently.'}
+        others: {type: array, items: {type: string}, description: 'Descriptions of what else would change: the names that wildcards answer, and the transfers and signing of zones. No answers change only if this, `effects`, `records`, `ttls` and `rechecked` are all empty.'}
         health: {type: array, description: 'Endpoint health for up to 100 affected services, now and with the draft.', items: {$ref: '#/components/schemas/DraftHealth'}}
         conditions: {type: array, description: 'The status of the canary''s abort conditions, if there is a canary.', items: {$ref: '#/components/schemas/ConditionState'}}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
@@ -6429,6 +6447,8 @@ components:
         allowed: {type: boolean, description: Always true. A control that is not allowed returns an error.}
         warnings: {type: array, items: {type: string}, description: Warnings about the control.}
         capacity: {$ref: '#/components/schemas/Forecast', description: The loads once the control has its full effect.}
+        effects: {type: array, description: 'The full effect on answers for the 100 services that matter most, largest first.', items: {$ref: '#/components/schemas/Effect'}}
+        moreServices: {type: integer, description: The number of further services whose answers would change.}
         outages: {type: array, items: {type: string}, description: 'The warnings about services that would have no working, undrained endpoint, or would send clients to dead ones in panic mode.'}
         pages: {type: array, items: {type: string}, description: 'The warnings about pools that would count as down, because their undrained endpoints have failed.'}
       examples: [{"target": "region/us-east", "action": "drain", "allowed": true, "warnings": []}]

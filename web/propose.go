@@ -21,11 +21,15 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // idempotencyKeyKey is the gin context key of a write's Idempotency-Key.
 const idempotencyKeyKey = "request"
+
+// servedBeforeKey is the gin context key of the snapshot that was served before a write.
+const servedBeforeKey = "servedBefore"
 
 var idempotencyKeyPattern = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 
@@ -124,6 +128,10 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 		}
 	}
 
+	if snap, err := s.cfg.Node.Snapshot(); err == nil {
+		c.Set(servedBeforeKey, snap)
+	}
+
 	// A client that disconnects does not cancel its write. The node gives up when the write stops making progress.
 	out, err := s.cfg.Node.Propose(context.WithoutCancel(c.Request.Context()), ch)
 	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(maxDownloadTime)) // fails only for a test's ResponseRecorder
@@ -147,7 +155,18 @@ func (s *server) proposeOrAbort(c *gin.Context, ch change.Change) (policy.Outcom
 
 // awaitPublication waits until the reachable nodes serve a committed change, and returns the write's response.
 func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteResult {
-	return s.newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
+	r := s.newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
+	if snap, err := s.cfg.Node.Snapshot(); err == nil && servedBefore(c) != nil {
+		r.Warnings = append(r.Warnings, snap.LossWarnings(servedBefore(c))...)
+	}
+	return r
+}
+
+// servedBefore returns the snapshot that this node served before the request's write, or nil.
+func servedBefore(c *gin.Context) *snapshot.Snapshot {
+	value, _ := c.Get(servedBeforeKey)
+	snap, _ := value.(*snapshot.Snapshot)
+	return snap
 }
 
 // newWriteResult builds a write's response from its outcome and each node's progress, and sets the ETag and X-Index

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 )
@@ -54,15 +55,21 @@ func checkOverride(c *gin.Context, rules []string) error {
 type controlPreview struct {
 	api.ControlRehearsal
 	Capacity *capacity.Forecast `json:"capacity,omitempty"`
+	Effects  []snapshot.Effect  `json:"effects"`
 }
 
-// previewControl responds with the outages, loads and warnings that a control would cause, without creating it.
+// previewControl responds with the moves, outages, loads and warnings that a control would cause, without creating it.
 func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequest) {
 	err := change.CheckProposal(s.cfg.Node.State(), ch.Body)
 	var next *policy.State
 	var out policy.Outcome
 	if err == nil {
 		next, out, err = s.dryRun(ch)
+	}
+
+	var comparison *snapshot.Comparison
+	if err == nil {
+		comparison, err = s.compareControl(next, out.Made, s.demand(c.Request.Context(), false))
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -72,10 +79,18 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	outages, pages := s.predictOutages(next, out.Made), s.pageWarnings(next, out.Made)
-	forecast := s.controlForecast(next, out.Made, s.demand(c.Request.Context(), false))
+	forecast := comparison.Forecast(s.cfg.Now().UnixNano())
 	assess.MarkOverloaded(forecast)
 	out.Warnings = slices.Concat(outages, pages, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
-	s.writeJSON(c, http.StatusOK, controlPreview{Capacity: forecast, ControlRehearsal: api.ControlRehearsal{Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Pages: pages, Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...)}})
+
+	effects, more := comparison.Effects()
+	s.writeJSON(c, http.StatusOK, controlPreview{
+		Capacity: forecast, Effects: append([]snapshot.Effect{}, effects...),
+		ControlRehearsal: api.ControlRehearsal{
+			Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Pages: pages, MoreServices: more,
+			Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...),
+		},
+	})
 }
 
 // GetSafety responds with the status of each safety rule, and with the regions and providers that could be drained now.

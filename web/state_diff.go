@@ -1,8 +1,6 @@
 package web
 
 import (
-	"bytes"
-	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,7 +10,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -25,13 +22,11 @@ const maxEdits = 1000
 type stateDiff struct {
 	edits   []api.Edit // at most maxEdits
 	more    int        // differences that edits leaves out
-	records int        // static records that change
 	deletes api.Deletions
 }
 
 // diffStates compares two states. If it cannot list every difference, it lists the deletions first.
-// Records that a service answers for in one of the snapshots are not counted, because its effects cover them.
-func diffStates(from, to *policy.State, compiled ...*snapshot.Snapshot) stateDiff {
+func diffStates(from, to *policy.State) stateDiff {
 	var d stateDiff
 	var all, objectsGone, setsGone, others []api.Edit // each at most maxEdits long
 	total := 0
@@ -80,11 +75,6 @@ func diffStates(from, to *policy.State, compiled ...*snapshot.Snapshot) stateDif
 		}
 
 		change.ZoneDiff(before, after, func(owner dnszone.Name, old, now *dnszone.RRset) {
-			typ := cmp.Or(old, now).Type
-			if !slices.ContainsFunc(compiled, func(s *snapshot.Snapshot) bool { return s.Steers(owner, typ) }) {
-				d.records += countChangedRecords(old, now)
-			}
-
 			group := &others
 			if after != nil && now == nil {
 				group = &setsGone
@@ -104,41 +94,12 @@ func diffStates(from, to *policy.State, compiled ...*snapshot.Snapshot) stateDif
 // truncationWarnings returns warnings about the numbers of differences and services that a preview leaves out.
 func truncationWarnings(edits, services int) (warnings []string) {
 	if services > 0 {
-		warnings = append(warnings, fmt.Sprintf("%d more services change; their effect on answers was not computed", services))
+		warnings = append(warnings, fmt.Sprintf("the answers of %d more services change, and are not listed", services))
 	}
 	if edits > 0 {
 		warnings = append(warnings, fmt.Sprintf("%d more differences are not listed", edits))
 	}
 	return warnings
-}
-
-// countChangedRecords returns the number of records that differ between two versions of an RRset. It ignores the SOA
-// serial, which follows from other changes.
-func countChangedRecords(old, now *dnszone.RRset) int {
-	switch {
-	case old == nil:
-		return len(now.Data)
-	case now == nil:
-		return len(old.Data)
-	case old.TTL != now.TTL:
-		return max(len(old.Data), len(now.Data))
-	case now.Type == dnszone.TypeSOA && bytes.Equal(withoutSerial(old.Data[0]), withoutSerial(now.Data[0])):
-		return 0
-	}
-
-	same := 0
-	for _, data := range now.Data {
-		if slices.ContainsFunc(old.Data, func(before []byte) bool { return bytes.Equal(before, data) }) {
-			same++
-		}
-	}
-	return max(len(old.Data), len(now.Data)) - same
-}
-
-// withoutSerial returns SOA RDATA without its serial, which is the first of the five numbers at its end.
-func withoutSerial(soa []byte) []byte {
-	serial := max(len(soa)-20, 0)
-	return slices.Delete(slices.Clone(soa), serial, min(serial+4, len(soa)))
 }
 
 // zoneNames returns the names of the zones in any of the states, without duplicates.

@@ -49,6 +49,25 @@ func (p *PrivateNetworks) Find(a netip.Addr, bits int) (length int, ok bool) {
 	return in.Bits() + shift, in.Bits() <= bits && in.Contains(a)
 }
 
+// Without returns the non-routable networks that p has and other lacks, wholly or in part.
+func (p *PrivateNetworks) Without(other *PrivateNetworks) (list []netip.Prefix) {
+	for _, named := range p.widest {
+		for _, common := range notGlobal {
+			if !common.Overlaps(named) {
+				continue
+			}
+			if named.Bits() > common.Bits() {
+				common = named
+			}
+
+			if _, ok := other.Find(common.Addr(), common.Bits()); !ok {
+				list = append(list, common)
+			}
+		}
+	}
+	return list
+}
+
 // OverridePrefixes returns the prefixes of the table's overrides. t may be nil.
 func (t *Table) OverridePrefixes() (list []netip.Prefix) {
 	if t == nil {

@@ -19,7 +19,7 @@ type responder struct {
 }
 
 // responderOf returns what answers a name, which may be a wildcard above it. svc is the snapshot's version of a service
-// that may have the name, or nil. It counts only if no zone holds the name.
+// that may have the name, or nil. It counts only if no zone holds the name. Nothing answers below a delegation or DNAME.
 func (s *Snapshot) responderOf(name dnszone.Name, svc *Service) (r responder) {
 	static := s.State.ZoneFor(name)
 	if static == nil {
@@ -29,13 +29,9 @@ func (s *Snapshot) responderOf(name dnszone.Name, svc *Service) (r responder) {
 		return r
 	}
 
-	owners := s.zones[static.Name.Key()].Owners
-	owner, exists := owners.Get(name.Key())
-	for above := name.Parent(); !exists && above != ""; above = above.Parent() {
-		if owners.Has(above.Key()) { // the closest encloser (RFC 4592)
-			owner, _ = owners.Get(("\x01*" + above).Key())
-			break
-		}
+	owner, _, hidden := dnszone.Lookup(s.zones[static.Name.Key()].Owners, static.Name, name)
+	if hidden {
+		return r
 	}
 
 	r.owner = owner
@@ -91,21 +87,30 @@ func (r responder) records(k policy.AnswerKind) *dnszone.RRset {
 	return nil
 }
 
-// maxTTL returns the longest TTL of the answers of a kind. ok is false if there are none.
-func (r responder) maxTTL(k policy.AnswerKind) (ttl uint32, ok bool) {
-	if r.serves(k) {
-		for _, set := range r.svc.Sets {
-			if set.Type == k.Type() || set.CNAME != "" {
-				ttl, ok = max(ttl, set.TTL), true
-			}
+// meanTTL returns the mean TTL of the records that a class of clients gets for a kind. No records count as 0.
+func (r responder) meanTTL(k policy.AnswerKind, class uint16) float64 {
+	if o := r.outcome(k, class); o != nil {
+		return r.svc.meanTTL(o)
+	}
+	if set := r.records(k); set != nil {
+		return float64(set.TTL)
+	}
+	return 0
+}
+
+// meanTTL returns the mean TTL of the answers of an outcome.
+func (svc *Service) meanTTL(o *outcome) (mean float64) {
+	if d := o.division; d != nil {
+		for _, c := range d.choices {
+			mean += c.weight * svc.meanTTL(&d.outcomes[c.set])
 		}
-		return ttl, ok
+		return mean
 	}
 
-	if set := r.records(k); set != nil {
-		return set.TTL, true
+	for i, at := range o.sets {
+		mean += o.probs[i] * float64(min(o.ttl, svc.Sets[at].TTL))
 	}
-	return 0, false
+	return mean
 }
 
 // An answer is the records of one response, with their origin. The zero answer is an empty one.
@@ -166,15 +171,24 @@ func (d distribution) add(a answer, probability float64) {
 
 // distribution returns the answers that a class of clients gets for a kind.
 func (r responder) distribution(k policy.AnswerKind, class uint16) distribution {
-	d, rest := distribution{}, 1.0
 	if o := r.outcome(k, class); o != nil {
-		for i, at := range o.sets {
-			d.add(r.svc.answerOf(at, k), o.probs[i])
-			rest -= o.probs[i]
-		}
-	} else if set := r.records(k); set != nil {
-		d.add(answer{records: recordsText(set.Type, set.Data)}, 1)
-		rest = 0
+		return r.svc.distribution(o, k)
+	}
+
+	d, only := distribution{}, answer{}
+	if set := r.records(k); set != nil {
+		only.records = recordsText(set.Type, set.Data)
+	}
+	d.add(only, 1)
+	return d
+}
+
+// distribution returns the answers that an outcome gives to the queries of a kind.
+func (svc *Service) distribution(o *outcome, k policy.AnswerKind) distribution {
+	d, rest := distribution{}, 1.0
+	for i, at := range o.sets {
+		d.add(svc.answerOf(at, k), o.probs[i])
+		rest -= o.probs[i]
 	}
 
 	if rest > 1e-9 {
@@ -183,12 +197,15 @@ func (r responder) distribution(k policy.AnswerKind, class uint16) distribution 
 	return d
 }
 
+// noAnswer stands for an empty answer in a move.
+const noAnswer = "nothing"
+
 // moveNames returns the From and To of a move between two answers: the coarsest names that differ.
 func moveNames(from, to answer) [2]string {
 	name := func(a answer) string {
 		switch {
 		case a.records == "":
-			return "nothing"
+			return noAnswer
 		case a.endpoints == "":
 			return a.records
 		case from.endpoints == to.endpoints:
@@ -204,15 +221,18 @@ func moveNames(from, to answer) [2]string {
 // flows holds the share of some clients that makes each move, by its From and To.
 type flows map[[2]string]float64
 
-// classFlows returns the moves of the clients that are in one class before a change and in one after it.
-func classFlows(before, after responder, k policy.AnswerKind, was, now uint16) flows {
+// classFlows returns the moves of the clients of a cohort.
+func (c *Comparison) classFlows(t transition, k policy.AnswerKind, p cohort) flows {
 	least, total := flows{}, 0.0
-	if !sameRecords(before, after, k, was, now) {
-		least, total = minimalFlows(before.distribution(k, was), after.distribution(k, now))
+	if !sameRecords(t.before, t.after, k, p.was, p.now) {
+		least, total = minimalFlows(t.before.distribution(k, p.was), t.after.distribution(k, p.now))
+	}
+	if c.rough && total > 0 {
+		return least
 	}
 
-	if sticky, share := stickyFlows(before, after, k, was, now); share > total+stickyTolerance || (share > 0 && total == 0) {
-		return sticky
+	if sampled, share := networkFlows(t, k, p); share > total+sampleTolerance || (share > 0 && total == 0) {
+		return sampled
 	}
 	return least
 }
@@ -255,39 +275,6 @@ func minimalFlows(before, after distribution) (moves flows, total float64) {
 	for _, from := range losses {
 		for _, to := range gains {
 			moves[moveNames(from.answer, to.answer)] += from.probability * to.probability / total
-		}
-	}
-	return moves, total
-}
-
-// Sticky clients are compared by a sample. Its result counts only if it exceeds the least possible by the tolerance.
-const (
-	stickySamples   = 1024
-	stickyTolerance = 0.04
-)
-
-// stickyFlows returns the moves of sticky clients, and their sum. They can trade places while the distribution stays
-// the same, because they follow the names of endpoints and branches.
-func stickyFlows(before, after responder, k policy.AnswerKind, was, now uint16) (moves flows, total float64) {
-	from, to := before.outcome(k, was), after.outcome(k, now)
-	if from == nil || to == nil || before.svc.sticky == nil || after.svc.sticky == nil || from.choices == nil || to.choices == nil {
-		return nil, 0
-	}
-
-	counts := map[[2]int32]float64{}
-	for i := range uint64(stickySamples) {
-		client, same := mix(i), mix(i)
-		if *before.svc.sticky != *after.svc.sticky {
-			same = mix(client) // other prefix lengths give another hash
-		}
-		counts[[2]int32{from.stickySet(client), to.stickySet(same)}]++
-	}
-
-	moves = flows{}
-	for sets, n := range counts { // the terms are exact, so their order does not affect the sums
-		if a, b := before.svc.answerOf(sets[0], k), after.svc.answerOf(sets[1], k); a.records != b.records {
-			moves[moveNames(a, b)] += n / stickySamples
-			total += n / stickySamples
 		}
 	}
 	return moves, total

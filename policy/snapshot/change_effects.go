@@ -20,14 +20,20 @@ type Effect struct {
 	Inside    bool     `json:"inside,omitempty"`    // the effect is on the inside sources
 	Type      string   `json:"type"`                // the RR type that was compared
 	AlsoTypes []string `json:"alsoTypes,omitempty"` // further types with the same effect
-	Moved     float64  `json:"moved"`               // share of all clients whose answer changes, 0 to 1
+	Moved     float64  `json:"moved"`               // share of the service's clients whose answer changes, 0 to 1
 	Moves     []Move   `json:"moves"`               // largest first
 	More      int      `json:"more,omitempty"`      // number of moves omitted from Moves
 	Source    string   `json:"source,omitempty"`    // of the clients' weights; see package capacity
 	// AtFirst is the effect until new endpoints have a verdict, if that is another. Moved may then be 0.
 	AtFirst *FirstEffect `json:"atFirst,omitempty"`
 
-	unlisted []Move
+	Unanswered float64 `json:"unanswered,omitempty"` // the part of Moved that gets no records any more
+	Routes     []Route `json:"routes,omitempty"`     // the moves of all countries together, largest first
+	Rank       int     `json:"rank,omitempty"`       // 1 for the effect of a list that matters most
+
+	unlisted   []Move
+	gained     float64 // the part of Moved that had no records
+	ttlChanges bool    // nobody moves, but some get another TTL
 }
 
 // FirstEffect is an [Effect] in the first seconds after a change.
@@ -35,6 +41,17 @@ type FirstEffect struct {
 	Moved float64 `json:"moved"`
 	Moves []Move  `json:"moves"`
 	More  int     `json:"more,omitempty"`
+
+	Unanswered float64 `json:"unanswered,omitempty"`
+}
+
+// A Route is the sum of the moves with the same From and To.
+type Route struct {
+	From  string  `json:"from"`
+	To    string  `json:"to"`
+	Share float64 `json:"share"`
+	// Countries names those that have most of its clients. It is empty if all countries move alike.
+	Countries []string `json:"countries,omitempty"`
 }
 
 // AllMoves returns Moves and the moves omitted from it.
@@ -45,14 +62,15 @@ type Move struct {
 	Country   string  `json:"country"`   // ISO 3166-1; "" if unknown
 	From      string  `json:"from"`      // a region, an endpoint within one, or records; "nothing" for no answer
 	To        string  `json:"to"`        // as From
-	Share     float64 `json:"share"`     // share of all clients
+	Share     float64 `json:"share"`     // share of the service's clients
 	OfCountry float64 `json:"ofCountry"` // share of the country's clients
 }
 
-// Limits on effects, so that no plan takes minutes.
+// Limits on the size of a list of effects.
 const (
-	maxEffects = 100 // services listed
-	maxMoves   = 30  // moves listed per service
+	maxEffects   = 100 // services
+	maxMoves     = 30  // moves, and routes, of one effect
+	maxCountries = 3   // of one route
 )
 
 // Client is a sample client address and the kind of answer that it asks for.
@@ -109,8 +127,8 @@ func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
 	return list
 }
 
-// Effects returns the effect on each service whose answers differ, largest first. It lists at most 100 services. more
-// is the number of further changed services, which were not compared.
+// Effects returns the effect on each service whose answers differ, largest first. It lists the 100 services that
+// matter most. more is the number of further services with an effect.
 func (c *Comparison) Effects() (list []Effect, more int) {
 	list, more, _ = c.effects(c, maxEffects)
 	return list, more
@@ -119,24 +137,70 @@ func (c *Comparison) Effects() (list []Effect, more int) {
 // effects implements Effects with a limit on the number of services. first compares the same change before new endpoints
 // have a verdict, and may be c. ttls counts the services without an effect whose TTL changes.
 func (c *Comparison) effects(first *Comparison, limit int) (list []Effect, more, ttls int) {
-	listed := 0
-	for _, id := range first.after.ChangedServices(first.before) {
-		if listed >= limit {
-			more++
-			continue
-		}
+	ids := first.after.ChangedServices(first.before)
+	if c != first { // a verdict on a new endpoint can reach any service, through a failure domain
+		ids = append(ids, c.after.ChangedServices(c.before)...)
+		slices.Sort(ids)
+		ids = slices.Compact(ids)
+	}
 
+	if len(ids) > limit {
+		ids, ttls = c.rankServices(first, ids)
+		more = max(0, len(ids)-limit)
+		ids = ids[:len(ids)-more]
+	}
+
+	for _, id := range ids {
 		effects, ttlChanges := c.serviceEffects(first, id)
 		list = append(list, effects...)
-		if len(effects) > 0 {
-			listed++
+		if len(effects) == 0 && ttlChanges {
+			ttls++
+		}
+	}
+
+	slices.SortStableFunc(list, byImportance)
+	for i := range list {
+		list[i].Rank = i + 1
+	}
+
+	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })
+	return list, more, ttls
+}
+
+// rankServices returns those of some services that have an effect, the most important first. The other arguments and
+// results are as in effects.
+func (c *Comparison) rankServices(first *Comparison, ids []string) (ranked []string, ttls int) {
+	rough := c.roughly()
+	roughFirst := rough
+	if first != c {
+		roughFirst = first.roughly()
+	}
+
+	worst := map[string]Effect{}
+	for _, id := range ids {
+		if effects, ttlChanges := rough.serviceEffects(roughFirst, id); len(effects) > 0 {
+			ranked, worst[id] = append(ranked, id), slices.MinFunc(effects, byImportance)
 		} else if ttlChanges {
 			ttls++
 		}
 	}
 
-	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })
-	return list, more, ttls
+	slices.SortStableFunc(ranked, func(a, b string) int { return byImportance(worst[a], worst[b]) })
+	return ranked, ttls
+}
+
+// byImportance orders effects by the clients who lose their answer, then by those who get another, and then by those
+// who had none.
+func byImportance(a, b Effect) int {
+	importance := func(e *Effect) []float64 {
+		first := cmp.Or(e.AtFirst, new(FirstEffect))
+		list := []float64{e.Unanswered, first.Unanswered, e.Moved - e.gained, e.Moved, first.Moved}
+		for i, share := range list {
+			list[i] = math.Ceil(share*1e6 - 1e-9) // rounding errors must not decide, but a trace of clients does
+		}
+		return list
+	}
+	return slices.Compare(importance(&b), importance(&a))
 }
 
 // ChangedServices returns the sorted IDs of the services whose answers may differ from those in before. It omits services
@@ -211,19 +275,24 @@ func (c *Comparison) serviceEffects(first *Comparison, id string) (list []Effect
 
 		early := first.transitions(id, name)
 		for i, t := range settled {
+			ttlChanges = ttlChanges || t.changesTTLRange()
 			for k := range policy.AnswerKinds {
 				if !t.concerns(k) {
 					continue
 				}
 
 				e := c.cachedEffect(t, k)
-				if f := first.cachedEffect(early[i], k); !sameMoves(e.Moves, f.Moves) {
-					e.AtFirst = &FirstEffect{f.Moved, f.Moves, f.More}
+				if first != c {
+					f := first.cachedEffect(early[i], k)
+					ttlChanges = ttlChanges || f.ttlChanges
+					if !sameMoves(e.Moves, f.Moves) {
+						e.AtFirst = &FirstEffect{f.Moved, f.Moves, f.More, f.Unanswered}
+					}
 				}
 
 				e.Service, e.Inside = name.String(), i > 0
 				list = appendDistinct(list, e)
-				ttlChanges = ttlChanges || t.changesTTL(k)
+				ttlChanges = ttlChanges || e.ttlChanges
 			}
 		}
 	}
@@ -241,14 +310,11 @@ func (t transition) concerns(k policy.AnswerKind) bool {
 	return t.before.serves(k) || t.after.serves(k) || has(t.before) != has(t.after)
 }
 
-// changesTTL reports whether the TTL of a kind of answer differs between the two sides.
-func (t transition) changesTTL(k policy.AnswerKind) bool {
-	was, had := t.before.maxTTL(k)
-	is, has := t.after.maxTTL(k)
-	if t.before.serves(k) && t.after.serves(k) && t.before.svc.minTTL != t.after.svc.minTTL {
-		return true
-	}
-	return had && has && was != is
+// changesTTLRange reports whether services with different TTLs answer on the two sides. That also limits the TTL of
+// empty answers.
+func (t transition) changesTTLRange() bool {
+	was, is := t.before.svc, t.after.svc
+	return was != nil && is != nil && (was.TTL != is.TTL || was.minTTL != is.minTTL)
 }
 
 // sameMoves reports whether two lists have the same moves, apart from rounding.
@@ -317,14 +383,16 @@ func (c *Comparison) effectForKind(t transition, k policy.AnswerKind, b blend) E
 	perCountry := map[string]float64{}
 	places := c.after.geo.Places()
 
-	known := map[[2]uint16]flows{}
+	known := map[cohort]flows{}
 	count := func(p cohort, share float64) {
-		pair, country := [2]uint16{p.was, p.now}, places[p.place].Country
-		if known[pair] == nil {
-			known[pair] = classFlows(t.before, t.after, k, p.was, p.now)
+		country := places[p.place].Country
+		p.place, p.share = 0, 0
+		if known[p] == nil {
+			known[p] = c.classFlows(t, k, p)
 		}
+
 		perCountry[country] += share
-		for move, moved := range known[pair] { // keys are distinct, so map order does not affect the sums
+		for move, moved := range known[p] { // keys are distinct, so map order does not affect the sums
 			shares[Move{Country: country, From: move[0], To: move[1]}] += moved * share
 		}
 	}
@@ -337,7 +405,10 @@ func (c *Comparison) effectForKind(t transition, k policy.AnswerKind, b blend) E
 
 	if len(shares) == 0 { // the samples miss IPv6, private networks and small ones
 		for _, p := range c.allCohorts(classifierOf(t.before.svc), classifierOf(t.after.svc)) {
-			count(p, fallbackShare*fallbackShare)
+			for _, p.ipv6 = range []bool{false, true} {
+				count(p, fallbackShare*fallbackShare)
+			}
+			e.ttlChanges = e.ttlChanges || math.Abs(t.before.meanTTL(k, p.was)-t.after.meanTTL(k, p.now)) > 1e-7
 		}
 	}
 
@@ -351,18 +422,61 @@ func (c *Comparison) effectForKind(t transition, k policy.AnswerKind, b blend) E
 	})
 	for _, m := range e.Moves {
 		e.Moved += m.Share
+		if m.To == noAnswer {
+			e.Unanswered += m.Share
+		} else if m.From == noAnswer {
+			e.gained += m.Share
+		}
 	}
 
-	if e.Moved > 1-1e-9 { // rounding errors
-		e.Moved = 1
-	}
+	e.Moved, e.Unanswered, e.gained = roundToOne(e.Moved), roundToOne(e.Unanswered), roundToOne(e.gained)
 	if e.Source != capacity.Population && e.Moved > 2*fallbackShare { // leave out the countries in which no client was counted
 		e.Moves = slices.DeleteFunc(e.Moves, func(m Move) bool { return m.Share < fallbackShare })
 	}
+
+	e.Routes = routesOf(e.Moves)
 	if len(e.Moves) > maxMoves {
 		e.More = len(e.Moves) - maxMoves
 		e.Moves, e.unlisted = slices.Clip(e.Moves[:maxMoves]), e.Moves[maxMoves:]
 	}
 
 	return e
+}
+
+// roundToOne removes the rounding errors from a sum of shares that covers all clients.
+func roundToOne(share float64) float64 {
+	if share > 1-1e-9 {
+		return 1
+	}
+	return share
+}
+
+// routesOf adds up moves, which are sorted by share.
+func routesOf(moves []Move) (routes []Route) {
+	index := map[[2]string]int{}
+	var peaks []float64 // by route: the largest share that it has of any country
+	for _, m := range moves {
+		i, ok := index[[2]string{m.From, m.To}]
+		if !ok {
+			i, index[[2]string{m.From, m.To}] = len(routes), len(routes)
+			routes, peaks = append(routes, Route{From: m.From, To: m.To}), append(peaks, 0)
+		}
+
+		r := &routes[i]
+		r.Share, peaks[i] = r.Share+m.Share, max(peaks[i], m.OfCountry)
+		if m.Country != "" && len(r.Countries) < maxCountries {
+			r.Countries = append(r.Countries, m.Country)
+		}
+	}
+
+	for i := range routes {
+		r := &routes[i]
+		r.Share = roundToOne(r.Share)
+		if peaks[i] < 1.01*r.Share {
+			r.Countries = nil
+		}
+	}
+
+	slices.SortStableFunc(routes, func(a, b Route) int { return cmp.Compare(b.Share, a.Share) })
+	return routes[:min(len(routes), maxMoves)]
 }

@@ -18,6 +18,7 @@ type Comparison struct {
 	cohortCache   map[cohortKey][]cohort
 	claims        *poolClaims // computed on first use
 	effectCache   map[effectKey]Effect
+	rough         bool // effects are only good enough to rank services, and have no countries
 }
 
 // Compare returns the comparison of s with an earlier snapshot, or with itself. demand may be nil.
@@ -26,6 +27,13 @@ func (s *Snapshot) Compare(before *Snapshot, demand *capacity.Demand) *Compariso
 		before: before, after: s, demand: cmp.Or(demand, new(capacity.Demand)),
 		samples: map[origin]sampleList{}, cohortCache: map[cohortKey][]cohort{}, effectCache: map[effectKey]Effect{},
 	}
+}
+
+// roughly returns a rough comparison of the same snapshots.
+func (c *Comparison) roughly() *Comparison {
+	rough := c.after.Compare(c.before, c.demand)
+	rough.samples, rough.claims, rough.rough = c.samples, c.claims, true
+	return rough
 }
 
 // An origin is one set of counts, or the population.
@@ -67,6 +75,8 @@ func (c *Comparison) samplesOf(o origin) sampleList {
 type cohort struct {
 	place    uint32
 	was, now uint16
+	ipv6     bool // their addresses are IPv6
+	rehashed bool // they are known by their resolver's address on one side, and by their own on the other
 	share    float64
 }
 
@@ -95,7 +105,10 @@ func (c *Comparison) cohorts(o origin, before, after *Service) []cohort {
 
 	index, total := map[cohort]int{}, 0.0
 	add := func(v sample) {
-		k := cohort{place: v.place}
+		k := cohort{place: v.place, ipv6: v.addr.Is6()}
+		if c.rough {
+			k.place = 0
+		}
 		if key.was != nil {
 			k.was, _ = key.was.lookup(v.addr, v.bits)
 		}
@@ -179,7 +192,37 @@ func (c *Comparison) allCohorts(was, now *classifier) []cohort {
 		}
 	}
 
+	list = append(list, privateCohorts(was, now)...)
 	c.cohortCache[key] = list
+	return list
+}
+
+// privateCohorts returns the cohorts of the private networks that only one of two classifiers names. The other steers
+// them by their resolver, which may be in any class. Either classifier may be nil.
+func privateCohorts(was, now *classifier) (list []cohort) {
+	if was == nil || now == nil {
+		return nil
+	}
+
+	classesOnlyIn := func(g, other *classifier) (classes []uint16) {
+		for _, p := range g.private.Without(&other.private) {
+			if class, _ := g.lookup(p.Addr(), p.Bits()); !slices.Contains(classes, class) {
+				classes = append(classes, class)
+			}
+		}
+		return classes
+	}
+
+	for _, own := range classesOnlyIn(now, was) {
+		for class := range uint16(len(was.orders)) {
+			list = append(list, cohort{was: class, now: own, rehashed: true})
+		}
+	}
+	for _, own := range classesOnlyIn(was, now) {
+		for class := range uint16(len(now.orders)) {
+			list = append(list, cohort{was: own, now: class, rehashed: true})
+		}
+	}
 	return list
 }
 

@@ -41,7 +41,7 @@ func (svc *Service) decideSplit(q *Query, src *clientSource, o *outcome, scope u
 		client = q.Rand
 	}
 
-	d.Set = o.descend(o.choices[form.from:form.from+form.n], client)
+	d.Set = o.descend(o.below(form), client)
 	d.TTL = min(d.TTL, svc.Sets[d.Set].TTL)
 	return d
 }

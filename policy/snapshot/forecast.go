@@ -15,9 +15,12 @@ import (
 )
 
 // Forecast predicts the loads after the compared change. now is the time on the state's clock.
-func (c *Comparison) Forecast(now int64) *capacity.Forecast {
+func (c *Comparison) Forecast(now int64) *capacity.Forecast { return c.forecast(now).Trim() }
+
+// forecast is like Forecast, but lists every target.
+func (c *Comparison) forecast(now int64) *capacity.Forecast {
 	loads := capacity.CurrentLoads(c.before.State, now)
-	return c.model(c.after.world(), loads).Predict(loads).Trim()
+	return c.model(c.after.world(), loads).Predict(loads)
 }
 
 // LossQuery selects the losses to predict.

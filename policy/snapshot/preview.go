@@ -11,18 +11,28 @@ import (
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
-// A Preview describes what a change does to the answers of services, and of the records that they replace.
+// A Preview describes what a change does to DNS answers.
 type Preview struct {
 	// Effects and More are as from [Comparison.Effects], once the endpoints that await a verdict are up.
 	Effects []Effect
 	More    int
-	// TTLs is the number of services that have no effect listed, but whose TTL changes.
+	// TTLs is the number of services that have no effect, but whose TTL changes.
 	TTLs int
-	// Rechecked is the number of services with endpoints that are checked in a new way. Their answers change if the
-	// verdicts do, which no preview can know.
+	// Rechecked is the number of services whose answers depend on results that no preview can know. DependsOn names
+	// those: "checks" that are new or changed, "lookups" of new hostnames, or "loads" that may be shed differently.
 	Rechecked int
+	DependsOn []string
+	// Records is the number of ordinary records that change, apart from those that Effects covers.
+	Records int
+	// Others describes what else changes: the names that wildcards answer, and the transfers and signing of zones.
+	Others []string
 	// Settled compares the two sides once those endpoints are up.
 	Settled *Comparison
+}
+
+// Unchanged reports whether every client is certain to get the same records as before, with the same TTLs.
+func (p *Preview) Unchanged() bool {
+	return len(p.Effects)+p.TTLs+p.Rechecked+p.Records+len(p.Others) == 0
 }
 
 // Preview compares s with the snapshot before a change. Both must have the same verdicts and local inputs, apart from
@@ -44,7 +54,7 @@ func (s *Snapshot) Preview(before *Snapshot, demand *capacity.Demand) (*Preview,
 	}
 
 	first := measured.Compare(before, demand)
-	p := &Preview{Settled: first, Rechecked: recheckedServices(before.State, s.State)}
+	p := &Preview{Settled: first, Records: s.changedRecords(before)}
 	if was != before || is != s {
 		if is, err = is.measured(before.State); err != nil {
 			return nil, err
@@ -53,6 +63,14 @@ func (s *Snapshot) Preview(before *Snapshot, demand *capacity.Demand) (*Preview,
 	}
 
 	p.Effects, p.More, p.TTLs = p.Settled.effects(first, maxEffects)
+	if p.Rechecked, p.DependsOn, err = s.undecidedServices(before, p.Settled); err != nil {
+		return nil, err
+	}
+
+	p.Others = slices.Concat(s.LossWarnings(before), s.otherNameChanges(before, len(p.Effects) > 0), zoneChanges(before.State, s.State))
+	if len(p.Effects)+p.TTLs+len(p.Others) == 0 {
+		p.Others = transferredChanges(before.State, s.State)
+	}
 	return p, nil
 }
 

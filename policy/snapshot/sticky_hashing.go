@@ -19,7 +19,7 @@ func (o *outcome) descend(level []choice, client uint64) int32 {
 		if best.n == 0 {
 			return best.set
 		}
-		level = o.choices[best.from : best.from+best.n]
+		level = o.below(best)
 	}
 }
 

@@ -1626,10 +1626,13 @@ type ConfigResult struct {
 	// Examples: {"objects":1,"recordSets":0}
 	Deletes *Deletions `json:"deletes,omitempty"`
 
+	// DependsOn Dry run only: what the answers of the `rechecked` services depend on: new or changed health `checks`, `lookups` of new hostnames, or `loads` that may be shed differently.
+	DependsOn []string `json:"dependsOn,omitempty,omitzero"`
+
 	// DryRun This was a dry run, and nothing changed.
 	DryRun bool `json:"dryRun,omitempty,omitzero"`
 
-	// Effects Dry run only: the effect on answers for up to 100 services, largest first.
+	// Effects Dry run only: the effect on answers for the 100 services that matter most, largest first.
 	Effects []Effect `json:"effects,omitempty,omitzero"`
 
 	// Index The Raft index of the write. For a dry run, the index that the plan is based on.
@@ -1644,7 +1647,10 @@ type ConfigResult struct {
 	// Notes Dry run only: how long each new monitor takes to fail new connections over, and which keys would shorten that.
 	Notes []string `json:"notes,omitempty,omitzero"`
 
-	// Rechecked Dry run only: the number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.
+	// Others Dry run only: descriptions of what else would change: the names that wildcards answer, and the transfers and signing of zones. No answers change only if this, `effects`, `records`, `ttls` and `rechecked` are all empty.
+	Others []string `json:"others,omitempty,omitzero"`
+
+	// Rechecked Dry run only: the number of services whose answers depend on results that are not known yet, as when endpoints would be checked in a new way. `effects` assumes that their health stays the same.
 	Rechecked int `json:"rechecked,omitempty,omitzero"`
 
 	// Records Dry run only: the number of static records that would change. These affect all clients.
@@ -1997,6 +2003,12 @@ type ControlRehearsal struct {
 	//
 	// Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
 	Capacity *Forecast `json:"capacity,omitempty"`
+
+	// Effects The full effect on answers for the 100 services that matter most, largest first.
+	Effects []Effect `json:"effects,omitempty,omitzero"`
+
+	// MoreServices The number of further services whose answers would change.
+	MoreServices int `json:"moreServices,omitempty,omitzero"`
 
 	// Outages The warnings about services that would have no working, undrained endpoint, or would send clients to dead ones in panic mode.
 	Outages []string `json:"outages,omitempty,omitzero"`
@@ -2646,6 +2658,9 @@ type DraftShown struct {
 	// Conditions The status of the canary's abort conditions, if there is a canary.
 	Conditions []ConditionState `json:"conditions,omitempty,omitzero"`
 
+	// DependsOn What the answers of the `rechecked` services depend on: new or changed health `checks`, `lookups` of new hostnames, or `loads` that may be shed differently.
+	DependsOn []string `json:"dependsOn,omitempty,omitzero"`
+
 	// Draft A proposed change.
 	//
 	// Examples: {"author":"user/anna","base":16,"createdAt":"2026-11-26T10:00:00Z","id":"d17","reviews":[{"actor":"user/bert","approve":true,"at":"2026-11-26T10:05:00Z"}],"state":"open","title":"more weight for Frankfurt","version":88}
@@ -2663,10 +2678,13 @@ type DraftShown struct {
 	// More The number of differences not listed in `changes`.
 	More int `json:"more,omitempty,omitzero"`
 
+	// Others Descriptions of what else would change: the names that wildcards answer, and the transfers and signing of zones. No answers change only if this, `effects`, `records`, `ttls` and `rechecked` are all empty.
+	Others []string `json:"others,omitempty,omitzero"`
+
 	// Problem Why the draft cannot be published.
 	Problem string `json:"problem,omitempty,omitzero"`
 
-	// Rechecked The number of services with endpoints that would be checked in a new way. `effects` assumes that their health stays the same.
+	// Rechecked The number of services whose answers depend on results that are not known yet, as when endpoints would be checked in a new way. `effects` assumes that their health stays the same.
 	Rechecked int `json:"rechecked,omitempty,omitzero"`
 
 	// Records The number of static records that would change. These affect all clients.
@@ -3421,11 +3439,17 @@ type Effect struct {
 	// More The number of moves not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Moved The share of all clients that get a different answer.
+	// Moved The share of the service's clients that get a different answer.
 	Moved float64 `json:"moved"`
 
 	// Moves Up to 30 moves, largest first.
 	Moves []Move `json:"moves"`
+
+	// Rank The order of importance within a list, from 1: first by `unanswered`, then by the clients that get other records, and then by those that had none.
+	Rank int `json:"rank,omitempty,omitzero"`
+
+	// Routes Up to 30 sums of the moves of all countries, largest first.
+	Routes []EffectRoute `json:"routes,omitempty,omitzero"`
 
 	// Service The service name.
 	//
@@ -3441,6 +3465,30 @@ type Effect struct {
 	//
 	// Examples: A
 	Type string `json:"type"`
+
+	// Unanswered The share of the service's clients that get no records any more. It is part of `moved`.
+	Unanswered float64 `json:"unanswered,omitempty,omitzero"`
+}
+
+// EffectRoute The clients of a service, in all countries, that move from one destination to another.
+//
+// Examples: {"countries":["DE","FR","GB"],"from":"eu-central","share":0.25,"to":"us-east"}
+type EffectRoute struct {
+	// Countries Up to 3 countries that have most of these clients. Absent if all countries move alike.
+	Countries []string `json:"countries,omitempty,omitzero"`
+
+	// From As in a move.
+	//
+	// Examples: eu-central
+	From string `json:"from"`
+
+	// Share The share of the service's clients.
+	Share float64 `json:"share"`
+
+	// To As in a move.
+	//
+	// Examples: us-east
+	To string `json:"to"`
 }
 
 // EndedDrain A drain that ended after its last endpoint was deleted.
@@ -3991,11 +4039,14 @@ type FirstEffect struct {
 	// More The number of moves not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Moved The share of all clients that get a different answer.
+	// Moved The share of the service's clients that get a different answer.
 	Moved float64 `json:"moved"`
 
 	// Moves Up to 30 moves, largest first.
 	Moves []Move `json:"moves"`
+
+	// Unanswered The share of the service's clients that get no records any more. It is part of `moved`.
+	Unanswered float64 `json:"unanswered,omitempty,omitzero"`
 }
 
 // Forecast Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
@@ -5293,7 +5344,7 @@ type Move struct {
 	// OfCountry The share of the country's clients.
 	OfCountry float64 `json:"ofCountry"`
 
-	// Share The share of all clients.
+	// Share The share of the service's clients.
 	Share float64 `json:"share"`
 
 	// To The new destination, in the same format as `from`.
