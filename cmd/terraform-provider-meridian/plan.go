@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -267,8 +268,9 @@ func (r *managedResource) needsPending(w *write) (found bool) {
 
 // effectsText describes which share of each service's clients gets another answer.
 func effectsText(effects []api.Effect) string {
-	const mostServices, mostMoves = 10, 3
+	const mostServices, mostRoutes = 10, 3
 	var out strings.Builder
+	effects = slices.SortedStableFunc(slices.Values(effects), func(a, b api.Effect) int { return cmp.Compare(a.Rank, b.Rank) })
 	for _, e := range effects[:min(len(effects), mostServices)] {
 		types := strings.Join(append([]string{e.Type}, e.AlsoTypes...), ", ")
 		if e.Inside { // shares and countries say nothing about the operator's own networks
@@ -276,12 +278,12 @@ func effectsText(effects []api.Effect) string {
 			continue
 		}
 
-		fmt.Fprintf(&out, "%s %s: %s of clients get a different answer\n", e.Service, types, percent(e.Moved))
-		for _, m := range e.Moves[:min(len(e.Moves), mostMoves)] {
-			fmt.Fprintf(&out, "  %s: %s -> %s (%s of all clients)\n", cmp.Or(m.Country, "unknown country"), m.From, m.To, percent(m.Share))
+		fmt.Fprintf(&out, "%s %s: %s of its clients get a different answer\n", e.Service, types, percent(e.Moved))
+		for _, r := range e.Routes[:min(len(e.Routes), mostRoutes)] {
+			fmt.Fprintf(&out, "  %s -> %s (%s)\n", r.From, r.To, percent(r.Share))
 		}
 		if e.AtFirst != nil {
-			fmt.Fprintf(&out, "  That is once the new endpoints are up. Until their first probes, %s of clients get a different answer.\n", percent(e.AtFirst.Moved))
+			fmt.Fprintf(&out, "  That is once the new endpoints are up. Until their first probes, %s of its clients get a different answer.\n", percent(e.AtFirst.Moved))
 		}
 	}
 
@@ -304,8 +306,16 @@ func otherEffectsText(r api.ConfigResult) string {
 	if r.Ttls > 0 {
 		list = append(list, "The TTL of "+services(r.Ttls)+" changes.")
 	}
-	if r.Rechecked > 0 {
+	if r.Rechecked > 0 && slices.ContainsFunc(r.DependsOn, func(code string) bool { return code != "checks" }) {
+		list = append(list, "The answers of "+services(r.Rechecked)+" may change, depending on "+strings.Join(r.DependsOn, " and ")+" that are not known yet.")
+	} else if r.Rechecked > 0 {
 		list = append(list, "The answers of "+services(r.Rechecked)+" may change, depending on the results of the changed health checks.")
+	}
+
+	for _, text := range r.Others {
+		if !slices.Contains(r.Warnings, text) {
+			list = append(list, strings.ToUpper(text[:1])+text[1:]+".")
+		}
 	}
 	return strings.Join(list, " ")
 }

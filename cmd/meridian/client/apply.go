@@ -185,10 +185,10 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 		return nil
 	}
 
-	printChangesAndEffects(out, plan)
+	printEffectsAndChanges(out, plan)
 	printTrial(out, trial)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.printWriteStatus(out, result.Nodes, result.Unpublished, unplannedWarnings(result.Warnings, plan))
 	revision := strconv.FormatUint(result.Revision, 10)
 
 	if i := slices.IndexFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }); i >= 0 {

@@ -25,7 +25,7 @@ func TestPruneAsksPastTheListedDifferences(t *testing.T) {
 	}
 
 	out, _ := runLine(t, addr, "plan --prune -f -", document(30))
-	if !strings.HasPrefix(out, "- service/zzz.example.com") || !strings.Contains(out, "1101 changes planned") {
+	if !strings.Contains(out, "\n\n- service/zzz.example.com\n") || !strings.Contains(out, "1101 changes planned") {
 		t.Errorf("the plan starts with %.60q and ends with %q", out, out[max(0, len(out)-400):])
 	}
 

@@ -130,12 +130,17 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 		title += ": " + f.Result
 	}
 
-	moved := formatPercent(f.Moved) + " of clients move"
-	if f.AddedKm != nil {
-		moved += ", " + distanceText(*f.AddedKm) + " on average"
+	fmt.Fprintln(w, title)
+	if details {
+		moved := formatPercent(f.Moved) + " of clients move"
+		if f.AddedKm != nil {
+			moved += ", " + distanceText(*f.AddedKm) + " on average"
+		}
+		fmt.Fprintf(w, "  %s (%s).\n", moved, capacity.DescribeSources(f.Sources))
+	} else if f.AddedKm != nil { // a preview has given each service's own share
+		fmt.Fprintf(w, "  The clients that move go %s on average.\n", distanceText(*f.AddedKm))
 	}
 
-	fmt.Fprintf(w, "%s\n  %s (%s).\n", title, moved, capacity.DescribeSources(f.Sources))
 	if f.Result == capacity.Stranded || f.Stranded > 0 {
 		fmt.Fprintf(w, "  %s of clients have nowhere to go.\n", formatPercent(f.Stranded))
 	}
@@ -222,15 +227,4 @@ func distanceText(km float64) string {
 		return fmt.Sprintf("%.0f km nearer", math.Abs(km))
 	}
 	return fmt.Sprintf("%.0f km farther", km)
-}
-
-// effectSources describes the weights behind effects. Nodes of earlier releases name none, and count addresses.
-func effectSources(effects []api.Effect) string {
-	sources := slices.DeleteFunc(slices.Clone(capacity.Sources), func(source string) bool {
-		return !slices.ContainsFunc(effects, func(e api.Effect) bool { return e.Source == source })
-	})
-	if len(sources) == 0 {
-		return "as a share of the world's IPv4 addresses"
-	}
-	return "clients " + capacity.DescribeSources(sources)
 }

@@ -219,19 +219,35 @@ func previewControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, body ap
 
 	dryRun.validate = func() error {
 		preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
-		if g.output == "table" {
-			if preview.Capacity != nil {
-				printForecast(cmd.OutOrStdout(), "Capacity", preview.Capacity, false)
-			}
-			printWarnings(cmd.OutOrStdout(), preview.Warnings)
-		} else {
+		dryRun.effects = preview.Effects
+		if g.output != "table" {
 			printWarnings(cmd.ErrOrStderr(), preview.Warnings)
+		} else if err == nil {
+			printRehearsal(cmd.OutOrStdout(), preview)
 		}
 		return err
 	}
 
 	_, err = dryRun.preview(cmd, g, conn, call, covers.String())
 	return err
+}
+
+// printRehearsal prints the warnings of a control's dry run, and its effect on answers and loads.
+func printRehearsal(w io.Writer, r api.ControlRehearsal) {
+	printWarnings(w, r.Warnings)
+	if len(r.Effects) > 0 {
+		printEffects(w, r.Effects)
+	} else if r.Effects != nil { // older nodes do not say
+		fmt.Fprintln(w, "No clients move.")
+	}
+	if r.MoreServices > 0 {
+		fmt.Fprintf(w, "  The answers of %s change too.\n", countText(r.MoreServices, "more service"))
+	}
+
+	if r.Capacity != nil {
+		printForecast(w, "Capacity", r.Capacity, false)
+	}
+	fmt.Fprintln(w)
 }
 
 // printCreatedControl prints what a new control does and how to undo it.

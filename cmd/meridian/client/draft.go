@@ -143,16 +143,18 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 				}
 
 				fmt.Fprintln(out)
-				printChangesInFull(out, v.Changes)
-				if v.Effects != nil && (len(v.Effects)+v.Records+v.Ttls > 0 || !slices.ContainsFunc(v.Changes, startsDNSSECSteps)) {
-					printEffects(out, v.Effects, otherEffects{v.Records, v.Ttls, v.Rechecked})
-				}
-
-				printDraftHealth(out, v)
-				printWarnings(out, v.Warnings)
 				if !v.Fits {
 					fmt.Fprintf(out, "Cannot be published now: %s\n", v.Problem)
 				}
+				if len(v.Changes) == 0 { // it may not apply at all, so its effect is not known
+					printWarnings(out, v.Warnings)
+					return
+				}
+
+				printWarningsAndEffects(out, v.Warnings, v.Effects, otherEffects{v.Records, v.Ttls, v.Rechecked, v.DependsOn, v.Others})
+				fmt.Fprintln(out)
+				printDraftHealth(out, v)
+				printChangesInFull(out, v.Changes)
 			})
 		},
 	})

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -10,6 +11,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // dryRunner implements --dry-run for calls that have no dry run in the API. It prints the request instead of sending
@@ -17,6 +20,7 @@ import (
 type dryRunner struct {
 	enabled  bool
 	validate func() error // optional: asks the API whether it would accept the request
+	effects  []api.Effect // set by validate, for structured output
 }
 
 // addDryRunFlag adds --dry-run to a command and returns the dryRunner that the flag enables.
@@ -78,18 +82,20 @@ func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient,
 		return true, err
 	}
 
+	var refusal error
+	if d.validate != nil { // what it prints matters more than the request
+		refusal = d.validate()
+	}
+
 	out, sent := cmd.OutOrStdout(), conn.transport.captured
 	if g.output != "table" {
 		_, err := g.printStructuredValue(out, struct {
 			DryRun  bool             `json:"dryRun"`
 			Request *capturedRequest `json:"request"`
 			Touches []string         `json:"touches"`
-		}{true, sent, impact})
-		if err == nil && d.validate != nil {
-			err = d.validate()
-		}
-
-		return true, err
+			Effects []api.Effect     `json:"effects,omitzero"`
+		}{true, sent, impact, d.effects})
+		return true, cmp.Or(err, refusal)
 	}
 
 	fmt.Fprintf(out, "Would send %s %s\n", sent.Method, sent.Path)
@@ -110,8 +116,8 @@ func (d *dryRunner) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient,
 
 	if d.validate != nil {
 		fmt.Fprintln(out, "Dry run: nothing was changed.")
-		if err := d.validate(); err != nil {
-			return true, err
+		if refusal != nil {
+			return true, refusal
 		}
 		fmt.Fprintln(out, "The cluster would accept this request now.")
 		return true, nil

@@ -86,16 +86,18 @@ func deletionSummary(plan api.ConfigResult) string {
 
 	text := countText(total, "object") + ": " + shortListOf(gone, total)
 	var moved []string
-	for _, e := range plan.Effects {
+	for _, e := range byRank(plan.Effects) {
 		if e.Inside {
 			moved = append(moved, fmt.Sprintf("%s %s (inside)", e.Service, e.Type))
 			continue
 		}
-		moved = append(moved, fmt.Sprintf("%s %s (%s of all clients)", e.Service, e.Type, formatPercent(peakMoved(e))))
+		moved = append(moved, fmt.Sprintf("%s %s (%s of its clients)", e.Service, e.Type, formatPercent(peakMoved(e))))
 	}
 
-	if len(moved) == 0 {
-		return text + ". " + otherEffects{plan.Records, plan.Ttls, plan.Rechecked}.text()
+	if other := otherEffectsOf(plan); len(moved) == 0 {
+		return text + ". " + other.text()
+	} else if len(other.others) > 0 {
+		text += "; " + strings.Join(other.others, "; ")
 	}
 	return text + ". Answers change for " + shortList(moved)
 }
@@ -106,135 +108,44 @@ count clients worldwide, including distant ones for whom two regions are almost 
 `
 
 func printPlan(w io.Writer, plan api.ConfigResult) {
-	if len(plan.Changes) == 0 {
+	if len(plan.Changes)+len(plan.Effects)+len(plan.Others) == 0 { // a restore can change drains and keys alone
 		fmt.Fprintf(w, "No changes: the configuration already matches the document (revision %d).\n", plan.Revision)
-	} else {
-		printChangesAndEffects(w, plan)
-		fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCountText(plan), plan.Revision)
+		printWarnings(w, plan.Warnings)
+		return
 	}
-	printWarnings(w, plan.Warnings)
+
+	printEffectsAndChanges(w, plan)
+	fmt.Fprintf(w, "%s planned against config revision %d. Nothing was changed.\n", changeCountText(plan), plan.Revision)
 }
 
-// printChangesAndEffects prints a plan's changes in full, and their effect on answers and loads.
-func printChangesAndEffects(w io.Writer, plan api.ConfigResult) {
-	printChangesInFull(w, plan.Changes)
-	printEffects(w, plan.Effects, otherEffects{plan.Records, plan.Ttls, plan.Rechecked})
+// printEffectsAndChanges prints a plan with what matters most at the top: its warnings, its effect on answers and
+// loads, and then its changes in full.
+func printEffectsAndChanges(w io.Writer, plan api.ConfigResult) {
+	printWarningsAndEffects(w, plan.Warnings, plan.Effects, otherEffectsOf(plan))
 	if len(plan.Effects) > 0 && slices.ContainsFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }) {
-		fmt.Fprint(w, geolocationSwitchText+"\n")
+		fmt.Fprint(w, geolocationSwitchText)
 	}
+
 	if plan.Capacity != nil {
-		printForecast(w, "Capacity", plan.Capacity, false)
 		fmt.Fprintln(w)
+		printForecast(w, "Capacity", plan.Capacity, false)
 	}
 	for _, note := range plan.Notes {
 		fmt.Fprintln(w, "note:", note)
 	}
-}
 
-// peakMoved returns the share of clients that an effect moves, at first or later, whichever is larger.
-func peakMoved(e api.Effect) float64 {
-	if e.AtFirst != nil {
-		return max(e.Moved, e.AtFirst.Moved)
-	}
-	return e.Moved
-}
-
-// otherEffects counts what a change does apart from moving clients.
-type otherEffects struct {
-	records   int // DNS records that change
-	ttls      int // services whose TTL changes
-	rechecked int // services with endpoints that are checked in a new way
-}
-
-// text describes the effect of a change that moves no client of a service.
-func (o otherEffects) text() string {
-	text := "No steered answer changes"
-	switch {
-	case o.rechecked > 0:
-		text = o.recheckedText()
-	case o.ttls > 0:
-		text = "No clients move"
-	case o.records == 0:
-		return "No DNS answers change"
-	}
-
-	if o.ttls > 0 {
-		text += "; the TTL of " + countText(o.ttls, "service") + " changes"
-	}
-
-	switch o.records {
-	case 0:
-		return text
-	case 1:
-		return text + "; 1 DNS record changes"
-	}
-	return fmt.Sprintf("%s; %d DNS records change", text, o.records)
-}
-
-func (o otherEffects) recheckedText() string {
-	return "The answers of " + countText(o.rechecked, "service") + " may change, depending on the results of the changed health checks"
-}
-
-// printEffects prints the share of each service's clients that would get a different answer. Changed zone
-// records affect all clients.
-func printEffects(w io.Writer, effects []api.Effect, other otherEffects) {
-	if len(effects) == 0 {
-		fmt.Fprintf(w, "\n%s.\n", other.text())
-		return
-	}
-
-	fmt.Fprintf(w, "\nEffect on answers (%s):\n", effectSources(effects))
-	for i, e := range effects {
-		if i == 10 {
-			fmt.Fprintf(w, "  and %s more (-o json lists them)\n", countText(len(effects)-10, "service"))
-			break
-		}
-		printEffect(w, e)
-	}
-
-	if other.records > 0 {
-		fmt.Fprintf(w, "  %s changed for all clients\n", countText(other.records, "DNS record"))
-	}
-	if other.ttls > 0 {
-		fmt.Fprintf(w, "  %s changed only in TTL\n", countText(other.ttls, "service"))
-	}
-	if other.rechecked > 0 {
-		fmt.Fprintf(w, "  %s.\n", other.recheckedText())
-	}
+	fmt.Fprintln(w)
+	printChangesInFull(w, plan.Changes)
 	fmt.Fprintln(w)
 }
 
-// printEffect prints one effect, and then that of the first seconds if it differs.
-func printEffect(w io.Writer, e api.Effect) {
-	describe := func(moved float64, moves []api.Move, more int, when string) {
-		switch {
-		case moved == 0:
-			fmt.Fprintf(w, "no clients move%s\n", when)
-		case e.Inside: // countries say nothing about the operator's own networks
-			fmt.Fprintf(w, "inside sources get a different answer%s\n", when)
-			return
-		default:
-			fmt.Fprintf(w, "%s of clients get a different answer%s\n", formatPercent(moved), when)
-		}
-
-		for j, m := range moves {
-			if j == 5 {
-				fmt.Fprintf(w, "      and %d more moves\n", len(moves)-5+more)
-				break
-			}
-			fmt.Fprintf(w, "      %-2s  %s -> %s  %s, %s of the country\n", cmp.Or(m.Country, "?"), m.From, m.To, formatPercent(m.Share), formatPercent(m.OfCountry))
-		}
+// unplannedWarnings returns those warnings of a write that its plan did not have.
+func unplannedWarnings(warnings []string, plan api.ConfigResult) []string {
+	planned := map[string]bool{}
+	for _, w := range plan.Warnings {
+		planned[w] = true
 	}
-
-	fmt.Fprintf(w, "  %s %s: ", e.Service, strings.Join(append([]string{e.Type}, e.AlsoTypes...), ", "))
-	if e.AtFirst == nil {
-		describe(e.Moved, e.Moves, e.More, "")
-		return
-	}
-
-	describe(e.Moved, e.Moves, e.More, " once the new endpoints are up")
-	fmt.Fprint(w, "    until their first probes: ")
-	describe(e.AtFirst.Moved, e.AtFirst.Moves, e.AtFirst.More, "")
+	return slices.DeleteFunc(slices.Clone(warnings), func(w string) bool { return planned[w] })
 }
 
 // printChanges prints one line per edit, shortened to width. It is for long lists of changes that have been made.

@@ -63,7 +63,8 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 	}
 
 	if e.isEmpty() {
-		e.describe(progress)
+		e.printNotes(progress)
+		printWarnings(progress, e.shown.Warnings)
 		return e.finish(out, g, "No changes.")
 	}
 
@@ -76,7 +77,6 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
 	}
 
-	printChangesAndEffects(progress, e.plan)
 	e.describe(progress)
 	if g.dryRun {
 		return e.finish(out, g, "Dry run: nothing was changed.")
@@ -130,15 +130,24 @@ func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
 
 func (e *serviceEdit) isEmpty() bool { return string(e.fields["changes"]) == "[]" }
 
-// describe prints the notes and warnings of the edit and of its plan.
+// describe prints the notes of the edit, and then its plan with the warnings of both.
 func (e *serviceEdit) describe(w io.Writer) {
+	plan := e.plan
+	owners := warningsWithCode(message.OwnedChanged, plan) // the edit has named them
+	planned := slices.DeleteFunc(slices.Clone(plan.Warnings), func(w string) bool { return slices.Contains(owners, w) })
+	plan.Warnings = slices.Concat(e.shown.Warnings, planned)
+
+	e.printNotes(w)
+	if len(e.shown.Notes) > 0 && len(plan.Warnings) == 0 {
+		fmt.Fprintln(w)
+	}
+	printEffectsAndChanges(w, plan)
+}
+
+func (e *serviceEdit) printNotes(w io.Writer) {
 	for _, note := range e.shown.Notes {
 		fmt.Fprintln(w, note)
 	}
-
-	owners := warningsWithCode(message.OwnedChanged, e.plan) // the edit has named them
-	planned := slices.DeleteFunc(slices.Clone(e.plan.Warnings), func(w string) bool { return slices.Contains(owners, w) })
-	printWarnings(w, slices.Concat(e.shown.Warnings, planned))
 }
 
 // finish prints the outcome of a run that changes nothing.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -117,7 +116,7 @@ func (b *suggestedBatch) commit(ctx context.Context) (api.ChangesResult, error) 
 	}
 
 	b.fields["result"] = r.body
-	result.Warnings = slices.DeleteFunc(result.Warnings, func(w string) bool { return slices.Contains(b.plan.Warnings, w) })
+	result.Warnings = unplannedWarnings(result.Warnings, b.plan)
 	return result, nil
 }
 

@@ -77,7 +77,7 @@ output "data" {
 	t.Log("The plan warns of an endpoint that leaves the drain, and shows who moves.")
 	s.edit("meridian_region.site[each.key].id", `meridian_region.site["eu-central"].id`)
 	contains(t, s.planHasChanges(), "takes endpoints out of an active drain", "Endpoint web-us-east/a leaves the drain", "new switches",
-		"Clients move with the change to pool web-us-east", "% of clients get a different answer")
+		"Clients move with the change to pool web-us-east", "% of its clients get a different answer")
 	s.edit(`meridian_region.site["eu-central"].id`, "meridian_region.site[each.key].id")
 	if out, err := c.RunCLI(0, "undrain", "region/us-east"); err != nil {
 		t.Fatal(err, out)

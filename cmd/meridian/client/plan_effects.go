@@ -1,0 +1,205 @@
+package client
+
+import (
+	"cmp"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/capacity"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// Limits on the effects that a preview prints.
+const (
+	maxPrintedEffects = 10 // services with the same effect count as one
+	maxPrintedRoutes  = 4  // of one effect
+)
+
+// otherEffects holds what a change does apart from moving clients.
+type otherEffects struct {
+	records   int      // DNS records that change
+	ttls      int      // services whose TTL changes
+	rechecked int      // services whose answers depend on results that are not known yet
+	dependsOn []string // the kinds of those results
+	others    []string // descriptions of the rest
+}
+
+func otherEffectsOf(plan api.ConfigResult) otherEffects {
+	return otherEffects{plan.Records, plan.Ttls, plan.Rechecked, plan.DependsOn, plan.Others}
+}
+
+// text describes the effect of a change that moves no client of a service.
+func (o otherEffects) text() string {
+	parts := o.parts()
+	switch {
+	case o.rechecked > 0:
+		return strings.Join(slices.Insert(parts, 0, o.recheckedText()), "; ")
+	case o.ttls > 0 || len(o.others) > 0:
+		return "No clients move; " + strings.Join(parts, "; ")
+	case o.records > 0:
+		return "No steered answer changes; " + strings.Join(parts, "; ")
+	}
+	return "No DNS answers change"
+}
+
+// parts describes each of the certain effects.
+func (o otherEffects) parts() []string {
+	list := slices.Clone(o.others)
+	if o.ttls > 0 {
+		list = append(list, "the TTL of "+countText(o.ttls, "service")+" changes")
+	}
+
+	if o.records == 1 {
+		list = append(list, "1 DNS record changes")
+	} else if o.records > 1 {
+		list = append(list, fmt.Sprintf("%d DNS records change", o.records))
+	}
+	return list
+}
+
+func (o otherEffects) recheckedText() string {
+	const checks = "the results of the changed health checks" // all that older nodes count
+	words := map[string]string{"checks": checks, "lookups": "the addresses of the new hostnames", "loads": "the load that is shed"}
+
+	var causes []string
+	for _, code := range o.dependsOn {
+		causes = append(causes, cmp.Or(words[code], code))
+	}
+	return "The answers of " + countText(o.rechecked, "service") + " may change, depending on " + cmp.Or(strings.Join(causes, " and "), checks)
+}
+
+// printWarningsAndEffects prints the warnings of a preview, and the share of each service's clients that would get a
+// different answer.
+func printWarningsAndEffects(w io.Writer, warnings []string, effects []api.Effect, other otherEffects) {
+	printWarnings(w, warnings)
+	if len(warnings) > 0 {
+		fmt.Fprintln(w)
+	}
+
+	unsaid := slices.DeleteFunc(slices.Clone(other.others), func(text string) bool { return slices.Contains(warnings, text) })
+	if len(effects) == 0 {
+		if len(unsaid) < len(other.others) {
+			other.others = append(unsaid, "other answers change, as the warnings say")
+		}
+		fmt.Fprintf(w, "%s.\n", other.text())
+		return
+	}
+
+	other.others = unsaid
+	printEffects(w, effects)
+	for _, text := range other.parts() {
+		fmt.Fprintf(w, "  Also, %s.\n", text)
+	}
+	if other.rechecked > 0 {
+		fmt.Fprintf(w, "  %s.\n", other.recheckedText())
+	}
+}
+
+// printEffects prints effects in order of importance. Services with the same effect share their lines.
+func printEffects(w io.Writer, effects []api.Effect) {
+	type lines struct{ types, text string }
+	var order []lines
+	services := map[lines][]string{}
+	for _, e := range byRank(effects) {
+		key := lines{strings.Join(append([]string{e.Type}, e.AlsoTypes...), ", "), effectText(e)}
+		if services[key] == nil {
+			order = append(order, key)
+		}
+		services[key] = append(services[key], e.Service)
+	}
+
+	fmt.Fprintf(w, "Effect on answers (%s):\n", effectSources(effects))
+	more := 0
+	for i, key := range order {
+		switch names := services[key]; {
+		case i >= maxPrintedEffects:
+			more += len(names)
+		case len(names) == 1:
+			fmt.Fprintf(w, "  %s %s: %s", names[0], key.types, key.text)
+		default:
+			fmt.Fprintf(w, "  Each of %s (%s): %s", shortList(names), key.types, key.text)
+		}
+	}
+
+	if more > 0 {
+		fmt.Fprintf(w, "  and %s (-o json lists them)\n", countText(more, "more effect"))
+	}
+}
+
+// byRank returns a copy of effects with the most important first. Older nodes send no ranks, and the largest first.
+func byRank(effects []api.Effect) []api.Effect {
+	return slices.SortedStableFunc(slices.Values(effects), func(a, b api.Effect) int { return cmp.Compare(a.Rank, b.Rank) })
+}
+
+// effectText returns the lines that describe an effect, after the name of its service.
+func effectText(e api.Effect) string {
+	var b strings.Builder
+	b.WriteString(movedText(e.Moved, e.Unanswered, e.Inside))
+	if e.AtFirst != nil {
+		b.WriteString(" once the new endpoints are up")
+	}
+	b.WriteByte('\n')
+
+	for i, r := range e.Routes {
+		if i == maxPrintedRoutes {
+			fmt.Fprintf(&b, "      and %s\n", countText(len(e.Routes)-i, "smaller move"))
+			break
+		}
+
+		fmt.Fprintf(&b, "      %s -> %s", r.From, r.To)
+		if !e.Inside && len(e.Routes) > 1 { // shares and countries say nothing about the operator's own networks
+			fmt.Fprintf(&b, ": %s", formatPercent(r.Share))
+		}
+		if !e.Inside && len(r.Countries) > 0 {
+			fmt.Fprintf(&b, ", most from %s", strings.Join(r.Countries, ", "))
+		}
+		b.WriteByte('\n')
+	}
+
+	if f := e.AtFirst; f != nil {
+		fmt.Fprintf(&b, "    until their first probes: %s", movedText(f.Moved, f.Unanswered, e.Inside))
+		if len(f.Moves) > 0 {
+			fmt.Fprintf(&b, ", such as %s -> %s", f.Moves[0].From, f.Moves[0].To)
+		}
+		b.WriteByte('\n')
+	}
+	return b.String()
+}
+
+// movedText says which share of a service's clients gets a different answer, and which part of that gets none.
+func movedText(moved, unanswered float64, inside bool) string {
+	switch {
+	case moved == 0:
+		return "no clients move"
+	case inside && unanswered > 0:
+		return "inside sources lose their answer"
+	case inside:
+		return "inside sources get a different answer"
+	case unanswered == 0:
+		return formatPercent(moved) + " of its clients get a different answer"
+	case formatPercent(unanswered) == formatPercent(moved):
+		return formatPercent(moved) + " of its clients lose their answer"
+	}
+	return fmt.Sprintf("%s of its clients lose their answer, and %s get a different one", formatPercent(unanswered), formatPercent(moved-unanswered))
+}
+
+// peakMoved returns the share of clients that an effect moves, at first or later, whichever is larger.
+func peakMoved(e api.Effect) float64 {
+	if e.AtFirst != nil {
+		return max(e.Moved, e.AtFirst.Moved)
+	}
+	return e.Moved
+}
+
+// effectSources describes the weights behind effects. Nodes of earlier releases name none, and count addresses.
+func effectSources(effects []api.Effect) string {
+	sources := slices.DeleteFunc(slices.Clone(capacity.Sources), func(source string) bool {
+		return !slices.ContainsFunc(effects, func(e api.Effect) bool { return e.Source == source })
+	})
+	if len(sources) == 0 {
+		return "as a share of the world's IPv4 addresses"
+	}
+	return "clients " + capacity.DescribeSources(sources)
+}
