@@ -78,20 +78,38 @@ const alone: Record<string, string> = {
   template: 'To use a new template, edit a service and choose the template under Steering.',
 }
 
-/** Whose answers a change gives to others, the largest services first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
-export function Effects({ list, records = 0, ttls = 0, rechecked = 0, edits, most = 3, rows = 4, folded }: { list?: readonly Schemas['Effect'][]; records?: number; ttls?: number; rechecked?: number; edits: readonly Schemas['Edit'][]; most?: number; rows?: number; folded?: boolean }) {
+/** What a preview says of a change, in a plan or a draft. */
+type Previewed = Pick<Schemas['ConfigResult'], 'effects' | 'records' | 'ttls' | 'rechecked' | 'dependsOn' | 'others'> & { warnings?: readonly string[] }
+
+const unknowns: Record<string, string> = { checks: 'the results of the changed health checks', lookups: 'the addresses of the new hostnames', loads: 'the load that is shed' }
+
+/** Effects with the most important first. */
+export const byRank = (list: readonly Schemas['Effect'][] = []) => list.toSorted((a, b) => (a.rank ?? 0) - (b.rank ?? 0))
+
+/** Whose answers a change gives to others, the most important first; where there are none, what it takes that there are. Records of zones are answered to everybody alike. */
+export function Effects({ of, edits, most = 3, rows = 4, folded }: { of: Previewed; edits: readonly Schemas['Edit'][]; most?: number; rows?: number; folded?: boolean }) {
+  const { records = 0, ttls = 0, rechecked = 0, dependsOn = ['checks'] } = of
+  const list = byRank(of.effects)
+  const rest = (of.others ?? []).filter((text) => !of.warnings?.includes(text)).map((text) => `${text[0]!.toUpperCase()}${text.slice(1)}.`).join(' ')
   const others = records > 0 && `${count(records)} DNS record${records === 1 ? ' changes' : 's change'} for all clients.`
   const retimed = ttls > 0 && `The TTL of ${count(ttls)} service${ttls === 1 ? '' : 's'} changes.`
-  const unsure = rechecked > 0 && `The answers of ${count(rechecked)} service${rechecked === 1 ? '' : 's'} may change, depending on the results of the changed health checks.`
-  if (list?.length) {
+  const unsure = rechecked > 0 && `The answers of ${count(rechecked)} service${rechecked === 1 ? '' : 's'} may change, depending on ${dependsOn.map((code) => unknowns[code] ?? code).join(' and ')}.`
+  if (list.length) {
     return (
       <>
         {list.slice(0, most).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={rows} folded={folded} />)}
         {list.length > most && <Text size="xs" c="dimmed">and {list.length >= listed && 'at least '}{count(list.length - most)} more services</Text>}
-        {(others || retimed || unsure) && <Text size="sm">{unsure} {retimed} {others}</Text>}
+        {(others || retimed || unsure || rest) && <Text size="sm">{unsure} {retimed} {others} {rest}</Text>}
       </>
     )
   }
   const made = new Set(edits.filter((e) => e.op === 'add' && !e.field).map((e) => e.object.slice(0, e.object.indexOf('/'))))
-  return <Text size="sm">{unsure || (others && !retimed ? 'The DNS answers of your services stay the same.' : 'No clients move.')} {retimed} {others} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
+  return <Text size="sm">{unsure || (others && !retimed && !of.others?.length ? 'The DNS answers of your services stay the same.' : 'No clients move.')} {retimed} {others} {rest} {Object.entries(alone).filter(([kind]) => made.has(kind)).map(([, text]) => text).join(' ')}</Text>
+}
+
+/** Names the endpoints that are assumed down, and keep their clients. */
+export function Unmonitored({ endpoints = [] }: { endpoints?: readonly string[] }) {
+  if (endpoints.length === 0) return null
+  const names = endpoints.slice(0, 5).map((id) => id.replace(/^endpoint\//, '')).join(', ')
+  return <Text size="sm"><b className="mono">{names}{endpoints.length > 5 && ' …'}</b> {endpoints.length === 1 ? 'has no monitor, so it keeps its' : 'have no monitor, so they keep their'} clients.</Text>
 }

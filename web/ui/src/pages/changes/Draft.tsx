@@ -40,7 +40,7 @@ export default function DraftPage() {
 }
 
 function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
-  const { draft, fits, problem, changes, more = 0, effects, records = 0, ttls, rechecked, health, conditions, warnings } = got.body
+  const { draft, fits, problem, changes, more = 0, effects, records = 0, health, conditions, warnings } = got.body
   const open = draft.state === 'open'
   const previewed = fits || changes.length > 0 // a draft that only lacks approval does not "fit", but has a preview
   const moved = effects.reduce((m, e) => Math.max(m, e.moved, e.atFirst?.moved ?? 0), 0)
@@ -59,7 +59,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
       <dl className="facts">
         <div><dt>Based on revision</dt><dd className="num"><Go to="/changes/history/$revision" params={{ revision: String(draft.base) }}>{draft.base}</Go></dd></div>
         {open && previewed && <div><dt>Changes</dt><dd className="num">{count(changes.length + more)} in {more > 0 && 'at least '}{count(objects)} object{objects === 1 ? '' : 's'}</dd></div>}
-        {open && previewed && <div><dt>Clients affected</dt><dd className="num">{moved === 0 ? (records > 0 ? 'all clients that look up a changed record' : 'none') : `up to ${percent(moved)} of a service’s clients`}</dd></div>}
+        {open && previewed && <div><dt>Clients affected</dt><dd className="num">{moved === 0 ? (records > 0 ? 'all clients that look up a changed record' : got.body.rechecked || got.body.ttls || got.body.others?.length ? 'none move at once; see the effect below' : 'none') : `up to ${percent(moved)} of a service’s clients`}</dd></div>}
         <div><dt>Approvals</dt><dd className="num">{verdicts(draft).filter((r) => r.approve).length}</dd></div>
       </dl>
       <div className={css.two}>
@@ -71,7 +71,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
         <div>
           {open && previewed && <Panel title="Who moves">
             <Stack gap="md">
-              <Effects list={effects} records={records} ttls={ttls} rechecked={rechecked} edits={changes} most={8} rows={5} />
+              <Effects of={got.body} edits={changes} most={8} rows={5} />
             </Stack>
           </Panel>}
           {open && health && health.length > 0 && <Panel title="Endpoints that are up" note="now → with this draft"><HealthOf list={health} /></Panel>}
@@ -151,14 +151,14 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
 }
 
 function Publish({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }) {
-  const { draft, fits, problem, effects, records, ttls, rechecked, changes } = got.body
+  const { draft, fits, problem, changes } = got.body
   const publish = useWrite((reason: string) => write('post', '/drafts/{id}/publish', { params: { path: { id: draft.id } } }, { etag, reason }), touches)
   const rejected = verdicts(draft).find((r) => !r.approve)
   return (
     <ConfirmAction label="Publish" title={`Publish ${draft.id}, ${draft.title}?`} does={(why) => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/publish`, reason: why }, cli: `draft publish ${draft.id}${because(why)}` })} needs="editor" reason="optional" danger={false} button={{ variant: 'filled' }}
       refused={!fits ? problem ?? 'This draft conflicts with the current configuration.' : rejected ? `${actorText(rejected.actor, rejected.actorName)} rejected the draft.` : undefined} run={(r) => publish.mutateAsync(r)}>
       <Text size="sm">This atomically applies <b>{count(changes.length)}</b> change{changes.length === 1 ? '' : 's'} to <b className="mono">{[...new Set(changes.map((c) => c.object))].slice(0, 6).join(', ')}</b>.</Text>
-      <Effects list={effects} records={records} ttls={ttls} rechecked={rechecked} edits={changes} />
+      <Effects of={got.body} edits={changes} />
     </ConfirmAction>
   )
 }

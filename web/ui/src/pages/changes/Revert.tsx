@@ -66,11 +66,11 @@ function Preview({ of }: { of: Revert }) {
   // The dialog already shows the reason for a refusal; only a list of problems needs more room.
   if (of.error) return problemOf(of.error).problems?.length ? <ErrorBox error={of.error} /> : null
   if (!of.preview) return <Skeleton height={90} />
-  const { effects, records, ttls, rechecked, warnings, warningCodes = [], changes = [] } = of.preview
+  const { warnings, warningCodes = [], changes = [] } = of.preview
   const needsForce = warningCodes.some((w) => w.code === 'needs-force')
   return (
     <>
-      <Effects list={effects} records={records} ttls={ttls} rechecked={rechecked} edits={changes} />
+      <Effects of={of.preview} edits={changes} />
       <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}>
         <Diff edits={changes} more={of.preview.more} />
       </div>

@@ -69,16 +69,16 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
   const relevant = result.warnings.filter(
     (w) =>
       !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) &&
-      (result.warningCodes?.some((c) => ['names-lost', 'dangling-records'].includes(c.code) && c.message === w) ||
+      (result.warningCodes?.some(
+        (c) => ['names-lost', 'names-reduced', 'dangling-records'].includes(c.code) && c.message === w,
+      ) ||
         w.split(/[\s:,;"/]+/).some((word) => names.has(word))),
   )
   const warnings = [...(advice?.warnings ?? []), ...relevant]
   const notes = advice?.notes ?? result.notes ?? []
   const byPlace = created.some((e) => /"(nearest|latency|geo|template)":/.test(e.new ?? ''))
   const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
-  const rechecked = edits.some(
-    (e) => (e.object.startsWith('monitor/') && !!e.field) || /(^|\.)(monitor|probe)/.test(e.field ?? ''),
-  )
+  const changesAnswers = moving.length > 0 || !!result.rechecked || !!result.others?.length
   const diff = <Diff edits={edits} more={result.more} />
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
   return (
@@ -107,13 +107,13 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
           Clients of the changed endpoints get the new address or records as their cached answers expire.
         </Text>
       )}
-      {showEffects && (moving.length > 0 || first.length === 0) && (
-        <Effects list={moving} ttls={result.ttls} edits={edits.length ? [] : changes} rows={6} folded={folded} />
-      )}
-      {rechecked && (
-        <p className="edit-note">
-          Clients may move later, if the changed health check marks different endpoints as up or down.
-        </p>
+      {(changesAnswers || (showEffects && first.length === 0)) && (
+        <Effects
+          of={{ ...result, effects: moving, warnings }}
+          edits={edits.length ? [] : changes}
+          rows={6}
+          folded={folded}
+        />
       )}
       {created.length > 0 && (
         <div>

@@ -9,7 +9,7 @@ import { useWhyNot } from '../../api/guard'
 import { useWrite } from '../../api/queries'
 import { Guarded } from '../../shared/Guarded'
 import { Go } from '../../shared/Go'
-import { EffectTable } from '../../shared/Effect'
+import { EffectTable, byRank } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { ReasonInput } from '../../shared/ReasonInput'
 import { percents } from '../../shared/shares'
@@ -123,7 +123,7 @@ function Form({ subject, now, close }: { subject: Subject; now: Got<unknown>; cl
             : plan.error ? <ErrorBox error={plan.error} /> : !body ? <Skeleton height={60} /> : (
               <Stack gap="sm">
                 {(body.effects ?? []).length === 0 && <Text size="sm">No clients move.</Text>}
-                {(body.effects ?? []).slice(0, 3).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={5} />)}
+                {byRank(body.effects).slice(0, 3).map((e) => <EffectTable key={e.service + e.type + e.inside} effect={e} rows={5} />)}
                 {warnings.length > 0 && <Alert color="yellow" variant="light" title="Before you save"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
               </Stack>
             )}
