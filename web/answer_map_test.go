@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"fmt"
 	"math"
 	"testing"
 
@@ -64,4 +65,31 @@ func TestAnswersByCountry(t *testing.T) {
 	r.call("GET", "/answers?service=www.example.com&type=MX", "").wantProblem(422, "invalid")
 	r.call("GET", "/answers?service=www.example.com&assume=nonsense", "").wantProblem(422, "invalid")
 	r.call("GET", "/answers?assume=down:region/us-east", "").wantProblem(400, "bad-request")
+}
+
+func TestAnswersUnderAssumptionsNameTheRegionsThatLoseTheirClients(t *testing.T) {
+	r := newLoadedRig(t)
+	r.putConfig(`
+regions: [{name: us}, {name: eu}]
+monitors: [{name: m, tcp: {port: 80}}]
+pools:
+  - {name: us, region: us, monitor: m, minAvailable: 2, endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.2}]}
+  - {name: eu, region: eu, endpoints: [{name: a, address: 192.0.2.3}]}
+services:
+  - {name: www.example.com, steer: {weighted: [{pool: us}, {pool: eu}]}}
+`).wantStatus(200)
+	r.node.SetVerdict("us/a@m", policy.Up)
+	r.node.SetVerdict("us/b@m", policy.Up)
+
+	for assume, want := range map[string]string{
+		"down:endpoint/us/a":   "0.5 [{us down}] []",
+		"drain:region/us":      "0.5 [{us drained}] []",
+		"down:region/eu":       "0.0 [] [endpoint/eu/a]",
+		"force-down:region/eu": "0.5 [{eu down}] []",
+	} {
+		a := decode[api.Answers](r.call("GET", "/answers?service=www.example.com&assume="+assume, "").wantStatus(200))
+		if got := fmt.Sprintf("%.1f %v %v", a.Difference.Moved, a.Vacated, a.Unmonitored); got != want {
+			t.Errorf("%s: got the moved share, vacated regions and unmonitored endpoints %s, want %s", assume, got, want)
+		}
+	}
 }

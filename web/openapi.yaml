@@ -6386,6 +6386,7 @@ components:
         moves: {type: array, items: {$ref: '#/components/schemas/ForecastMove'}, description: 'Up to 300 moves between regions, largest first.'}
         sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
         inside: {type: array, items: {type: string}, description: 'Up to 50 pools that the inside clients of a service would leave. Their load is not predicted, so the result is then `unknown` or worse.'}
+        unmonitored: {type: array, items: {type: string}, description: 'Up to 50 lost endpoints that have no monitor, and so keep their clients. Those count as `stranded`.'}
         doubts: {type: array, items: {type: string}, description: 'Up to 5 descriptions of load that moves and that no report accounts for.'}
         unreported: {type: array, items: {type: string}, description: Up to 50 regions and pools whose load is needed but was not reported.}
       examples: [{"lost": "region/us-east", "result": "overloaded", "headroom": -0.4, "moved": 0.5, "stranded": 0, "addedKm": 6200, "targets": [{"target": "region/eu-central", "result": "overloaded", "affected": true, "gain": 0.5, "limit": 1000, "now": 700, "predicted": 1400, "atLeast": 1400}], "moves": [{"country": "US", "from": "us-east", "to": "eu-central", "share": 0.5, "load": 700, "addedKm": 6200}], "sources": ["requests"]}]
@@ -6954,6 +6955,14 @@ components:
         expiresAt: {type: string, format: date-time, description: The expiry time. Absent if the token never expires.}
         written: {$ref: '#/components/schemas/WriteResult'}
       examples: [{"token": "mer_k3J...", "id": "0a1b2c3d", "written": {"revision": 17, "index": 42, "warnings": [], "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}], "unpublished": []}}]
+    VacatedRegion:
+      type: object
+      description: A region that has lost all its clients of a service.
+      required: [region, state]
+      properties:
+        region: {type: string, description: The region., examples: [us-east]}
+        state: {type: string, description: '`down` if failures alone keep its clients away, and otherwise `drained`.', examples: [down]}
+      examples: [{"region": "us-east", "state": "down"}]
     Answers:
       type: object
       description: Where clients go, worldwide. Shares range from 0 to 1.
@@ -6971,6 +6980,8 @@ components:
         nothing: {type: number, format: double, minimum: 0, maximum: 1, description: The share of clients that get no answer.}
         sources: {type: array, items: {type: string}, description: 'The sources of the clients'' weights, best first: `requests`, `queries` or `population`.'}
         assumed: {type: array, items: {type: string}, description: The assumptions applied.}
+        unmonitored: {type: array, items: {type: string}, description: 'The endpoints that are assumed to be down, but have no monitor, and so keep their clients.'}
+        vacated: {type: array, items: {$ref: '#/components/schemas/VacatedRegion'}, description: 'With assume: the regions that get no clients, and would get some if nothing were down or drained.'}
         draft: {type: string, description: The draft that was simulated.}
         difference: {$ref: '#/components/schemas/Effect', description: 'How the answers differ from the current ones. Requires service, plus assume or draft.'}
         index: {type: integer, format: uint64, description: The Raft index of the state used for this response.}

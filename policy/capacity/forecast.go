@@ -53,6 +53,9 @@ type Forecast struct {
 	// Inside lists the pools that inside clients would leave. Where they would go is not predicted.
 	Inside []string `json:"inside,omitempty"`
 	More   int      `json:"more,omitempty"` // number of targets omitted by Trim
+
+	// Unmonitored lists the lost endpoints that have no monitor, and so keep their clients. Outside ones count as stranded.
+	Unmonitored []string `json:"unmonitored,omitempty"`
 }
 
 // TargetLoad is the load of a region or pool before and after a change.
@@ -269,6 +272,7 @@ func (f *Forecast) Trim() *Forecast {
 		f.Targets, f.More = f.Targets[:maxTargets], n-maxTargets
 	}
 	f.Unreported = f.Unreported[:min(len(f.Unreported), maxTargets)]
+	f.Unmonitored = f.Unmonitored[:min(len(f.Unmonitored), maxTargets)]
 	f.Inside = f.Inside[:min(len(f.Inside), maxTargets)]
 	return f
 }

@@ -1,6 +1,7 @@
 package capacity_test
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"net/netip"
@@ -17,6 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -35,7 +37,8 @@ services:
   - {name: www.example.com, ttl: 30, steer: {nearest: [{pool: us}, {pool: eu}, {pool: ap}]}}
 `
 
-// stateOf returns a state with a document and with loads such as "region/us=700".
+// stateOf returns a state with a document and with loads such as "region/us=700". Every endpoint is up by a monitor,
+// except in a pool named static.
 func stateOf(t testing.TB, text, loads string) *policy.State {
 	t.Helper()
 	c, err := document.Decode([]byte(text), "test")
@@ -49,8 +52,16 @@ func stateOf(t testing.TB, text, loads string) *policy.State {
 		s.Regions.Set(v.Name, policy.Object[policy.Region]{Spec: v})
 	}
 
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}}})
 	for _, v := range c.Pools {
+		if v.Name != "static" {
+			v.Monitor = cmp.Or(v.Monitor, "m")
+		}
 		s.Pools.Set(v.Name, policy.Object[policy.Pool]{Spec: v})
+	}
+
+	for _, check := range s.Checks() {
+		s.Verdicts.Set(check.ID, policy.Verdict{Check: check.ID, Status: policy.Up, Ramp: 100})
 	}
 
 	for _, v := range c.Services {
@@ -353,6 +364,32 @@ func TestSharedPoolsGiveTheSameForecast(t *testing.T) {
 		separate, _ := capacity.Committed(s, other)
 		if shared.Moved == 0 || !reflect.DeepEqual(shared, separate) {
 			t.Errorf("draining %s gives %+v, want %+v", target, shared, separate)
+		}
+	}
+}
+
+func TestLossWithoutAMonitorMovesNobody(t *testing.T) {
+	text := strings.NewReplacer("{name: ap, region", "{name: static, region", "{pool: ap}", "{pool: static}").Replace(threeRegions)
+	s := compile(t, nil, stateOf(t, text, "region/us=100 region/eu=200 region/ap=300"))
+	demand := &capacity.Demand{Requests: counts(germany+"=500", japan+"=500", america+"=500")}
+	static := []string{"endpoint/static/a"}
+
+	for _, c := range []struct {
+		lose, assume, result, eu string
+		unmonitored              []string
+	}{
+		{"region/ap", "", capacity.Stranded, "200", static},
+		{"region/us", "", capacity.OK, "300", nil},
+		{"region/us", "down:region/ap", capacity.Stranded, "300", static},
+		{"region/us", "force-down:region/ap", capacity.OK, "600", nil},
+		{"region/ap", "drain:region/ap", capacity.OK, "500", nil},
+	} {
+		r, err := s.Compare(s, demand).Losses(snapshot.LossQuery{Targets: []string{c.lose}, Assume: strings.Fields(c.assume)})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if f := r.Losses[0]; f.Result != c.result || loadOf(f, "region/eu") != c.eu || !slices.Equal(f.Unmonitored, c.unmonitored) {
+			t.Errorf("got %s, %s in eu and %q without a monitor, want %+v", f.Result, loadOf(f, "region/eu"), f.Unmonitored, c)
 		}
 	}
 }

@@ -37,22 +37,35 @@ func servedShare(m *steer.Member) int {
 	return m.Share
 }
 
-// noteInside makes f unknown at best if clients leave one of the pools, which are the result of insidePools.
+// noteInside makes f unknown at best if clients leave one of the pools, which are the result of insidePools, or stay
+// on a lost endpoint of one.
 func (m *Model) noteInside(f *Forecast, pools map[poolKey]bool, lost map[string]policy.Status) *Forecast {
-	left := map[string]bool{}
+	if len(pools) == 0 {
+		return f
+	}
+
+	left, unnoticed := map[string]bool{}, RemoveUnnoticed(m.after.state, maps.Clone(lost))
+	var staying []string
 	for key, changes := range pools {
-		if changes || slices.ContainsFunc(m.after.poolsOf(key.service)(key.pool).Members, func(member steer.Member) bool {
+		for _, member := range m.after.poolsOf(key.service)(key.pool).Members {
 			_, gone := lost[member.ID]
-			return gone
-		}) {
+			if _, stays := unnoticed[member.ID]; stays && servedShare(&member) > 0 {
+				staying = append(staying, member.ID)
+			} else if gone {
+				changes = true
+			}
+		}
+
+		if changes {
 			left["pool/"+key.pool] = true
 		}
 	}
 
-	if len(left) == 0 {
+	if len(left)+len(staying) == 0 {
 		return f
 	}
 
+	f.Unmonitored = slices.Compact(slices.Sorted(slices.Values(append(f.Unmonitored, staying...))))
 	f.Inside = slices.Sorted(maps.Keys(left))
 	if severity(f.Result) < severity(Unknown) {
 		f.Result, f.Headroom = Unknown, nil

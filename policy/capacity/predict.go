@@ -2,6 +2,7 @@ package capacity
 
 import (
 	"fmt"
+	"maps"
 	"runtime"
 	"runtime/debug"
 	"slices"
@@ -29,6 +30,8 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		at        int
 		use       float64
 		total     bool // no client has a place, before or after
+
+		unmonitored []string
 	}
 
 	losses := make([]loss, len(targets))
@@ -36,12 +39,14 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		l := &losses[i]
 		l.endpoints = m.after.endpointsOf(targets[i])
 		l.world = m.after.Assuming(l.endpoints)
+		maps.Copy(l.endpoints, m.after.unnoticed)
 	})
 
 	for i := range losses {
 		l := &losses[i]
 		l.transfers, l.use = m.transfers(l.world, l.endpoints), -1
 		l.total = m.servesNobody(l.world, l.endpoints)
+		l.unmonitored = m.keepingClients(l.world, l.transfers)
 		l.world = nil // frees its pools
 	}
 
@@ -65,13 +70,43 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 	list, inside := make([]*Forecast, len(targets)), m.insidePools()
 	inParallel(len(targets), func(i int) {
 		l := &losses[i]
-		list[i] = m.noteInside(m.forecast(l.transfers, l.endpoints, l.worst), inside, l.endpoints)
+		list[i] = m.forecast(l.transfers, l.endpoints, l.worst)
+		list[i].Unmonitored = l.unmonitored
+		m.noteInside(list[i], inside, l.endpoints)
 		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
 		if l.total {
 			list[i].Result, list[i].Stranded, list[i].Headroom = Stranded, 1, nil
 		}
 	})
 	return list
+}
+
+// keepingClients returns the sorted endpoints whose failure goes unnoticed in w, in the services whose clients the
+// transfers strand.
+func (m *Model) keepingClients(w *World, transfers []transfer) []string {
+	found, seen := map[string]bool{}, map[*unit]bool{}
+	for _, t := range transfers {
+		if t.to != nowhere || len(w.unnoticed) == 0 || seen[t.unit] {
+			continue
+		}
+
+		seen[t.unit] = true
+		tree, spec := m.treeIn(w, t.unit), w.state.Services.Ref(t.unit.id)
+		if tree == nil || !slices.Contains(tree.Serves[:], true) {
+			continue
+		}
+
+		kind := policy.AnswerKind(slices.Index(tree.Serves[:], true))
+		for _, class := range t.unit.classes {
+			for _, p := range tree.Evaluate(kind, steer.Class{Orders: class.After}, spec.Spec.Families != "independent", nil).Picks {
+				member := &p.Pool.Members[p.Member]
+				if _, ok := w.unnoticed[member.ID]; ok && member.Status != policy.Down {
+					found[member.ID] = true
+				}
+			}
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
 }
 
 // servesNobody reports whether no client has a working place now, and none finds one in w. No transfer shows that.

@@ -3,6 +3,7 @@ package capacity
 import (
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -20,6 +21,7 @@ type World struct {
 	resolve     func(key poolKey) *steer.Pool
 	pools       *poolCache
 	assumed     map[string]policy.Status // by endpoint ID
+	unnoticed   map[string]policy.Status // the endpoints that are assumed to be down, and have no monitor to find that
 	trees       map[string]*steer.Tree   // by service: those that Committed has built already
 }
 
@@ -116,7 +118,7 @@ func withoutShedding(s *policy.State) *policy.State {
 }
 
 // Assuming returns the world in which endpoints have the given statuses, unless a control forces theirs. Failure
-// domains that then count as down take their other endpoints with them.
+// domains that then count as down take their other endpoints with them. An endpoint without a monitor stays available.
 func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	if len(statuses) == 0 {
 		return w
@@ -125,6 +127,8 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	next := *w
 	next.trees = nil
 	next.pools, next.assumed = newPoolCache(w.state), maps.Clone(statuses)
+	next.unnoticed = RemoveUnnoticed(w.state, next.assumed)
+	maps.Copy(next.unnoticed, w.unnoticed)
 	for id, status := range w.assumed {
 		if _, ok := statuses[id]; !ok {
 			next.assumed[id] = status
@@ -162,6 +166,31 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 		return &own
 	}
 	return &next
+}
+
+// RemoveUnnoticed removes from statuses, which is by endpoint ID, the failures that no monitor would find. It returns
+// them.
+func RemoveUnnoticed(s *policy.State, statuses map[string]policy.Status) map[string]policy.Status {
+	unnoticed, seen := map[string]policy.Status{}, map[string]bool{}
+	for id, status := range statuses {
+		name, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		if status != policy.Down || seen[name] {
+			continue
+		}
+
+		seen[name] = true
+		o, _ := s.Pools.Get(name)
+		for i := range o.Spec.Endpoints {
+			if e := &o.Spec.Endpoints[i]; o.Spec.MonitorsOf(e) == nil && statuses[policy.EndpointID(name, e.Name)] == policy.Down {
+				unnoticed[policy.EndpointID(name, e.Name)] = policy.Down
+			}
+		}
+	}
+
+	for id := range unnoticed {
+		delete(statuses, id)
+	}
+	return unnoticed
 }
 
 // endpointsOf returns the endpoints of a target, each with the status down.

@@ -27,6 +27,10 @@ type Reach struct {
 	Assumed   []string       `json:"assumed,omitempty"`
 	Index     uint64         `json:"index"`
 	Sources   []string       `json:"sources"` // of the clients' weights; see package capacity
+
+	// These are set only under assumptions.
+	Unmonitored []string        `json:"unmonitored,omitempty"` // endpoints that are assumed down, and keep their clients
+	Vacated     []VacatedRegion `json:"vacated,omitempty"`
 }
 
 // CountryReach is the distribution of answers for the clients of one country.
@@ -91,6 +95,7 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s answers only inside sources (queries from your own networks); add the parameter inside=true to see its answers", service)
 	}
 
+	r := &Reach{Service: service, Inside: inside, Services: 1, Assumed: assume, Index: s.State.Index}
 	if len(assume) > 0 {
 		tree, err := s.treeAssuming(svc, assume)
 		if err != nil {
@@ -100,9 +105,9 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 		other.tree, other.inside = tree, nil
 		s.evaluate(other)
 		svc = other
+		r.Unmonitored, r.Vacated = unnoticedFailures(tree, svc.Sets), s.vacatedRegions(svc)
 	}
 
-	r := &Reach{Service: service, Inside: inside, Services: 1, Assumed: assume, Index: s.State.Index}
 	k, ok := svc.Kind(typ)
 	if !ok {
 		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no endpoints with records of that type", service)

@@ -32,9 +32,9 @@ type ExplainQuery struct {
 	Somebody feed.LatencySubject
 	// City narrows Somebody, which must be its country, to one city.
 	City *geo.City
-	// Assume lists hypothetical conditions for this query. "down:TARGET" and "up:TARGET" are verdicts. "drain:TARGET",
-	// "force-up:TARGET", "force-down:TARGET" and "share:TARGET=20" are controls that take precedence over all others.
-	// "failing:TARGET=50" is a failure rate in percent.
+	// Assume lists hypothetical conditions for this query. "down:TARGET" and "up:TARGET" are verdicts, so an endpoint
+	// without a monitor is never down. "drain:TARGET", "force-up:TARGET", "force-down:TARGET" and "share:TARGET=20" are
+	// controls that take precedence over all others. "failing:TARGET=50" is a failure rate in percent.
 	// TARGET is written as in a control ("region/us-east").
 	Assume []string
 }
@@ -267,6 +267,10 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		for i := range p.Members {
 			x.Endpoints = append(x.Endpoints, s.explainEndpoint(p, i, k))
 		}
+	}
+
+	for _, id := range unnoticedFailures(tree, tmp.Sets) {
+		x.Reasons = append(x.Reasons, id+" has no monitor, so it keeps its clients when it is down; give it one, or assume force-down:"+id)
 	}
 
 	x.addPoolReasons(tree, k)

@@ -2,15 +2,20 @@ package snapshot
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
+
+// unnoticedFailure is the reason of a member that is assumed to be down, and stays available all the same.
+const unnoticedFailure = "assumed down, but it has no monitor, so it keeps its clients"
 
 // treeAssuming builds a service's tree as if the assumptions held.
 func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error) {
@@ -20,6 +25,7 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 	}
 
 	state := s.State.WithControls(controls)
+	unnoticed := capacity.RemoveUnnoticed(state, assumed)
 	by := s.poolInputs()
 	by.Service, by.Domains = svc.ID, health.DownDomainsAssuming(state, s.local.Down, assumed)
 
@@ -36,6 +42,10 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 			if status, ok := assumed[m.ID]; ok && m.Forced == "" {
 				m.Assume(status)
 			}
+			if _, ok := unnoticed[m.ID]; ok && m.Forced == "" && m.Status != policy.Down {
+				m.Remarks = new(*m.Remarks)
+				m.Why = unnoticedFailure
+			}
 			if len(rates) > 0 && m.Forced == "" {
 				assumeRate(state, &o.Spec, &o.Spec.Endpoints[i], m, rates)
 			}
@@ -50,6 +60,58 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 		tree.ApplySafetyRules(state, svc.Spec())
 	}
 	return tree, err
+}
+
+// unnoticedFailures returns the sorted endpoints of a tree that are in some answer sets although they are assumed to be
+// down, because they have no monitor.
+func unnoticedFailures(tree *steer.Tree, sets []AnswerSet) (list []string) {
+	served := map[string]bool{}
+	for _, set := range sets {
+		for _, id := range set.Endpoints {
+			served[id] = true
+		}
+	}
+
+	for _, p := range tree.Pools {
+		for i := range p.Members {
+			if m := &p.Members[i]; m.Why == unnoticedFailure && served[m.ID] {
+				list = append(list, m.ID)
+			}
+		}
+	}
+
+	slices.Sort(list)
+	return list
+}
+
+// A VacatedRegion is a region that gets none of a service's clients, and would get some if nothing were wrong there.
+type VacatedRegion struct {
+	Region string `json:"region"`
+	State  string `json:"state"` // "down" if its failures alone keep them away, and otherwise "drained"
+}
+
+// vacatedRegions returns the vacated regions of one evaluated side of a service, sorted by name.
+func (s *Snapshot) vacatedRegions(side *Service) (list []VacatedRegion) {
+	side = side.cloneAs(side.ID, side.spec)
+	side.inside = nil
+
+	known := side.Regions()
+	for _, cause := range []struct {
+		state    string
+		impaired func(*steer.Pool, *steer.Member) bool
+	}{
+		{"down", func(_ *steer.Pool, m *steer.Member) bool { return m.Status == policy.Down && m.Drained == "" }},
+		{"drained", func(_ *steer.Pool, m *steer.Member) bool { return m.Status == policy.Down || m.Drained != "" }},
+	} {
+		for _, d := range s.Diversions(side, cause.impaired) {
+			if !slices.Contains(known, d.From.Region) {
+				known, list = append(known, d.From.Region), append(list, VacatedRegion{d.From.Region, cause.state})
+			}
+		}
+	}
+
+	slices.SortFunc(list, func(a, b VacatedRegion) int { return strings.Compare(a.Region, b.Region) })
+	return list
 }
 
 // assumeRate gives a member its assumed failure rate. Without one, it is assumed to be reliable unless it is known not

@@ -141,7 +141,8 @@ func TestExplainOfRecords(t *testing.T) {
 	}{
 		{"www.example.com", "MX", american, nil, "1 10 mail-us.example.com. + 20 mail-eu.example.com.; answer ttl 30", "answered from: available endpoints"},
 		{"www.example.com", "MX", german, nil, "1 10 mail-eu.example.com.; answer ttl 30", "uses nearest[1].pool eu"},
-		{"www.example.com", "TXT", german, []string{"down:region/eu"}, `1 "region=us"; answer ttl 30`, "nothing available for TXT"},
+		{"www.example.com", "TXT", german, []string{"down:region/eu"}, `1 "region=eu"; answer ttl 30`, "endpoint/eu/a has no monitor, so it keeps its clients"},
+		{"www.example.com", "TXT", german, []string{"force-down:region/eu"}, `1 "region=us"; answer ttl 30`, "nothing available for TXT"},
 		{"www.example.com", "HTTPS", german, nil, `1 1 . alpn="h2"; answer ttl 30`, "endpoint/eu/a: has no HTTPS record"},
 		{"www.example.com", "HTTPS", german, []string{"drain:region/us"}, `1 1 . alpn="h2"; answer ttl 30`, "everything is drained, so the drained endpoints are served"},
 		{"www.example.com", "SRV", german, nil, "nodata ttl 30", "service www.example.com has no SRV endpoint: NODATA, never an error"},

@@ -730,6 +730,12 @@ type Answers struct {
 	//
 	// Examples: A
 	Type string `json:"type,omitempty,omitzero"`
+
+	// Unmonitored The endpoints that are assumed to be down, but have no monitor, and so keep their clients.
+	Unmonitored []string `json:"unmonitored,omitempty,omitzero"`
+
+	// Vacated With assume: the regions that get no clients, and would get some if nothing were down or drained.
+	Vacated []VacatedRegion `json:"vacated,omitempty,omitzero"`
 }
 
 // AuditEntry What one change did, who made it and why.
@@ -4095,6 +4101,9 @@ type Forecast struct {
 
 	// Targets Up to 50 surviving regions and pools: the affected ones first, and then the worst.
 	Targets []ForecastLoad `json:"targets"`
+
+	// Unmonitored Up to 50 lost endpoints that have no monitor, and so keep their clients. Those count as `stranded`.
+	Unmonitored []string `json:"unmonitored,omitempty,omitzero"`
 
 	// Unreported Up to 50 regions and pools whose load is needed but was not reported.
 	Unreported []string `json:"unreported,omitempty,omitzero"`
@@ -9629,6 +9638,21 @@ type UserWrite struct {
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
+}
+
+// VacatedRegion A region that has lost all its clients of a service.
+//
+// Examples: {"region":"us-east","state":"down"}
+type VacatedRegion struct {
+	// Region The region.
+	//
+	// Examples: us-east
+	Region string `json:"region"`
+
+	// State `down` if failures alone keep its clients away, and otherwise `drained`.
+	//
+	// Examples: down
+	State string `json:"state"`
 }
 
 // VantageEvidence The last samples of one vantage, at most 10.

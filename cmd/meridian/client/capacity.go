@@ -35,7 +35,7 @@ where, how much farther they travel, and the load of each survivor against its c
   ok          at most at the low watermark
   tight       above the low watermark
   overloaded  above the high watermark
-  stranded    some clients have nowhere to go
+  stranded    some clients have nowhere to go, or stay on a lost endpoint that has no monitor
   unknown     a load or a capacity is missing; see meridian load set
 
 Clients are weighted by your request counts, else by DNS queries, else by population.
@@ -143,6 +143,12 @@ func printForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 
 	if f.Result == capacity.Stranded || f.Stranded > 0 {
 		fmt.Fprintf(w, "  %s of clients have nowhere to go.\n", formatPercent(f.Stranded))
+	}
+
+	if n := len(f.Unmonitored); n == 1 {
+		fmt.Fprintf(w, "  %s has no monitor, so it keeps its clients.\n", f.Unmonitored[0])
+	} else if n > 1 {
+		fmt.Fprintf(w, "  %s have no monitor, so they keep their clients.\n", shortList(f.Unmonitored))
 	}
 
 	var rows [][]string

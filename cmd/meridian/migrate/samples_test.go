@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -155,7 +156,7 @@ func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 	}
 
 	for _, o := range r.Config.Pools {
-		o.Monitor = "" // unmonitored endpoints count as up
+		o.Monitor = "m" // so that any endpoint can be assumed down
 		o.Endpoints = slices.Clone(o.Endpoints)
 		for i := range o.Endpoints {
 			o.Endpoints[i].Monitor = ""
@@ -165,6 +166,11 @@ func compileSnapshot(t *testing.T, r *Result) *snapshot.Snapshot {
 
 	for _, o := range r.Config.Services {
 		s.Services.Set(o.ID(), policy.Object[policy.Service]{Rev: 1, Spec: o})
+	}
+
+	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 1, Spec: monitor.Monitor{Name: "m", TCP: &monitor.TCPCheck{Port: 80}}})
+	for _, c := range s.Checks() {
+		s.Verdicts.Set(c.ID, policy.Verdict{Check: c.ID, Status: policy.Up, Ramp: 100})
 	}
 
 	table, err := geo.Embedded()

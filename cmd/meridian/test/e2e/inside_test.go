@@ -138,7 +138,8 @@ func TestInsideAddressesStayInside(t *testing.T) {
 	cli("192.0.2.1", "explain", "app.example.com", "--source", outsideSource, "--client", "127.0.9.0/24")
 	cli("side      outside", "explain", "db.example.com", "--client", "country/DE")
 	cli("inside: failover(private, private-spare)", "get", "services")
-	cli("east -> west", "capacity")
+	cli("east -> west", "capacity", "--assume", "drain:region/east")
+	cli("endpoint/private/a has no monitor", "capacity")
 	for query, want := range map[string]string{"": "endpoint/public/a", "&inside=true": "endpoint/private/a"} {
 		var answers struct{ Endpoints []struct{ Endpoint string } }
 		c.Must(c.CallAPI(0, http.MethodGet, "/answers?service=app.example.com"+query, "", nil, &answers))

@@ -7,6 +7,7 @@ import type { Schemas } from '../../api/client'
 import { openDrafts } from '../../api/lists'
 import { get } from '../../api/queries'
 import { DrainOrLift } from '../../shared/Drain'
+import { Unmonitored } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
 import { LoadBars, ResultBadge, barKey } from '../../shared/LoadBars'
 import { Loaded, Page } from '../../shared/Page'
@@ -55,6 +56,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
             </>
           )}
         </Text>
+        <Unmonitored endpoints={forecast.unmonitored} />
         <LoadBars forecast={forecast} />
       </Stack>
     </Panel>

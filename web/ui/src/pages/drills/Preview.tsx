@@ -6,7 +6,7 @@ import type { Schemas } from '../../api/client'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { groupBy, poolsOf } from '../../api/standing'
-import { EffectTable } from '../../shared/Effect'
+import { EffectTable, Unmonitored } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
@@ -14,7 +14,7 @@ import { ShareBar } from '../../shared/Share'
 import { percents } from '../../shared/shares'
 import { WorldMap } from '../../shared/map'
 import css from './Drills.module.css'
-import { markers, useRegionColors, useShade } from '../overview/world'
+import { markers, useRegionColors, useShade, withVacated } from '../overview/world'
 import { usePoolHealth, useTemplates } from '../services/uses'
 
 const listed = 12 // regions with their own legend entry
@@ -61,18 +61,18 @@ export function Preview({ assume, service, set }: { assume: string[]; service?: 
   const shade = useShade(body, color, groups)
   const shares = useMemo(() => new Map(body?.regions.map((r) => [r.region, r.probability])), [body])
   const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region, 'regionState'), [groups])
-  const assumedState = (region: string) => (assume.includes(`down:region/${region}`) ? 'down' : assume.includes(`drain:region/${region}`) ? 'drained' : undefined)
   if (assume.length === 0) return null
   return (
     <Panel title="Who moves" note={`based on the current state${touched.length > 1 ? `; ${count(touched.length)} services affected` : ''}`} actions={names.length > 1 && <Select size="xs" w={240} aria-label="Service" data={names} value={shown ?? null} onChange={(v) => { if (v) set(v) }} searchable limit={80} allowDeselect={false} />}>
       {names.length === 0 && services ? <Text size="sm" c="dimmed">There are no services yet, so no clients move.</Text> : answers.error && !body ? <ErrorBox error={answers.error} /> : (
         <div className={css.preview}>
           <div>
-            <WorldMap label={`World map of the region that would serve ${shown} in each country. The table lists the changes.`} shade={shade} markers={markers(points ?? [], standings, shares, color).map((m) => ({ ...m, state: assumedState(m.id) ?? m.state }))} />
+            <WorldMap label={`World map of the region that would serve ${shown} in each country. The table lists the changes.`} shade={shade} markers={withVacated(markers(points ?? [], standings, shares, color), body)} />
             {body && <Shares of={body} color={color} />}
           </div>
           <Stack gap="xs">
             {!body ? <Skeleton height={120} /> : body.difference ? <EffectTable effect={body.difference} rows={10} /> : <Text size="sm"><b className="mono">{shown}</b>: no clients move.</Text>}
+            <Unmonitored endpoints={body?.unmonitored} />
             <Text size="xs" c="dimmed">Assuming <span className="mono">{assume.slice(0, 6).join(', ')}{assume.length > 6 ? ' …' : ''}</span></Text>
           </Stack>
         </div>

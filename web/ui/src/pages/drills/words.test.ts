@@ -36,6 +36,7 @@ describe('a plan', () => {
   it('is previewed with all that it takes out, in parallel steps too', () => {
     expect(assumptions({ name: 'p', steps: [{ name: 'a', drain: ['region/x'] }, { name: 'b', parallel: [{ name: 'c', forceDown: ['pool/y'] }, { name: 'd', drain: ['region/x'] }] }] })).toEqual(['drain:region/x', 'force-down:pool/y'])
   })
+  it('forces down what it simulates as down, which needs no monitor', () => expect(assumptions({ name: 'p', simulate: { down: ['pool/y'] } })).toEqual(['force-down:pool/y']))
 })
 
 describe('reports', () => {

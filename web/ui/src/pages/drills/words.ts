@@ -84,7 +84,7 @@ export function planText(p: Plan): string {
 export function assumptions(p: Plan): string[] {
   const steps = (p.steps ?? []).flatMap((s) => [s, ...(s.parallel ?? [])])
   return [...new Set([
-    ...(p.evacuate ?? []).map((t) => `drain:${t}`), ...(p.simulate?.outage ?? p.simulate?.down ?? []).map((t) => `down:${t}`),
+    ...(p.evacuate ?? []).map((t) => `drain:${t}`), ...(p.simulate?.outage ?? []).map((t) => `down:${t}`), ...(p.simulate?.down ?? []).map((t) => `force-down:${t}`),
     ...steps.flatMap((s) => [...(s.drain ?? []).map((t) => `drain:${t}`), ...(s.outage ?? []).map((t) => `down:${t}`), ...(s.forceDown ?? []).map((t) => `force-down:${t}`)]),
   ])]
 }

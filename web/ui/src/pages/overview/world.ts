@@ -68,6 +68,12 @@ export function markers(points: readonly Schemas['RegionPoint'][], standings: Ma
   })
 }
 
+/** Gives the regions that lose all their clients in a simulation the state that the answers show. */
+export function withVacated(list: Marker[], answers?: Answers): Marker[] {
+  const states = new Map(answers?.vacated?.map((v) => [v.region, v.state === 'down' ? 'down' as const : 'drained' as const]))
+  return list.map((m) => ({ ...m, state: states.get(m.id) ?? m.state }))
+}
+
 /** Regions whose clients leave or come back by steps now, or that keep a share of them. */
 export function movingRegions(controls: readonly Schemas['Control'][]): Map<string, Schemas['Control']> {
   return new Map(controls.filter((c) => c.target.startsWith('region/') && (c.action === 'drain' || c.action === 'share') && c.kept !== undefined && c.kept > 0 && ['ramping', 'paused', 'returning', 'in-force'].includes(c.phase)).map((c) => [c.target.slice(7), c]))

@@ -9,7 +9,7 @@ import { get } from '../../api/queries'
 import { groupBy, poolsOf } from '../../api/standing'
 import { clientAt, clientText } from '../../shared/clients'
 import { CopyAs, shell } from '../../shared/CopyAs'
-import { EffectTable } from '../../shared/Effect'
+import { EffectTable, Unmonitored } from '../../shared/Effect'
 import { EmptyState } from '../../shared/EmptyState'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
@@ -21,7 +21,7 @@ import { ShareBar } from '../../shared/Share'
 import { shift } from '../../shared/shares'
 import { WorldMap } from '../../shared/map'
 import { insideOnly, readTree } from '../../shared/steering'
-import { markers, useRegionColors, useShade, worldShares } from '../overview/world'
+import { markers, useRegionColors, useShade, worldShares, withVacated } from '../overview/world'
 import { useEndpoints, usePoolHealth, useTemplates } from '../services/uses'
 import { Answer, Reasons, Standings } from './Answer'
 import { Ask } from './Ask'
@@ -150,7 +150,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
       {body && (
         <div className={css.map}>
           <WorldMap label={`World map: the region that serves ${name} in each country. The table lists the shares.`} shade={shade}
-            markers={markers(points.filter((p) => shares.has(p.region) || before.has(p.region) || explained?.endpoints?.some((e) => e.region === p.region)), standings, shares, color)} pick={pick} pin={explained?.place?.located ? explained.place : undefined} />
+            markers={withVacated(markers(points.filter((p) => shares.has(p.region) || before.has(p.region) || explained?.endpoints?.some((e) => e.region === p.region)), standings, shares, color), body)} pick={pick} pin={explained?.place?.located ? explained.place : undefined} />
           <div>
             <ShareBar label="Share of clients" parts={names.map((r) => ({ name: r || 'no region', share: shares.get(r) ?? 0, color: color(r) }))} />
             <table className="shares"><tbody>
@@ -168,6 +168,7 @@ function World({ q, inside, name, explained, set }: { q: Question; inside?: true
           </div>
         </div>
       )}
+      {changed && then.data?.body.unmonitored && <Box mt="md"><Unmonitored endpoints={then.data.body.unmonitored} /></Box>}
       {changed && effect && <Box mt="md"><EffectTable effect={effect} rows={10} /></Box>}
       {changed && then.data && !effect && <Text size="sm" mt="md">No clients move.</Text>}
     </Panel>
