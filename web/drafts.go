@@ -210,7 +210,7 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	resp.DependsOn = p.DependsOn
 	resp.Others = p.Others
 	resp.Effects = append(resp.Effects, p.Effects...)
-	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.reduced, p.dangling, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
+	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.reduced, p.dangling, p.unsteered, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
 	resp.Health = compareHealth(p.before, p.after)
 	return nil
 }

@@ -105,6 +105,7 @@ type changePreview struct {
 	lost          []string // the warnings of lost names, which the change's outcome has too
 	dangling      []string
 	reduced       []string
+	unsteered     []string // the change's outcome has some of these too
 	warnings      []string // about the change, not about the configuration that results
 }
 
@@ -127,6 +128,7 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 	p.capacity = s.changeForecast(p.Settled, next)
 	p.lost, p.dangling = change.LossWarnings(state, next)
 	p.reduced = append(p.after.LossWarnings(p.before), impact.ReducedNames(state, next)...)
+	p.unsteered = p.after.NewUnsteeredWarnings(p.before)
 	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next),
 		suggest.CertificateWarnings(state, next), suggest.LeftoverWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
@@ -147,6 +149,7 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 		out.Warn(message.Coded(message.DanglingRecords, "%s", text))
 	}
 
+	out.Warnings = appendNew(out.Warnings, p.unsteered)
 	standing := suggest.RelevantWarnings(p.after.Warnings(), state, next, named)
 	return planResponse{
 		ConfigResult: api.ConfigResult{

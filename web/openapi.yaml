@@ -5101,6 +5101,7 @@ components:
         awaiting: {type: array, items: {type: string}, description: 'Up to 1,000 new members that are held for approval, because they lie below another zone that does not delegate them.'}
         moreAwaiting: {type: integer, description: The number of held new members beyond that list.}
         overridden: {type: array, items: {type: string}, description: Warnings about services that the primary hides with NS or DNAME records.}
+        unsteered: {type: array, items: {type: string}, description: 'Warnings about A or AAAA records that stay beside a service of the other address family, and never fail over.'}
         unanswered: {type: array, items: {type: string}, description: "Warnings about PowerDNS's LUA and ALIAS records at names that no service steers. Only in the status of a single zone."}
     HiddenRRset:
       type: object

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -158,8 +159,19 @@ func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteR
 	r := s.newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
 	if snap, err := s.cfg.Node.Snapshot(); err == nil && servedBefore(c) != nil {
 		r.Warnings = append(r.Warnings, snap.LossWarnings(servedBefore(c))...)
+		r.Warnings = appendNew(r.Warnings, snap.NewUnsteeredWarnings(servedBefore(c)))
 	}
 	return r
+}
+
+// appendNew appends those of a few warnings that list lacks.
+func appendNew(list, warnings []string) []string {
+	for _, w := range warnings {
+		if !slices.Contains(list, w) {
+			list = append(list, w)
+		}
+	}
+	return list
 }
 
 // servedBefore returns the snapshot that this node served before the request's write, or nil.

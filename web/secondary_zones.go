@@ -103,13 +103,15 @@ type secondaryView struct {
 	held    map[dnszone.Name][]string
 	cuts    map[dnszone.Name][]impact.Override
 	now     time.Time
+
+	unsteered map[dnszone.Name][]string
 }
 
 // newSecondaryView indexes the hidden RRsets and the catalog members of state by zone.
 func (s *server) newSecondaryView(state *policy.State) secondaryView {
-	v := secondaryView{state, state, map[dnszone.Name][]api.HiddenRRset{}, map[dnszone.Name]int{}, map[dnszone.Name][]string{}, impact.HiddenByPrimaries(state), s.cfg.SigningTime()}
+	v := secondaryView{state, state, map[dnszone.Name][]api.HiddenRRset{}, map[dnszone.Name]int{}, map[dnszone.Name][]string{}, impact.HiddenByPrimaries(state), s.cfg.SigningTime(), nil}
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
-		v.served = snap.State
+		v.served, v.unsteered = snap.State, snap.UnsteeredWarnings()
 	}
 
 	for _, h := range state.HiddenRRsets() {
@@ -131,7 +133,7 @@ func (v secondaryView) status(f *policy.SecondaryZoneState) api.SecondaryStatus 
 		Name: f.Zone.String(), State: v.stateName(f), Pending: f.Pending, Problem: f.Problem, Code: f.Why.GetCode(), FailingSince: clockTime(f.Failing),
 		TransferredAt: clockTime(f.Transferred), RefreshedAt: clockTime(f.Refreshed), Hidden: v.hidden[f.Zone],
 		Catalog: v.state.IsCatalog(f.Zone), Members: v.members[f.Zone], Hold: f.Hold, Held: v.held[f.Zone],
-		MoreAwaiting: f.MoreAwaiting, Overridden: impact.Warnings(v.cuts[f.Zone]),
+		MoreAwaiting: f.MoreAwaiting, Overridden: impact.Warnings(v.cuts[f.Zone]), Unsteered: v.unsteered[f.Zone],
 	}
 
 	for _, m := range f.Awaiting {

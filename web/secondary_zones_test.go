@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -62,4 +63,23 @@ func TestCatalogStatusShowsHeldMembers(t *testing.T) {
 	if status.State != "held" || !slices.Equal(status.Awaiting, []string{"shop.example.com"}) || status.Members != 0 {
 		t.Errorf("the status is %+v", status)
 	}
+}
+
+func TestAddressRecordsBesideAServiceAreWarnedOf(t *testing.T) {
+	const warning = "the AAAA records of v6.%s stay, and their clients never fail over"
+	const records = "@ 60 SOA ns1 h 1 60 60 600 60\n@ 60 NS ns1\nv6 60 AAAA 2001:db8::1\n"
+
+	r := newLoadedRig(t)
+	r.send("PUT", "/pools/v4", `{"name":"v4","endpoints":[{"name":"a","address":"192.0.2.99"}]}`).wantStatus(201)
+	for _, zone := range []string{"example.net", "example.org"} {
+		r.call("PUT", "/zones/"+zone, records, "Content-Type", "text/dns").wantStatus(201)
+	}
+	r.send("PUT", "/secondary-zones/example.org", `{"name":"example.org","primaries":["192.0.2.53"]}`).wantStatus(201)
+
+	for _, zone := range []string{"example.net", "example.org"} {
+		document := `{"services":[{"name":"v6.` + zone + `","steer":{"pool":"v4"}}]}`
+		r.send("PUT", "/config?merge=true&dryRun=true", document).mentions(fmt.Sprintf(warning, zone))
+		r.send("PUT", "/config?merge=true", document).mentions(fmt.Sprintf(warning, zone))
+	}
+	r.call("GET", "/secondary-zones/example.org/status", "").mentions(fmt.Sprintf(warning, "example.org"))
 }

@@ -39,27 +39,22 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 	pool, indexes := &s.State.Pools.Ref(name).Spec, s.dependents.At(at).appendTo(nil)
 	list := append(s.warningsOf(slices.Values(indexes)), s.answerWarnings(pool)...)
 	list = append(list, s.sharedPoolWarnings(name)...)
-	if firstUnmonitored(pool) >= 0 {
-		list = append(list, s.failoverWarnings(name, func(yield func(*policy.Service) bool) {
-			for _, i := range indexes {
-				if !yield(s.Services.Last(i).Spec()) {
-					return
-				}
+
+	services := func(yield func(*policy.Service) bool) {
+		for _, i := range indexes {
+			if !yield(s.Services.Last(i).Spec()) {
+				return
 			}
-		})...)
+		}
+	}
+	if firstUnmonitored(pool) >= 0 {
+		list = append(list, s.failoverWarnings(name, services)...)
 	}
 
 	if pool.Monitored() {
 		list = append(list, s.monitorWarnings()...)
 	}
-
-	var hidden []policy.HiddenSet
-	if s.State.Fetched.Len() > 0 {
-		for _, i := range indexes {
-			hidden = append(hidden, s.State.HiddenBy(s.Services.Last(i).Spec())...)
-		}
-	}
-	return append(list, HiddenWarnings(hidden)...)
+	return append(list, s.secondaryWarnings(services)...)
 }
 
 // maxCachedTrees limits the trees that warningsOf caches for identically steered services.
@@ -117,7 +112,7 @@ func (s *Snapshot) monitorWarnings() []string {
 
 // otherWarnings returns the warnings about monitors, receivers, places and zones.
 func (s *Snapshot) otherWarnings() []string {
-	list := append(s.monitorWarnings(), HiddenWarnings(s.State.HiddenRRsets())...)
+	list := append(s.monitorWarnings(), s.secondaryWarnings(s.allServices)...)
 	for _, o := range s.State.Receivers.All {
 		list = append(list, o.Spec.Warnings()...)
 	}
@@ -134,12 +129,13 @@ func (s *Snapshot) otherWarnings() []string {
 // ServiceWarnings returns the subset of [Snapshot.Warnings] about one service.
 func (s *Snapshot) ServiceWarnings(id string) []string {
 	if svc := s.serviceByID(id); svc != nil {
-		failovers := s.failoverWarnings("", slices.Values([]*policy.Service{svc.Spec()}))
+		only := slices.Values([]*policy.Service{svc.Spec()})
+		failovers := s.failoverWarnings("", only)
 		var shared []string
 		for _, p := range svc.Pools() {
 			shared = append(shared, s.sharedPoolWarnings(p.Name)...)
 		}
-		return slices.Concat(shared, svc.Spec().Warnings(), s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, HiddenWarnings(s.State.HiddenBy(svc.Spec())))
+		return slices.Concat(shared, svc.Spec().Warnings(), s.treeWarnings(svc, s.fullTree(svc)), svc.sizeWarnings(), failovers, s.secondaryWarnings(only))
 	}
 	return nil
 }

@@ -7817,6 +7817,9 @@ type SecondaryStatus struct {
 
 	// Unanswered Warnings about PowerDNS's LUA and ALIAS records at names that no service steers. Only in the status of a single zone.
 	Unanswered []string `json:"unanswered,omitempty,omitzero"`
+
+	// Unsteered Warnings about A or AAAA records that stay beside a service of the other address family, and never fail over.
+	Unsteered []string `json:"unsteered,omitempty,omitzero"`
 }
 
 // SecondaryStatusList The status of all secondary zones.

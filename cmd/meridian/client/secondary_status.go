@@ -75,6 +75,7 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 		warnings = append(warnings, "the primary's signatures expired at "+formatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
 	}
 
+	warnings = append(warnings, z.Unsteered...)
 	for _, h := range z.Hidden {
 		warnings = append(warnings, fmt.Sprintf("the primary's %s record at %s is hidden by service %s", h.Type, h.Name, h.Service))
 	}
