@@ -28,7 +28,7 @@ type parsedChanges struct {
 func (s *server) readChanges(c *gin.Context, ifMatch, key string) (parsedChanges, change.Change, error) {
 	var in changesRequest
 	data, err := readJSON(c, document.MaxSize, &in)
-	r := newChangesReader(c, s.cfg.Node.State())
+	r := s.newChangesReader(c, s.cfg.Node.State())
 	var batch change.Batch
 	if err == nil {
 		var p apierr.Problems

@@ -20,6 +20,7 @@ import (
 // changesReader converts a request's items to a change.Batch, and collects the validation errors that can be found
 // without applying it.
 type changesReader struct {
+	server    *server
 	problems  *apierr.Problems
 	objects   int           // number of objects in the current configuration, including endpoints
 	state     *policy.State // for warnings and for precheckMerge
@@ -29,8 +30,8 @@ type changesReader struct {
 	earlier   []changeItem
 }
 
-func newChangesReader(c *gin.Context, state *policy.State) *changesReader {
-	return &changesReader{objects: state.IDs.Len(), state: state, tally: newTally(c)}
+func (s *server) newChangesReader(c *gin.Context, state *policy.State) *changesReader {
+	return &changesReader{server: s, objects: state.IDs.Len(), state: state, tally: newTally(c)}
 }
 
 // read returns the batch that in describes, and its validation errors.
@@ -265,7 +266,7 @@ func (r *changesReader) putZone(at string, in *api.ZonePut) change.Body {
 		z, warnings = buildZone(at, apex, in.Rrsets, r.tally, p)
 	}
 
-	for _, w := range zonePutWarnings(r.state, z, warnings) {
+	for _, w := range r.server.withoutSteeredTargets(zonePutWarnings(r.state, z, warnings), z) {
 		r.warnings = append(r.warnings, fmt.Sprintf("%s: %s", apex, w))
 	}
 	return change.PutZone{Zone: z}

@@ -54,7 +54,7 @@ func (s *server) putDraft(c *gin.Context, id string, status int, ifMatch, key st
 	if err == nil && (in.RollKeys != nil || in.Unsign != nil) {
 		body, err = s.encodeSigningDraft(in)
 	} else if err == nil {
-		body, err = in.encodeBody(c, data, s.cfg.Node.State(), s.cfg.Validated)
+		body, err = s.encodeDraftBody(c, &in, data)
 	}
 
 	var ch change.Change
@@ -106,10 +106,11 @@ func (s *server) encodeSigningDraft(in draftRequest) ([]byte, error) {
 	return change.EncodeBody(roll)
 }
 
-// encodeBody returns the encoded change of a draft that holds a batch, a rollback or an undo.
-func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.State, validated *change.ValidationCache) ([]byte, error) {
+// encodeDraftBody returns the encoded change of a draft that holds a batch, a rollback or an undo.
+func (s *server) encodeDraftBody(c *gin.Context, in *draftRequest, data []byte) ([]byte, error) {
+	state := s.cfg.Node.State()
 	if in.Undo != nil && in.Rollback == nil && in.Changes == nil {
-		batch, err := validated.Inverse(state, *in.Undo, in.Force)
+		batch, err := s.cfg.Validated.Inverse(state, *in.Undo, in.Force)
 		if err != nil {
 			return nil, err
 		}
@@ -128,7 +129,7 @@ func (in *draftRequest) encodeBody(c *gin.Context, data []byte, state *policy.St
 		p.Add("/force", `the draft's top-level field "force" applies only to "rollback" and "undo"; in a draft with "changes", set "force" on each item of that list instead`)
 	}
 
-	batch, found := newChangesReader(c, state).read(changesRequest{Changes: in.Changes})
+	batch, found := s.newChangesReader(c, state).read(changesRequest{Changes: in.Changes})
 	p = append(p, found...)
 	if err := document.Locate(data, "", p.Err("the changes are not valid")); err != nil {
 		return nil, err

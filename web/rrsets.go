@@ -275,11 +275,21 @@ func (s *server) editWarnings(edit change.EditZone) []string {
 		}
 	}
 
-	list := append(zonefile.Warnings(z, names...), snapshot.HintWarnings(state, touched)...)
+	list := append(s.withoutSteeredTargets(zonefile.Warnings(z, names...), touched), snapshot.HintWarnings(state, touched)...)
 	if seen[z.Name] {
 		list = append(list, s.nameserverCycleWarnings(z.Name)...)
 	}
 	return signedEditWarnings(state, edit, list)
+}
+
+// withoutSteeredTargets removes the warnings that a target of the records in z has no address, if a service gives it
+// one. z may be nil.
+func (s *server) withoutSteeredTargets(warnings []string, z *dnszone.Zone) []string {
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil || z == nil {
+		return warnings
+	}
+	return zonefile.WithoutSteeredTargets(warnings, z, snap.SteersAddresses)
 }
 
 // nameserverCycleWarnings warns if a zone's nameservers depend on each other in a cycle through zones served here

@@ -162,3 +162,22 @@ func TestEditsRefuseADigestOfTheWrongLength(t *testing.T) {
 	r.send("POST", "/changes", edit(`"op":"add","ttl":60`)).wantProblem(422, "invalid")
 	r.send("POST", "/changes", edit(`"op":"deleteRecords"`)).wantStatus(200)
 }
+
+func TestAServiceIsATargetWithAnAddress(t *testing.T) {
+	r := newLoadedRig(t)
+	r.send("PUT", "/config?merge=true", `{"services":[{"name":"*.mx.example.com","steer":{"pool":"web-eu"}}]}`).wantStatus(200)
+
+	for target, want := range map[string]bool{"www": false, "one.mx": false, "missing": true} {
+		mx := "10 " + target + ".example.com."
+		zone := webtest.Zone + "post.example.com. 60 IN MX " + mx + "\n"
+		for what, res := range map[string]response{
+			"an edit":   r.send("PUT", "/zones/example.com/rrsets/post.example.com/MX", `{"ttl":60,"records":["`+mx+`"]}`),
+			"an import": r.call("PUT", "/zones/example.com", zone, "Content-Type", "text/dns"),
+			"a plan":    r.send("POST", "/changes/plan", fmt.Sprintf(`{"changes":[{"putZone":{"zone":"example.com","text":%q}}]}`, zone)),
+		} {
+			if got := strings.Contains(string(res.body), target+".example.com, which has no address"); got != want || res.status > 201 {
+				t.Errorf("%s with the target %s: got %s, want a warning: %v", what, target, res.body, want)
+			}
+		}
+	}
+}

@@ -173,7 +173,7 @@ func (s *server) PutZone(c *gin.Context, _ string, params api.PutZoneParams) {
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, impact.ReducedNames(before, s.cfg.Node.State())...)
 	r.Warnings = append(r.Warnings, s.danglingWarnings(before)...)
-	r.Warnings = append(r.Warnings, zonePutWarnings(before, z, warnings)...)
+	r.Warnings = append(r.Warnings, s.withoutSteeredTargets(zonePutWarnings(before, z, warnings), z)...)
 	r.Warnings = append(r.Warnings, foreignNameserverWarnings(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, snapshot.HintWarnings(s.cfg.Node.State(), z)...)
 	r.Warnings = append(r.Warnings, s.nameserverCycleWarnings(apex)...)

@@ -53,6 +53,12 @@ func (s *Snapshot) Steers(name dnszone.Name, typ uint16) bool {
 	return typ == dnszone.TypeCNAME || (ok && svc.tree.Serves[k])
 }
 
+// SteersAddresses reports whether a service, which may be a wildcard, answers a name with A or AAAA records.
+func (s *Snapshot) SteersAddresses(name dnszone.Name) bool {
+	svc := s.responderOf(name, nil).svc
+	return svc != nil && slices.ContainsFunc(svc.AppendTypes(nil), func(typ uint16) bool { return typ == dnszone.TypeA || typ == dnszone.TypeAAAA })
+}
+
 // inside returns the responder for the inside sources of r's service.
 func (r responder) inside() responder {
 	r.svc = cmp.Or(insideOf(r.svc), r.svc)

@@ -2,6 +2,7 @@ package zonefile
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/miekg/dns"
@@ -178,6 +179,29 @@ func (c *checker) checkOccluded(name dnszone.Name, o *dnszone.Owner) {
 	}
 }
 
+// noAddressWarning returns the warning that the target of a name's NS or MX record has no address.
+func noAddressWarning(name dnszone.Name, typ uint16, target dnszone.Name) string {
+	return fmt.Sprintf("%s %s points to %s, which has no address in the zone", name, TypeString(typ), target)
+}
+
+// WithoutSteeredTargets removes from warnings about the records in z those that a target has no address, if steered
+// reports that a service gives it one. The zone alone does not show that.
+func WithoutSteeredTargets(warnings []string, z *dnszone.Zone, steered func(dnszone.Name) bool) []string {
+	if len(warnings) == 0 {
+		return warnings
+	}
+
+	for name, set := range z.SetsOf(dnszone.TypeNS, dnszone.TypeMX) {
+		for _, data := range set.Data {
+			if t := targetName(set.Type, data); t != "" && steered(t) {
+				text := noAddressWarning(name, set.Type, t)
+				warnings = slices.DeleteFunc(warnings, func(w string) bool { return w == text || strings.HasSuffix(w, " "+text) })
+			}
+		}
+	}
+	return warnings
+}
+
 // checkTargets warns of NS, MX and SRV records whose in-zone target is an alias, and of NS and MX targets
 // without an address.
 func (c *checker) checkTargets(name dnszone.Name, set dnszone.RRset) {
@@ -207,7 +231,7 @@ func (c *checker) checkTargets(name dnszone.Name, set dnszone.RRset) {
 		case hidden != 0:
 			c.warnf(f, "%s NS points to %s, which is below a delegation and has no glue: add its A or AAAA record", name, t)
 		default:
-			c.warnf(f, "%s %s points to %s, which has no address in the zone", name, typ, t)
+			c.warnf(f, "%s", noAddressWarning(name, set.Type, t))
 		}
 	}
 }
