@@ -96,7 +96,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 		result.Warnings = append(result.Warnings, s.danglingWarnings(before)...)
 	}
 	if slices.ContainsFunc(in.Changes, changeItem.changesConfig) {
-		result.Warnings = append(result.Warnings, s.changeWarnings(before)...)
+		result.Warnings = append(result.Warnings, s.changeWarnings(c, before)...)
 	}
 	s.writeJSON(c, http.StatusOK, result)
 }

@@ -86,7 +86,7 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 
 	r := s.awaitPublication(c, out)
-	r.Warnings = append(r.Warnings, s.changeWarnings(before, doc.Services...)...)
+	r.Warnings = append(r.Warnings, s.changeWarnings(c, before, doc.Services...)...)
 	s.writeJSON(c, http.StatusOK, r)
 }
 
@@ -107,20 +107,20 @@ func (s *server) readDocument(c *gin.Context) (doc *policy.Config, data []byte, 
 }
 
 // changeWarnings returns the warnings after a change of the configuration. named holds the services of its document.
-func (s *server) changeWarnings(before *policy.State, named ...policy.Service) []string {
+func (s *server) changeWarnings(c *gin.Context, before *policy.State, named ...policy.Service) []string {
 	after := s.cfg.Node.State()
-	list := suggest.RelevantWarnings(s.snapshotWarnings(), before, after, named)
+	list := suggest.RelevantWarnings(s.snapshotWarnings(c), before, after, named)
 	list = append(list, suggest.CertificateWarnings(before, after)...)
 	return append(list, suggest.LeftoverWarnings(before, after)...)
 }
 
-// snapshotWarnings returns the warnings of the snapshot that this node is serving.
-func (s *server) snapshotWarnings() []string {
+// snapshotWarnings returns the warnings of the snapshot that this node is serving after a write.
+func (s *server) snapshotWarnings(c *gin.Context) []string {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
 		return nil
 	}
-	return snap.Warnings()
+	return withoutOldTTLs(c, snap.Warnings())
 }
 
 // planConfig responds with a preview of a configuration change, without proposing it.

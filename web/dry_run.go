@@ -150,7 +150,7 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 	}
 
 	out.Warnings = appendNew(out.Warnings, p.unsteered)
-	standing := suggest.RelevantWarnings(p.after.Warnings(), state, next, named)
+	standing := suggest.RelevantWarnings(p.before.WithoutTTLWarnings(p.after.Warnings()), state, next, named)
 	return planResponse{
 		ConfigResult: api.ConfigResult{
 			DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),

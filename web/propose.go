@@ -164,6 +164,14 @@ func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteR
 	return r
 }
 
+// withoutOldTTLs removes from the warnings after a write those about the TTLs that it has left alone.
+func withoutOldTTLs(c *gin.Context, warnings []string) []string {
+	if before := servedBefore(c); before != nil {
+		return before.WithoutTTLWarnings(warnings)
+	}
+	return warnings
+}
+
 // appendNew appends those of a few warnings that list lacks.
 func appendNew(list, warnings []string) []string {
 	for _, w := range warnings {

@@ -64,7 +64,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 
 	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
-		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings()...)
+		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings(c)...)
 		s.writeJSON(c, http.StatusOK, r)
 	}
 }

@@ -134,7 +134,7 @@ func (s *server) Rollback(c *gin.Context, rev api.RevisionPath, params api.Rollb
 
 	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
-		r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
+		r.Warnings = append(r.Warnings, s.snapshotWarnings(c)...)
 		s.writeJSON(c, http.StatusOK, r)
 	}
 }

@@ -41,7 +41,7 @@ func (s *server) UndoRevision(c *gin.Context, rev api.RevisionPath, params api.U
 
 	r := s.awaitPublication(c, out)
 	r.Warnings = append(r.Warnings, tieWarnings(before, s.cfg.Node.State())...)
-	r.Warnings = append(r.Warnings, s.snapshotWarnings()...)
+	r.Warnings = append(r.Warnings, s.snapshotWarnings(c)...)
 	s.writeJSON(c, http.StatusOK, r)
 }
 

@@ -391,6 +391,16 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	return nil
 }
 
+// WithoutTTLWarnings removes from the warnings of a later snapshot those about TTLs that s has too. Whoever chose those
+// TTLs has been warned.
+func (s *Snapshot) WithoutTTLWarnings(warnings []string) []string {
+	return slices.DeleteFunc(warnings, func(text string) bool {
+		subject, _, _ := strings.Cut(text, ": ")
+		i, ok := s.serviceIndex(strings.TrimPrefix(subject, "service "))
+		return ok && slices.Contains(s.ttlWarnings(s.Services.Last(i)), text)
+	})
+}
+
 // fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
 func (svc *Service) fitsUDPUnderAnyName() bool {
 	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {

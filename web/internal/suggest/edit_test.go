@@ -270,10 +270,11 @@ func TestServers(t *testing.T) {
 }
 
 func TestWarningsConcernTheChange(t *testing.T) {
-	slow := www("ttl: 3600, steer: {pool: www-us}")
-	r := newRig(t, slow)
-	r.want(r.merge(slow), "TTL of 3600")
-	r.want(r.merge(sharing), "!TTL of 3600")
+	const warning = "pool static is the first choice"
+	unmonitored := "pools: [{name: static, endpoints: [{name: a, address: 192.0.2.99}]}]\n" + www("steer: {failover: [{pool: static}, {pool: www-us}]}")
+	r := newRig(t, unmonitored)
+	r.want(r.merge(unmonitored), warning)
+	r.want(r.merge(sharing), "!"+warning)
 	r.want(r.must("POST /changes/plan", "application/json", `{"changes":[{"deleteObject":{"object":"service/api.example.com"}}]}`),
-		"any more: pool/api-us;", "!TTL of 3600")
+		"any more: pool/api-us;", "!"+warning)
 }
