@@ -7531,6 +7531,7 @@ components:
         result: {type: string, description: '`passed`, `failed`, `unknown` if no node could send the probe, or `skipped`.'}
         detail: {type: string, description: Why it did not pass on every node.}
         blocking: {type: boolean, description: 'It failed or is unknown, and its endpoint would get clients.'}
+        alreadyDown: {type: boolean, description: 'Its endpoint or address is down by the present checks. It does not block a change whose monitor passes on another endpoint.'}
       examples: [{"check": "web/a@web", "destination": "192.0.2.11:443", "result": "failed", "detail": "ns1: connection refused", "blocking": true}]
     ProbeResult:
       type: object

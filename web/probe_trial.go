@@ -41,6 +41,7 @@ type trialCheck struct {
 	policy.Check
 	policy.TrialResult
 	serves bool // a service uses the endpoint, and no control takes it out
+	down   bool // its server or address is down by the present checks
 }
 
 // ProbeChanges tries the new and changed checks of a batch without applying it.
@@ -132,12 +133,12 @@ func newTrial(state, next *policy.State) *trial {
 			continue
 		}
 
-		c := trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint]}
+		c := trialCheck{Check: check, serves: check.Service != "" && !takenOut[check.Endpoint], down: isDown(state, next, &check)}
 		c.Detail = whyNotTried(state, &check)
 		class := 0
 		if c.Detail != "" {
 			c.Result, class = policy.TrialSkipped, 2
-		} else if !c.serves || policy.IsAddressCheck(c.ID) {
+		} else if !c.serves || c.down || policy.IsAddressCheck(c.ID) {
 			class = 1
 		}
 
@@ -155,6 +156,29 @@ func newTrial(state, next *policy.State) *trial {
 	sample := list[:min(len(list), maxTrialChecks)]
 	slices.SortFunc(sample, func(a, b trialCheck) int { return strings.Compare(a.ID, b.ID) })
 	return &trial{state: state, next: next, total: len(list), checks: sample}
+}
+
+// isDown reports whether state has the endpoint of one of next's checks at the same addresses, and finds it or the
+// check's address down.
+func isDown(state, next *policy.State, c *policy.Check) bool {
+	find := func(s *policy.State) (*policy.Pool, *policy.Endpoint) {
+		o, _ := s.Pools.Get(c.Pool())
+		name := strings.TrimPrefix(c.Endpoint, policy.EndpointID(c.Pool(), ""))
+		if i := slices.IndexFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == name }); i >= 0 {
+			return &o.Spec, &o.Spec.Endpoints[i]
+		}
+		return nil, nil
+	}
+
+	pool, was := find(state)
+	if _, is := find(next); was == nil || was.Hostname != is.Hostname || !slices.Equal(was.Addrs(), is.Addrs()) {
+		return false
+	}
+
+	_, address := policy.SplitCheckID(c.ID)
+	return state.Health(pool, was, nil).Status == policy.Down || slices.ContainsFunc(state.AddressHealth(pool, was, nil), func(a policy.AddressHealth) bool {
+		return a.Status == policy.Down && a.Address == address
+	})
 }
 
 // trialCandidates returns the checks of a state's endpoints, which a trial sends to the first address or the hostname, and
@@ -281,6 +305,12 @@ func (t *trial) blocks(c *trialCheck) bool {
 		return false
 	}
 
+	// Another server must pass, or the check itself may be wrong.
+	passesElsewhere := func(o trialCheck) bool { return o.Monitor.Name == c.Monitor.Name && o.Result == policy.TrialPassed }
+	if c.down && slices.ContainsFunc(t.checks, passesElsewhere) {
+		return false
+	}
+
 	// Such monitors are meant to fail on some of a pool's endpoints.
 	selects := c.Result == policy.TrialFailed && (c.Monitor.Exclusive || c.WrongRole)
 	pool := &t.next.Pools.Ref(c.Pool()).Spec
@@ -313,7 +343,7 @@ func (t *trial) render() api.Trial {
 		blocking := t.blocks(&c)
 		out.Ok = out.Ok && !blocking
 		out.Checks = append(out.Checks, api.TrialCheck{
-			Check: c.ID, Destination: destinationsOf(&c.Check)[0], Result: c.Result, Detail: c.Detail, Blocking: blocking,
+			Check: c.ID, Destination: destinationsOf(&c.Check)[0], Result: c.Result, Detail: c.Detail, Blocking: blocking, AlreadyDown: c.down,
 		})
 		counts[c.Result]++
 	}

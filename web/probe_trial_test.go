@@ -77,6 +77,15 @@ func TestProbeChanges(t *testing.T) {
 	dualStack := strings.Replace(trialBody("web-us-east", `"https":{}`, "192.0.2", 1), `"address"`, `"addresses":["2001:db8::1"],"address"`, 1)
 	try("two addresses", 2, dualStack).mentions("2 failed", "[2001:db8::1]:443")
 
+	// Only web-eu/a passes the Redis check.
+	const recheck = `{"changes":[{"config":{"merge":true,"document":{"monitors":[{"name":"web",%s}]}}}]}`
+	r.node.SetVerdict("web-us-east/a@web", policy.Down)
+	try("a live server", 3, fmt.Sprintf(recheck, `"redis":{}`)).mentions(`"ok": false`)
+	r.node.SetVerdict("web-us-east/b@web", policy.Down)
+	try("servers that are down", 3, fmt.Sprintf(recheck, `"redis":{}`)).mentions(`"ok": true`, `"alreadyDown": true`)
+	r.node.SetVerdict("web-eu/a@web", policy.Down)
+	try("no server that passes", 3, fmt.Sprintf(recheck, `"https":{}`)).mentions(`"ok": false`)
+
 	try("an unused pool", 1, trialBody("spare", https, "192.0.2", 1)).mentions(`"ok": true`, "1 failed")
 	try("a replica", 2, trialBody("web-us-east", `"redis":{"role":"primary"}`, "192.0.2", 2)).mentions(`"ok": true`, "1 failed")
 	try("many checks", 20, trialBody("spare", https, "192.0.2", 30)).mentions("a sample of 20 of the 30")

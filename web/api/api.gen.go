@@ -9475,6 +9475,9 @@ type Trial struct {
 //
 // Examples: {"blocking":true,"check":"web/a@web","destination":"192.0.2.11:443","detail":"ns1: connection refused","result":"failed"}
 type TrialCheck struct {
+	// AlreadyDown Its endpoint or address is down by the present checks. It does not block a change whose monitor passes on another endpoint.
+	AlreadyDown bool `json:"alreadyDown,omitempty,omitzero"`
+
 	// Blocking It failed or is unknown, and its endpoint would get clients.
 	Blocking bool `json:"blocking,omitempty,omitzero"`
 

@@ -106,7 +106,9 @@ func printTrial(w io.Writer, trial *api.Trial) {
 		note := ""
 		if !c.Blocking && (c.Result == policy.TrialFailed || c.Result == policy.TrialUnknown) {
 			note = "; this harms no client"
-			if policy.IsAddressCheck(c.Check) {
+			if c.AlreadyDown {
+				note = "; it is down already"
+			} else if policy.IsAddressCheck(c.Check) {
 				note = "; an address that has never passed is served whenever the first is"
 			}
 		}

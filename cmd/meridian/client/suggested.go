@@ -78,7 +78,7 @@ func (b *suggestedBatch) probe(ctx context.Context, w io.Writer, participle, inp
 	}
 
 	for i := range trial.Checks { // a mistyped further address would be served unchecked
-		if c := &trial.Checks[i]; c.Result == policy.TrialFailed && policy.IsAddressCheck(c.Check) {
+		if c := &trial.Checks[i]; c.Result == policy.TrialFailed && policy.IsAddressCheck(c.Check) && !c.AlreadyDown {
 			c.Blocking, trial.Ok = true, false
 		}
 	}
