@@ -40,9 +40,10 @@ func NewOutage(s *policy.State, checks []policy.Check, rule Rule, long []string)
 		rule.Of = Assign(s, checks, o.Rule.Assigned)
 	}
 
+	elsewhere := checksElsewhere(s)
 	for i, c := range checks {
 		control, m := controlOf[c.Endpoint], &c.Monitor
-		if control == "" || m.Signal != nil || m.Exclusive || m.ObservesRoles() || c.Address.IsValid() {
+		if control == "" || m.Signal != nil || m.Exclusive || m.ObservesRoles() || c.Address.IsValid() || elsewhere[c.ID] {
 			continue
 		}
 
@@ -121,7 +122,7 @@ func Undetectable(s *policy.State) map[string]string {
 		}
 	}
 
-	reasons := map[string]string{}
+	reasons, elsewhere := map[string]string{}, checksElsewhere(s)
 	eachUndetected(s, func(pool *policy.Pool, e *policy.Endpoint) {
 		if s.Health(pool, e, down).Status == policy.Down {
 			return
@@ -130,7 +131,9 @@ func Undetectable(s *policy.State) map[string]string {
 		reason := "it has no monitor"
 		names, _ := pool.MonitorsOf(e).Names()
 		for _, name := range names {
-			if !down[policy.CheckID(pool, e, name)] {
+			if id := policy.CheckID(pool, e, name); elsewhere[id] {
+				reason = fmt.Sprintf("monitor %s probes another machine, %s, which the outage does not take", name, e.ProbeHost(&s.Monitors.Ref(name).Spec))
+			} else if !down[id] {
 				reason = whyUndetectable(s, name, lost)
 			}
 		}
