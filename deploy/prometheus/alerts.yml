@@ -92,6 +92,15 @@ groups:
           description: "Run `meridian status`, then repair or drain the endpoint."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianrequestsfailing
 
+      - alert: MeridianControlRefused
+        expr: max by (job) (meridian_findings{code="control-refused", severity="critical", planned="false"}) > 0
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: "A scheduled drain was refused when it was due"
+          description: "Its servers still have clients. Stop the planned work, and run `meridian status`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolrefused
+
       - alert: MeridianUnreliablePoolInUse
         expr: max by (job) (meridian_findings{code="unreliable", severity="critical", planned="false"}) > 0
         for: 30s

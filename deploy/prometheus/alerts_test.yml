@@ -160,6 +160,23 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianrequestsfailing
       - {alertname: MeridianRequestsFailing, eval_time: 130m}
 
+  - name: MeridianControlRefused
+    interval: 1m
+    input_series:
+      - series: meridian_findings{job="meridian", instance="ns1", code="control-refused", severity="critical", planned="false"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianControlRefused, eval_time: 45m}
+      - alertname: MeridianControlRefused
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "A scheduled drain was refused when it was due"
+              description: "Its servers still have clients. Stop the planned work, and run `meridian status`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolrefused
+      - {alertname: MeridianControlRefused, eval_time: 130m}
+
   - name: MeridianUnreliablePoolInUse
     interval: 1m
     input_series:

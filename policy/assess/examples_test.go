@@ -70,6 +70,9 @@ var examples = []example{
 	}},
 	{Unknown, "pool/us", func(d *deployment) { d.setVerdicts(policy.Unknown, "us/a@m", "eu/a@m") }},
 	{Unmonitored, "pool/us", func(d *deployment) { d.editPool("us", "monitor: ''") }},
+	{ControlRefused, "control/c1", func(d *deployment) {
+		d.state.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/us", Action: policy.Drain, Phase: policy.Refused})
+	}},
 	{AddressDown, "endpoint/eu/a", func(d *deployment) { d.setVerdicts(policy.Down, d.addAddress()) }},
 	{AddressUnverified, "endpoint/eu/a", func(d *deployment) { d.frozen = map[string]bool{d.addAddress(): true} }},
 	{NameserverMoved, "", func(d *deployment) {

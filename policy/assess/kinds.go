@@ -28,6 +28,8 @@ const (
 	Unknown         Code = "unknown"     // it is monitored, but has no verdict, or one that too few vantages can renew
 	Unmonitored     Code = "unmonitored" // a failure would go unnoticed
 
+	ControlRefused Code = "control-refused" // a scheduled drain or other control did not start when it was due
+
 	AddressDown       Code = "address-down"       // an endpoint is up, but one of its addresses is not
 	AddressUnverified Code = "address-unverified" // an address has never passed a probe, or cannot be probed
 	NameserverMoved   Code = "nameserver-moved"   // a nameserver is at a node's former address
@@ -202,6 +204,15 @@ var kinds = []Kind{
 		Command:    "meridian get pools",
 		Manual:     "/docs/monitors",
 		afterDrain: "its clients get endpoints of %s that are not monitored",
+	},
+	{
+		Code: ControlRefused, Severity: policy.SeverityCritical, State: StateUp,
+		NoticeKey: "refused", Delay: 5 * time.Second,
+		Singular: "was refused when it was due", Plural: "were refused when they were due",
+		Next:      "Its clients have not moved, so keep the servers running. Remove the cause and repeat the command, or give it up",
+		Command:   "meridian lift {name}",
+		Manual:    "/docs/troubleshooting#a-scheduled-drain-was-refused",
+		findRisks: findRefusedControls,
 	},
 	{
 		Code: AddressDown, Severity: policy.SeverityWarning, State: StateUp,

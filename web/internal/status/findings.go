@@ -2,6 +2,7 @@ package status
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -27,6 +28,8 @@ func (v *survey) findingProblems() (list []problem) {
 		case k.IsOutage(), slices.Contains(groupedElsewhere, f.Code):
 		case f.Code == assess.Depleted:
 			list = append(list, describeDepleted(f))
+		case f.Code == assess.ControlRefused:
+			list = append(list, v.describeRefused(f))
 		case k.State == assess.StateDegraded:
 			list = append(list, describeFindings(f))
 		default:
@@ -119,6 +122,15 @@ func describeDepleted(f assess.Finding) problem {
 	p := newProblem(f)
 	p.rank, p.Tone = rankDepleted, toneDegraded
 	p.Summary = strings.ToUpper(f.Text[:1]) + f.Text[1:]
+	return p
+}
+
+// describeRefused returns the line of a control that was refused when it was due.
+func (v *survey) describeRefused(f assess.Finding) problem {
+	c, _ := v.snap.State.Controls.Get(strings.TrimPrefix(f.Target, "control/"))
+	p := newProblem(f)
+	p.Control, p.Target = c.ID, c.Target
+	p.Summary = fmt.Sprintf("The scheduled %s of %s %s", c.Action, c.Target, f.Code.Kind().Singular)
 	return p
 }
 

@@ -164,10 +164,10 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	}
 }
 
-// controlProblems returns a line for each control that was refused, or whose ramp is held or going back.
+// controlProblems returns a line for each control that cannot end, or whose ramp is held or going back.
 func controlProblems(s *policy.State) (list []problem) {
 	for _, c := range s.Controls.Refs {
-		if c.Problem != "" {
+		if c.Problem != "" && c.Phase != policy.Refused { // that is a finding
 			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target,
 				Summary: fmt.Sprintf("The %s of %s is %s", c.Action, c.Target, cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),
