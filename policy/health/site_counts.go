@@ -59,7 +59,7 @@ func (c counter) count(pool *policy.Pool, e *policy.Endpoint) endpointCount {
 		return endpointCount{}
 	}
 
-	stored := h.Status == policy.Down && !h.Own
+	stored := h.Status == policy.Down && (len(c.down) == 0 || c.state.HealthOfChecks(pool, e, nil).Status == policy.Down)
 	status, isAssumed := c.assumed[policy.EndpointID(pool.Name, e.Name)]
 	if isAssumed {
 		h.Status, h.Flaky = status, false
