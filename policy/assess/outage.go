@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -151,6 +150,7 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 		return &Outage{Finding: Finding{Code: NoAnswer, Severity: NoAnswer.Kind().Severity, Planned: true}, Tier: steer.Nothing}
 	}
 
+	var all []*Outage
 	var worst *Outage
 	var at *snapshot.Offer
 	var failing [policy.AnswerKinds]bool
@@ -165,7 +165,8 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 		failing[offers[i].Kind] = true
 		down[offers[i].Inside] = down[offers[i].Inside] || o.Down()
 		planned = planned && o.Planned
-		if worst == nil || o.Code.Kind().order < worst.Code.Kind().order {
+		all = append(all, o)
+		if worst == nil || o.worseThan(worst) {
 			worst, at = o, &offers[i]
 		}
 	}
@@ -173,6 +174,7 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 		return nil
 	}
 
+	worst.addControlsOf(all)
 	worst.Planned = planned
 	if slices.ContainsFunc(offers, func(o snapshot.Offer) bool { return o.Inside == at.Inside && !failing[o.Kind] }) {
 		worst.Detail.Kind = at.Kind.String()
@@ -185,6 +187,14 @@ func (a *Assessment) steeringOutage(svc *snapshot.Service) *Outage {
 		}
 	}
 	return worst
+}
+
+// worseThan reports whether an outage matters more than another of the same service.
+func (o *Outage) worseThan(other *Outage) bool {
+	if o.Down() != other.Down() {
+		return o.Down()
+	}
+	return o.Code.Kind().order < other.Code.Kind().order
 }
 
 // answered sums up the endpoints in an offer.
@@ -268,7 +278,7 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 
 	o.Severity = o.Code.Kind().Severity
 	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
-	a.addControls(o, svc.ID, choices, offer.Kind, got)
+	a.addControls(o, svc.ID, offer, choices, got)
 	if o.Code == InPanic {
 		o.Detail.Panic, o.Detail.Fenced, o.Planned = got.panicking, false, !got.unplanned
 		a.narrowToPanic(o, svc)
@@ -292,51 +302,4 @@ func (a *Assessment) strandedWriters(choices []*steer.Node, served []*steer.Pool
 		}
 	}
 	return nil
-}
-
-// addControls adds to an outage its start, the controls that have a part in it, and whether they alone cause it.
-func (a *Assessment) addControls(o *Outage, service string, choices []*steer.Node, kind policy.AnswerKind, got answered) {
-	controls := a.state.ActiveControls(service)
-	var failure, maintenance, switchedOff bool
-	for _, n := range choices {
-		for i := range n.Pool.Members {
-			m := &n.Pool.Members[i]
-			if !m.Has[kind] {
-				continue
-			}
-
-			marked := m.Measured == policy.Down || (m.Status == policy.Down && m.Forced == "")
-			works := !marked || m.Fallback != steer.NoFallback
-			if a.inMaintenance(n.Pool, i) {
-				maintenance = true
-			} else if !works && a.Endpoint(n.Pool, i) != Standby {
-				failure = true
-			}
-
-			o.Since = max(o.Since, m.Fell)
-			for _, c := range controls.Removing(a.spec(n.Pool, i)) {
-				o.Since = max(o.Since, c.Since())
-				if c.Action == policy.ForceDown && strings.HasPrefix(c.Target, "service/") {
-					switchedOff = switchedOff || (works && m.Drained == "")
-					continue
-				}
-
-				if !slices.Contains(o.Detail.Controls, c.ID) {
-					o.Detail.Controls = append(o.Detail.Controls, c.ID)
-				}
-				if works && !slices.Contains(o.Detail.Holding, c) {
-					o.Detail.Holding = append(o.Detail.Holding, c)
-				}
-			}
-		}
-	}
-
-	// A last resort that has failed still comes before drained endpoints.
-	forced := slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.Action == policy.ForceDown })
-	failure = failure || (o.Code == NothingWorks && !forced && !got.returning)
-
-	// Once no drained endpoint works, only a last resort keeps maintenance from being an outage.
-	intended := len(o.Detail.Holding) > 0 || (maintenance && o.Code == OnLastResort)
-	o.Planned = switchedOff || (intended && !failure)
-	o.Detail.GaveWay = o.Detail.GaveWay && slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.GiveWay })
 }

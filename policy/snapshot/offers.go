@@ -80,6 +80,26 @@ func (s *Snapshot) Choices(o *Offer) (leaves []*steer.Node) {
 	return leaves
 }
 
+// LastResorts returns the branches with a pool in the last resorts of an offer's side.
+func (s *Snapshot) LastResorts(o *Offer) (leaves []*steer.Node) {
+	var visit func(n *steer.Node, inResort bool)
+	visit = func(n *steer.Node, inResort bool) {
+		if n.Pool != nil && inResort {
+			leaves = append(leaves, n)
+		}
+		if n.Resort != nil && n.Resort.Branch != nil {
+			visit(n.Resort.Branch, true)
+		}
+
+		for _, child := range n.Children {
+			visit(child, inResort)
+		}
+	}
+
+	visit(s.fullTree(o.side).Root, false)
+	return leaves
+}
+
 // WithControl returns the snapshot that this node would serve with a control, in place of any that has its ID.
 func (s *Snapshot) WithControl(c policy.Control) (*Snapshot, error) {
 	return Compile(s, s.State.WithControls([]policy.Control{c}), s.local)
