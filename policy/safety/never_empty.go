@@ -32,21 +32,22 @@ func (ck checker) emptiedServices() (list []message.Text) {
 }
 
 // rateDrains rates an answer by whether it has drained endpoints for lack of others.
-func rateDrains(side whatif.Side, a *whatif.Answer) harm {
+func rateDrains(side whatif.Side, a *whatif.Answer) (harm, bool) {
 	switch {
-	case len(a.Picks) == 0 && a.Tier == steer.Nothing && !a.IPv4Only, a.Fence != "" && !hasKind(a.Branch, a.Kind):
-		return unrated
+	case a.Tier == steer.Nothing && !a.IPv4Only, a.Fence != "" && !hasKind(a.Branch, a.Kind):
+		return harm{}, false
 	case !a.Has(whatif.Drained):
-		return unharmed
+		return harm{}, true
 	}
 
 	// An undrained hostname has both families, even where the steering prefers a drained address to it.
 	side.Tree = new(*side.Tree)
 	side.Tree.PerFamily = true
-	if apart := side.Answer(a.Clients, a.Kind); !apart.Has(whatif.Drained) {
-		return unharmed
+	apart := side.Answer(a.Clients, a.Kind)
+	if apart.Has(whatif.Drained) {
+		return harm{unfit: 1}, true
 	}
-	return allHarmed
+	return harm{}, true
 }
 
 // hasKind reports whether a branch or its last resort has endpoints for a kind of answer. n may be nil.

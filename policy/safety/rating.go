@@ -15,36 +15,39 @@ type clientGroup struct {
 	kind   policy.AnswerKind
 }
 
-// harm is how many clients of a group get an answer that a rule objects to.
-type harm int
+// A harm holds the shares of some clients, from 0 to 1, whose answers a rule objects to.
+type harm struct {
+	unfit float64 // they get endpoints that the rule does not count, or none
+	dead  float64 // they get endpoints that fail their probes
+}
 
-const (
-	unrated harm = iota // the rule does not protect them
-	unharmed
-	someHarmed
-	allHarmed
-)
+// exceeds reports whether either share is greater than that of another harm, by more than rounding.
+func (h harm) exceeds(other harm) bool { return h.unfit > other.unfit+1e-6 || h.dead > other.dead+1e-6 }
 
-// A ratedGroup is a group with the harm of its worst answer.
-type ratedGroup struct {
+// A rater returns the harm in an answer. ok is false if the rule does not protect those clients.
+type rater func(whatif.Side, *whatif.Answer) (h harm, ok bool)
+
+// A ratedAnswer is the harm to those clients of a group that prefer a branch.
+type ratedAnswer struct {
 	clientGroup
-	harm harm
+	prefer string
+	harm   harm
 }
 
 // A rating rates the answers of the services in a state. It evaluates each distinct tree once.
 type rating struct {
 	model func() *whatif.Model
-	rate  func(whatif.Side, *whatif.Answer) harm
-	known map[whatif.Key][]ratedGroup
+	rate  rater
+	known map[whatif.Key][]ratedAnswer
 }
 
-func newRating(s *policy.State, assume whatif.Assumption, rate func(whatif.Side, *whatif.Answer) harm) rating {
+func newRating(s *policy.State, assume whatif.Assumption, rate rater) rating {
 	model := sync.OnceValue(func() *whatif.Model { return whatif.NewModel(s, assume) })
-	return rating{model: model, rate: rate, known: map[whatif.Key][]ratedGroup{}}
+	return rating{model: model, rate: rate, known: map[whatif.Key][]ratedAnswer{}}
 }
 
-// of returns the groups of a service's clients.
-func (r rating) of(svc *policy.Service) []ratedGroup {
+// of returns the rated answers of a service.
+func (r rating) of(svc *policy.Service) []ratedAnswer {
 	key := r.model().Key(svc)
 	list, ok := r.known[key]
 	if ok {
@@ -53,21 +56,14 @@ func (r rating) of(svc *policy.Service) []ratedGroup {
 
 	for _, side := range r.model().Sides(svc) {
 		for a := range side.Answers {
-			g := ratedGroup{clientGroup{a.Inside, a.Fence, a.Kind}, r.rate(side, &a)}
-			if i := indexOfGroup(list, g.clientGroup); i >= 0 {
-				list[i].harm = max(list[i].harm, g.harm)
-			} else {
-				list = append(list, g)
+			if h, ok := r.rate(side, &a); ok {
+				list = append(list, ratedAnswer{clientGroup{a.Inside, a.Fence, a.Kind}, a.Prefer, h})
 			}
 		}
 	}
 
 	r.known[key] = list
 	return list
-}
-
-func indexOfGroup(list []ratedGroup, g clientGroup) int {
-	return slices.IndexFunc(list, func(other ratedGroup) bool { return other.clientGroup == g })
 }
 
 // worseOff returns the groups of a service's clients that come to more harm after the change than before it. A service or
@@ -79,14 +75,24 @@ func (ck checker) worseOff(svc *policy.Service, before, after rating) (list []cl
 	}
 
 	for _, is := range after.of(svc) {
-		if is.harm <= unharmed {
+		if is.harm == (harm{}) || slices.Contains(list, is.clientGroup) {
 			continue
 		}
 
-		was := before.of(&ck.before.Services.Ref(former).Spec)
-		if i := indexOfGroup(was, is.clientGroup); i >= 0 && was[i].harm != unrated && was[i].harm < is.harm {
+		was, ok := counterpart(before.of(&ck.before.Services.Ref(former).Spec), is)
+		if ok && is.harm.exceeds(was.harm) {
 			list = append(list, is.clientGroup)
 		}
 	}
 	return list
+}
+
+// counterpart returns the answer in a list that is for the same clients as a, or else one for their whole group.
+func counterpart(list []ratedAnswer, a ratedAnswer) (found ratedAnswer, ok bool) {
+	for _, other := range list {
+		if other.clientGroup == a.clientGroup && (!ok || other.prefer == a.prefer) {
+			found, ok = other, true
+		}
+	}
+	return found, ok
 }

@@ -45,19 +45,16 @@ func (ck checker) deadAnswerBreaches(rule *policy.SafetyRule) (texts []message.T
 }
 
 // rateHealth rates an answer by whether its endpoints work.
-func (s stateView) rateHealth(_ whatif.Side, a *whatif.Answer) harm {
-	works := func(p *steer.Pool, i int) bool {
-		return whatif.Works(p, i) && !(s.needsVerdict && p.Members[i].Pending)
+func (s stateView) rateHealth(_ whatif.Side, a *whatif.Answer) (harm, bool) {
+	if a.Tier == steer.Withheld {
+		return harm{unfit: 1, dead: 1}, true
 	}
-	switch {
-	case a.Tier == steer.Nothing:
-		return unharmed
-	case !a.Has(works):
-		return allHarmed
-	case a.Has(whatif.Not(whatif.Works)):
-		return someHarmed
+
+	unfit := func(p *steer.Pool, i int) bool {
+		return !whatif.Works(p, i) || (s.needsVerdict && p.Members[i].Pending)
 	}
-	return unharmed
+	dead := func(p *steer.Pool, i int) bool { return !whatif.Works(p, i) && p.Members[i].Measured == policy.Down }
+	return harm{unfit: a.Share(unfit), dead: a.Share(dead)}, true
 }
 
 // mayBeWorse returns a function that reports whether the change takes something from a service that has an endpoint which is

@@ -1,9 +1,6 @@
 package whatif
 
 import (
-	"reflect"
-	"slices"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -85,101 +82,4 @@ func (m *Model) pool(key poolKey) *steer.Pool {
 	inputs.Service = key.service
 	m.pools[key] = m.assume.Apply(steer.NewPool(m.state, &o.Spec, answers, inputs))
 	return m.pools[key]
-}
-
-// anyClients returns clients that stand for all others, wherever those are: first some whom no fence holds, and then those
-// of each fenced branch. Clients that prefer another branch get endpoints of the same tier, so they fare no worse, unless a
-// pool is in panic mode. Then each branch has clients that prefer it.
-func anyClients(tree *steer.Tree) []Clients {
-	for _, n := range tree.Ordered {
-		for i, child := range n.Children {
-			child.Group = i // groups depend on rounding, which differs between processors
-		}
-	}
-
-	w := clientWalk{tree: tree, panics: slices.ContainsFunc(tree.Pools, func(p *steer.Pool) bool { return p.Panic != "" })}
-	w.add(Clients{Branch: tree.Root}, nil)
-	w.visit(tree.Root, w.list[0], nil)
-	return w.list
-}
-
-// A clientWalk collects the results of anyClients.
-type clientWalk struct {
-	tree   *steer.Tree
-	panics bool
-	list   []Clients
-}
-
-// A choice is the child that some clients prefer at a branch. It is noChild if they match none.
-type choice struct {
-	node  *steer.Node
-	child int
-}
-
-const noChild = -1
-
-// visit adds the clients of the branches under n. The clients c reach n through some choices.
-func (w *clientWalk) visit(n *steer.Node, c Clients, choices []choice) {
-	divides := n.Fence || (w.panics && slices.Contains(w.tree.Ordered, n))
-	for i, child := range n.Children {
-		inner, made := c, choices
-		if n.Fence {
-			inner = Clients{Fence: n.ChildPath(i), Branch: child}
-		}
-		if divides {
-			made = append(slices.Clip(choices), choice{n, i})
-			w.add(inner, made)
-		}
-		w.visit(child, inner, made)
-	}
-
-	if n.Fence && !n.Default {
-		w.add(Clients{Fence: n.Path}, append(slices.Clip(choices), choice{n, noChild}))
-	}
-}
-
-// add adds the clients that make some choices.
-func (w *clientWalk) add(c Clients, choices []choice) {
-	c.Orders = make([][]uint8, len(w.tree.Ordered))
-	for i, n := range w.tree.Ordered {
-		c.Orders[i] = orderAt(n, c.Branch, choices)
-	}
-	w.list = append(w.list, c)
-}
-
-// orderAt returns the children of n that some clients may get, best first. They make some choices, and are confined to a
-// branch. Where a fence outside that branch has other matches than theirs, they may match none.
-func orderAt(n, branch *steer.Node, choices []choice) []uint8 {
-	at := slices.IndexFunc(choices, func(c choice) bool { return c.node == n || (n.Fence && sameFence(c.node, n)) })
-	switch {
-	case at >= 0 && choices[at].child == noChild, at < 0 && n.Fence && !contains(branch, n):
-		return nil
-	case at >= 0 && n.Fence:
-		return []uint8{uint8(choices[at].child)}
-	}
-
-	order := make([]uint8, len(n.Children))
-	for i := range order {
-		order[i] = uint8(i)
-	}
-	if at >= 0 {
-		order[0], order[choices[at].child] = order[choices[at].child], order[0]
-	}
-	return order
-}
-
-// sameFence reports whether two branches confine every client to the child with the same index.
-func sameFence(a, b *steer.Node) bool {
-	sameMatch := func(x, y *steer.Node) bool { return reflect.DeepEqual(x.Match, y.Match) }
-	return a.Fence && b.Fence && slices.EqualFunc(a.Children, b.Children, sameMatch)
-}
-
-// contains reports whether n is a branch, or is among its descendants and their last resorts. branch may be nil.
-func contains(branch, n *steer.Node) bool {
-	if branch == nil || branch == n {
-		return branch == n
-	}
-
-	inChild := slices.ContainsFunc(branch.Children, func(child *steer.Node) bool { return contains(child, n) })
-	return inChild || (branch.Resort != nil && contains(branch.Resort.Branch, n))
 }

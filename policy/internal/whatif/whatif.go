@@ -25,6 +25,7 @@ type Clients struct {
 	steer.Class
 	Fence  string      // the path of the fenced branch that they cannot leave, if a Model knows of one
 	Branch *steer.Node // that branch; nil if they match none
+	Prefer string      // the path of a branch that they prefer, if that matters
 }
 
 // An Answer is what some clients get for one kind of query.
@@ -76,9 +77,4 @@ func Drained(p *steer.Pool, i int) bool { return p.Members[i].Drained != "" }
 func Works(p *steer.Pool, i int) bool {
 	m := &p.Members[i]
 	return m.Status != policy.Down || m.Fallback != steer.NoFallback
-}
-
-// Not matches the members that match does not.
-func Not(match Match) Match {
-	return func(p *steer.Pool, i int) bool { return !match(p, i) }
 }
