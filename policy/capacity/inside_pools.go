@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -44,7 +45,7 @@ func (m *Model) noteInside(f *Forecast, pools map[poolKey]bool, lost map[string]
 		return f
 	}
 
-	left, unnoticed := map[string]bool{}, RemoveUnnoticed(m.after.state, maps.Clone(lost))
+	left, unnoticed := map[string]bool{}, whatif.RemoveUnnoticed(m.after.state, maps.Clone(lost))
 	var staying []string
 	for key, changes := range pools {
 		for _, member := range m.after.poolsOf(key.service)(key.pool).Members {

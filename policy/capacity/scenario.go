@@ -3,13 +3,13 @@ package capacity
 import (
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -127,7 +127,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	next := *w
 	next.trees = nil
 	next.pools, next.assumed = newPoolCache(w.state), maps.Clone(statuses)
-	next.unnoticed = RemoveUnnoticed(w.state, next.assumed)
+	next.unnoticed = whatif.RemoveUnnoticed(w.state, next.assumed)
 	maps.Copy(next.unnoticed, w.unnoticed)
 	for id, status := range w.assumed {
 		if _, ok := statuses[id]; !ok {
@@ -143,54 +143,14 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 		}
 	}
 
+	assume := whatif.Statuses(next.assumed)
 	next.resolve = func(key poolKey) *steer.Pool {
-		p := w.pool(key)
-		if p == nil || !slices.ContainsFunc(p.Members, func(m steer.Member) bool {
-			_, ok := next.assumed[m.ID]
-			return ok
-		}) {
-			return p
+		if p := w.pool(key); p != nil {
+			return assume.Apply(p)
 		}
-
-		own := *p
-		own.Members = slices.Clone(p.Members)
-		for i := range own.Members {
-			m := &own.Members[i]
-			if status, ok := next.assumed[m.ID]; ok && m.Forced == "" {
-				m.Assume(status)
-				m.Pending = false
-			}
-		}
-
-		own.UpdatePanic()
-		return &own
+		return nil
 	}
 	return &next
-}
-
-// RemoveUnnoticed removes from statuses, which is by endpoint ID, the failures that no monitor would find. It returns
-// them.
-func RemoveUnnoticed(s *policy.State, statuses map[string]policy.Status) map[string]policy.Status {
-	unnoticed, seen := map[string]policy.Status{}, map[string]bool{}
-	for id, status := range statuses {
-		name, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-		if status != policy.Down || seen[name] {
-			continue
-		}
-
-		seen[name] = true
-		o, _ := s.Pools.Get(name)
-		for i := range o.Spec.Endpoints {
-			if e := &o.Spec.Endpoints[i]; o.Spec.MonitorsOf(e) == nil && statuses[policy.EndpointID(name, e.Name)] == policy.Down {
-				unnoticed[policy.EndpointID(name, e.Name)] = policy.Down
-			}
-		}
-	}
-
-	for id := range unnoticed {
-		delete(statuses, id)
-	}
-	return unnoticed
 }
 
 // endpointsOf returns the endpoints of a target, each with the status down.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -25,7 +25,7 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 	}
 
 	state := s.State.WithControls(controls)
-	unnoticed := capacity.RemoveUnnoticed(state, assumed)
+	unnoticed := whatif.RemoveUnnoticed(state, assumed)
 	by := s.poolInputs()
 	by.Service, by.Domains = svc.ID, health.DownDomainsAssuming(state, s.local.Down, assumed)
 
@@ -36,12 +36,9 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 			continue
 		}
 
-		p := steer.NewPool(state, &o.Spec, s.pool(name).Answers, by)
+		p := whatif.Statuses(assumed).Apply(steer.NewPool(state, &o.Spec, s.pool(name).Answers, by))
 		for i := range p.Members {
 			m := &p.Members[i]
-			if status, ok := assumed[m.ID]; ok && m.Forced == "" {
-				m.Assume(status)
-			}
 			if _, ok := unnoticed[m.ID]; ok && m.Forced == "" && m.Status != policy.Down {
 				m.Remarks = new(*m.Remarks)
 				m.Why = unnoticedFailure

@@ -2,6 +2,7 @@ package whatif
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -47,6 +48,43 @@ func Restored(match Match) Assumption {
 		m.Fallback = steer.NoFallback
 		return m
 	}
+}
+
+// Statuses assumes that endpoints have some statuses, by ID, unless a control forces theirs.
+func Statuses(statuses map[string]policy.Status) Assumption {
+	return func(p *steer.Pool, i int) steer.Member {
+		m := p.Members[i]
+		if status, ok := statuses[m.ID]; ok && m.Forced == "" {
+			m.Assume(status)
+			m.Pending = false
+		}
+		return m
+	}
+}
+
+// RemoveUnnoticed removes from statuses, which is by endpoint ID, the failures that no monitor would find. It returns
+// them.
+func RemoveUnnoticed(s *policy.State, statuses map[string]policy.Status) map[string]policy.Status {
+	unnoticed, seen := map[string]policy.Status{}, map[string]bool{}
+	for id, status := range statuses {
+		name, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		if status != policy.Down || seen[name] {
+			continue
+		}
+
+		seen[name] = true
+		o, _ := s.Pools.Get(name)
+		for i := range o.Spec.Endpoints {
+			if e := &o.Spec.Endpoints[i]; o.Spec.MonitorsOf(e) == nil && statuses[policy.EndpointID(name, e.Name)] == policy.Down {
+				unnoticed[policy.EndpointID(name, e.Name)] = policy.Down
+			}
+		}
+	}
+
+	for id := range unnoticed {
+		delete(statuses, id)
+	}
+	return unnoticed
 }
 
 var undrained, drained = &steer.Remarks{}, &steer.Remarks{Drained: "assumed"}
