@@ -1,0 +1,180 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+const fleet = `
+regions: [{name: us, provider: cloud}, {name: eu, provider: cloud}, {name: ap}]
+monitors: [{name: m, tcp: {port: 80}}]
+pools:
+  - {name: us, region: us, monitor: m, endpoints: [{name: a, address: 198.51.100.1}, {name: b, address: 198.51.100.2}]}
+  - {name: eu, region: eu, monitor: m, endpoints: [{name: a, address: 198.51.100.3}]}
+  - {name: dual, region: ap, monitor: m, endpoints: [{name: a, addresses: [198.51.100.4, "2001:db8::4"]}]}
+  - {name: dual-eu, region: eu, monitor: m, endpoints: [{name: a, addresses: [198.51.100.5, "2001:db8::5"], weight: 0}]}
+  - {name: cdn, endpoints: [{name: a, hostname: cdn6.example.net}]}
+  - {name: sorry, endpoints: [{name: a, hostname: cdn7.example.net}, {name: b, address: 198.51.100.8}]}
+  - name: guarded
+    region: ap
+    monitor: m
+    panicThreshold: 50%
+    endpoints: [{name: a, address: 198.51.100.11}, {name: b, address: 198.51.100.12}, {name: c, address: 198.51.100.13}, {name: d, address: 198.51.100.14}]
+`
+
+// fleetWorld returns the world of the fleet at a feature level, with the keys of www and some more of the document.
+func fleetWorld(t *testing.T, level int, service, more string) world {
+	node := webtest.New()
+	node.SetFeature(level)
+	w := world{T: t, state: node.State(), dead: map[int]bool{}, story: []string{service, more}}
+
+	zone, _, err := zonefile.Parse(strings.NewReader(webtest.Zone), dnszone.MustName("example.com"), "zone", zonefile.Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c, err := document.Decode([]byte(fleet+"services: [{name: www.example.com, "+service+"}]\n"+more), "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return w.must(change.PutZone{Zone: zone}).must(change.PutConfig{Config: *c}).settle()
+}
+
+func (w world) must(b change.Body) world {
+	w.Helper()
+	next, err := w.apply(b)
+	if err != nil {
+		w.Fatal(err)
+	}
+	return next
+}
+
+func drainOf(target string) change.PutControl {
+	return change.PutControl{Target: target, Action: policy.Drain}
+}
+
+// TestRulesFollowTheLevel checks that a drain gets its released result until the level is raised, because older members
+// apply the same log.
+func TestRulesFollowTheLevel(t *testing.T) {
+	const (
+		healthy = "safetyRules: [{name: r, atLeast: {regions: 1, healthy: true}}]"
+		fenced  = "steer: {geo: [{match: {cidrs: [10.1.0.0/16]}, failover: [{pool: us}, {pool: eu}]}], default: {pool: dual}, fence: true}"
+	)
+
+	for name, c := range map[string]struct {
+		service, more string
+		stop          []string
+		drain         string
+		was, is       string // a part of the refusal, or "" if it is accepted
+	}{
+		"a CDN beside IPv4":  {service: "steer: {weighted: [{pool: us}, {pool: cdn}]}", drain: "pool/cdn", was: "IPv6"},
+		"the last IPv6":      {service: "steer: {weighted: [{pool: us}, {pool: dual}]}", drain: "pool/dual", was: "IPv6", is: "IPv6"},
+		"IPv6 beside a CDN":  {service: "steer: {weighted: [{pool: us}, {pool: dual}]}, lastResort: {pool: cdn}", drain: "pool/dual"},
+		"a fence":            {service: fenced, drain: "provider/cloud", was: "geo[0]", is: "geo[0]"},
+		"a fence and resort": {service: fenced + ", lastResort: {pool: sorry}", drain: "provider/cloud", was: "geo[0]"},
+		"a service":          {service: "steer: {pool: us}", drain: "service/" + www, was: "add another region", is: "force down service/" + www},
+
+		"dead IPv6": {
+			service: "steer: {failover: [{pool: dual}, {pool: us}, {pool: dual-eu}]}", more: healthy,
+			stop: []string{"pool/dual-eu"}, drain: "pool/dual", is: "IPv6 clients",
+		},
+		"a dead fence":  {service: fenced, more: healthy, stop: []string{"pool/eu"}, drain: "pool/us", is: "fenced in geo[0]"},
+		"a dead region": {service: fenced, more: healthy, stop: []string{"pool/eu", "pool/us"}, drain: "pool/us"},
+		"a panic": {
+			service: "steer: {failover: [{pool: guarded}, {pool: us}]}", more: healthy,
+			stop: []string{"endpoint/guarded/a", "endpoint/guarded/b"}, drain: "endpoint/guarded/c", is: "IPv4 clients",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := fleetWorld(t, feature.SteeredRules-1, c.service, c.more)
+			for _, target := range c.stop {
+				w = w.stop(target)
+			}
+
+			for i, at := range []world{w, w.must(change.RaiseFeature{Level: feature.SteeredRules})} {
+				want := []string{c.was, c.is}[i]
+				if _, err := at.apply(drainOf(c.drain)); (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+					t.Errorf("at level %d, got %v, want %q", at.state.Feature, err, want)
+				}
+			}
+		})
+	}
+}
+
+func TestPowerOffTripsNoDomain(t *testing.T) {
+	const service, provider = "steer: {failover: [{pool: us}, {pool: eu}, {pool: sorry}]}", "providers: [{name: cloud, downWhen: 60%}]"
+	inEU := func(w world) bool { return w.got.has(among(w.covered("pool/eu"))) }
+
+	if w := fleetWorld(t, feature.IdleFailures-1, service, provider).must(drainOf("region/us")).stop("region/us"); inEU(w) {
+		t.Error("the released result has changed below its level")
+	}
+
+	w := fleetWorld(t, feature.IdleFailures, service, provider).must(drainOf("region/us")).stop("region/us")
+	w.require(inEU(w) && w.pages() == nil, "switching off a drained region keeps the others")
+
+	w = w.must(change.DeleteControl{ID: controlsOf(w.state)[0].ID}).settle()
+	w.require(inEU(w), "the servers do not count until they have been up")
+
+	w.dead = map[int]bool{}
+	w = w.settle().settle().stop("region/us")
+	w.require(!inEU(w) && slices.Contains(w.pages(), "pool/eu"), "a later failure counts, and the pool that it takes out pages")
+
+	var report api.StatusReport
+	w.call("GET", "/status", nil, &report)
+	w.require(strings.Contains(jsonOf(report), "Repair the failed ones of provider/cloud"), "the status points to the failed servers")
+}
+
+func TestPanicNamesOnlyTheDrainsThatCauseIt(t *testing.T) {
+	w := fleetWorld(t, feature.Latest, "steer: {failover: [{pool: guarded}, {pool: us}, {pool: eu}]}", "")
+	w = w.stop("endpoint/guarded/a").stop("endpoint/guarded/b")
+	w.require(w.pages() == nil, "half of a pool is no panic")
+
+	w = w.must(drainOf("pool/eu")).must(drainOf("endpoint/guarded/c"))
+	var controls api.ControlList
+	w.call("GET", "/controls", nil, &controls)
+	for _, c := range controls.Items {
+		w.require((len(c.Outages) > 0) == (c.Target == "endpoint/guarded/c"), "only the drain that causes a panic fails its --wait: "+c.Target)
+	}
+
+	w.require(slices.Contains(w.pages(), "service/"+www) && w.failsCheck(), "a panic pages")
+	w.require(len(w.dryRun(policy.Control{Target: "endpoint/guarded/a", Action: policy.Drain}).Outages) == 0, "a dead server can be drained")
+}
+
+func TestDrainOntoAMixedLastResortPagesNobody(t *testing.T) {
+	w := fleetWorld(t, feature.Latest, "steer: {pool: us}, lastResort: {pool: sorry}", "").stop("pool/eu")
+	w.require(len(w.dryRun(policy.Control{Target: "pool/us", Action: policy.Drain}).Outages) == 0, "the drain does not warn")
+
+	w = w.must(drainOf("pool/us"))
+	w.require(w.pages() == nil && !w.failsCheck(), "the drain pages nobody")
+}
+
+// A server that replaces a drained one is given time to start.
+func TestBootingServerDesertsNoPool(t *testing.T) {
+	w := fleetWorld(t, feature.Latest, "steer: {failover: [{pool: eu}, {pool: us}]}", "").must(drainOf("endpoint/eu/a"))
+	before := evaluate(w.snap, nil).conds
+
+	s := w.state.Clone()
+	pool, _ := s.Pools.Get("eu")
+	pool.Spec.Endpoints = append(slices.Clip(pool.Spec.Endpoints), policy.Endpoint{Name: "new", Hostname: dnszone.MustName("new20.example.net")})
+	s.Pools.Set("eu", pool)
+
+	w = w.with(s).stop("endpoint/eu/new")
+	booting := evaluate(w.snap, before).conds
+	w.require(!booting["pool/eu"].down, "the pool waits for its new server")
+
+	for range bootGrace / time.Minute {
+		w = w.settle()
+	}
+	w.require(evaluate(w.snap, booting).conds["pool/eu"].down, "the pool is down once that is overdue")
+}
