@@ -59,6 +59,19 @@ func (b *PutControl) requiredLevel() int {
 	return 0
 }
 
+// dropRefused deletes the scheduled controls that were refused, and that c stands in for. They would page again when c ends.
+func (tx *txn) dropRefused(c policy.Control) {
+	if tx.Feature < feature.RefusedControls {
+		return
+	}
+
+	for id, other := range tx.Controls.Copy().Refs {
+		if other.Phase == policy.Refused && other.Action == c.Action && other.Target == c.Target {
+			tx.Controls.Delete(id)
+		}
+	}
+}
+
 // controlActions lists the valid actions of a control.
 var controlActions = []policy.Action{policy.Drain, policy.ForceUp, policy.ForceDown, policy.Share}
 
@@ -108,6 +121,10 @@ func (b PutControl) apply(tx *txn) error {
 	}
 	if err := tx.startControl(c); err != nil { // also for a planned control, to report now what would be unsafe now
 		return err
+	}
+
+	if b.StartsIn == 0 {
+		tx.dropRefused(c)
 	}
 
 	if b.StartsIn > 0 {

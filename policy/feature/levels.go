@@ -70,9 +70,10 @@ const (
 	SecretHeaders = 15 // HTTP monitors take request headers from secrets
 
 	// Level 16 has a name for each of its subjects.
-	WindowTimeouts = 16 // the timeout of a drill's window step fails it, instead of standing for the end of the window
-	SteeredRules   = 16 // the never-empty and healthy rules judge the answers
-	IdleFailures   = 16 // downWhen ignores the failures of endpoints that are drained, unused or standbys
+	WindowTimeouts  = 16 // the timeout of a drill's window step fails it, instead of standing for the end of the window
+	SteeredRules    = 16 // the never-empty and healthy rules judge the answers
+	IdleFailures    = 16 // downWhen ignores the failures of endpoints that are drained, unused or standbys
+	RefusedControls = 16 // a control replaces a scheduled one like it that was refused
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
