@@ -53,3 +53,19 @@ func emptiedTree(id string, was, is *steer.EndpointCounts, remedy func() message
 	}
 	return list
 }
+
+// affectedServices iterates in order over the services that may have lost undrained endpoints. One change usually
+// affects few of thousands.
+func (ck checker) affectedServices() serviceSeq {
+	was, is := ck.before.State, ck.after.State
+	if was.Regions.Sum() != is.Regions.Sum() || was.Templates.Sum() != is.Templates.Sum() ||
+		was.Zones.Sum() != is.Zones.Sum() || was.Resolutions.Sum() != is.Resolutions.Sum() { // endpoints' hostnames are resolved from these
+		return is.Services.Refs
+	}
+
+	ids := is.Services.Touched(was.Services)
+	if was.Pools.Sum() != is.Pools.Sum() || was.Controls.Sum() != is.Controls.Sum() {
+		ids = append(ids, indexOf(is).possiblyEmpty(is)...)
+	}
+	return ck.after.services(ids)
+}

@@ -18,7 +18,12 @@ func (ck checker) emptiedServices() (list []message.Text) {
 
 	before := newRating(ck.before.State, whatif.ControlsOnly, rateDrains)
 	after := newRating(ck.after.State, whatif.ControlsOnly, rateDrains)
-	for _, o := range ck.affectedServices() {
+	takesFrom := ck.takesFrom()
+	for _, o := range ck.after.services(indexOf(ck.after.State).possiblyEmpty(ck.after.State)) {
+		if !takesFrom(&o.Spec) {
+			continue
+		}
+
 		groups := ck.worseOff(&o.Spec, before, after)
 		for _, g := range groups {
 			whole := g
@@ -31,36 +36,34 @@ func (ck checker) emptiedServices() (list []message.Text) {
 	return list
 }
 
-// rateDrains rates an answer by whether it has drained endpoints for lack of others.
-func rateDrains(side whatif.Side, a *whatif.Answer) (harm, bool) {
+// rateDrains rates an answer by whether it has drained endpoints for lack of others. It protects only the kinds of answer
+// that the clients' own branch has.
+func rateDrains(a *whatif.Answer) (harm, bool) {
+	hasKind := func(m steer.Member) bool { return m.Has[a.Kind] }
+	undrained := func(m steer.Member) bool { return m.Has[a.Kind] && m.Drained == "" }
+
 	switch {
-	case a.Tier == steer.Nothing && !a.IPv4Only, a.Fence != "" && !hasKind(a.Branch, a.Kind):
+	case a.Tier == steer.Nothing && !a.IPv4Only, !hasMember(a.Branch, hasKind):
 		return harm{}, false
 	case !a.Has(whatif.Drained):
 		return harm{}, true
+	case hasMember(a.Branch, undrained): // a hostname, to which the steering prefers a drained IPv6 address
+		return harm{}, true
 	}
-
-	// An undrained hostname has both families, even where the steering prefers a drained address to it.
-	side.Tree = new(*side.Tree)
-	side.Tree.PerFamily = true
-	apart := side.Answer(a.Clients, a.Kind)
-	if apart.Has(whatif.Drained) {
-		return harm{unfit: 1}, true
-	}
-	return harm{}, true
+	return harm{unfit: 1}, true
 }
 
-// hasKind reports whether a branch or its last resort has endpoints for a kind of answer. n may be nil.
-func hasKind(n *steer.Node, k policy.AnswerKind) bool {
+// hasMember reports whether a branch or its last resort has a member that matches. n may be nil.
+func hasMember(n *steer.Node, match func(steer.Member) bool) bool {
 	switch {
 	case n == nil:
 		return false
-	case n.Resort != nil && hasKind(n.Resort.Branch, k):
+	case n.Resort != nil && hasMember(n.Resort.Branch, match):
 		return true
 	case n.Pool != nil:
-		return slices.ContainsFunc(n.Pool.Members, func(m steer.Member) bool { return m.Has[k] })
+		return slices.ContainsFunc(n.Pool.Members, match)
 	}
-	return slices.ContainsFunc(n.Children, func(child *steer.Node) bool { return hasKind(child, k) })
+	return slices.ContainsFunc(n.Children, func(child *steer.Node) bool { return hasMember(child, match) })
 }
 
 // describeEmptied says that a group of a service's clients would get drained endpoints, and what to do instead.
@@ -80,20 +83,4 @@ func (ck checker) describeEmptied(svc *policy.Service, g clientGroup) message.Te
 		return message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, g.kind, g.fence, remedy)
 	}
 	return message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, g.kind, remedy)
-}
-
-// affectedServices iterates in order over the services that may have lost undrained endpoints. One change usually
-// affects few of thousands.
-func (ck checker) affectedServices() serviceSeq {
-	was, is := ck.before.State, ck.after.State
-	if was.Regions.Sum() != is.Regions.Sum() || was.Templates.Sum() != is.Templates.Sum() ||
-		was.Zones.Sum() != is.Zones.Sum() || was.Resolutions.Sum() != is.Resolutions.Sum() { // endpoints' hostnames are resolved from these
-		return is.Services.Refs
-	}
-
-	ids := is.Services.Touched(was.Services)
-	if was.Pools.Sum() != is.Pools.Sum() || was.Controls.Sum() != is.Controls.Sum() {
-		ids = append(ids, indexOf(is).possiblyEmpty(is)...)
-	}
-	return ck.after.services(ids)
 }

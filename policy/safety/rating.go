@@ -25,7 +25,7 @@ type harm struct {
 func (h harm) exceeds(other harm) bool { return h.unfit > other.unfit+1e-6 || h.dead > other.dead+1e-6 }
 
 // A rater returns the harm in an answer. ok is false if the rule does not protect those clients.
-type rater func(whatif.Side, *whatif.Answer) (h harm, ok bool)
+type rater func(*whatif.Answer) (h harm, ok bool)
 
 // A ratedAnswer is the harm to those clients of a group that prefer a branch.
 type ratedAnswer struct {
@@ -56,7 +56,7 @@ func (r rating) of(svc *policy.Service) []ratedAnswer {
 
 	for _, side := range r.model().Sides(svc) {
 		for a := range side.Answers {
-			if h, ok := r.rate(side, &a); ok {
+			if h, ok := r.rate(&a); ok {
 				list = append(list, ratedAnswer{clientGroup{a.Inside, a.Fence, a.Kind}, a.Prefer, h})
 			}
 		}

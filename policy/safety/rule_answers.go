@@ -1,13 +1,10 @@
 package safety
 
 import (
-	"reflect"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -22,10 +19,10 @@ func (ck checker) deadAnswerBreaches(rule *policy.SafetyRule) (texts []message.T
 
 	before := newRating(ck.before.State, nil, ck.before.rateHealth)
 	after := newRating(ck.after.State, nil, ck.after.rateHealth)
-	mayBeWorse := ck.mayBeWorse()
+	takesFrom, isSick := ck.takesFrom(), ck.after.sickness()
 	more := 0
 	for _, o := range ck.after.Services.Refs {
-		if !rule.CoversService(&o.Spec) || !mayBeWorse(&o.Spec) {
+		if !rule.CoversService(&o.Spec) || !takesFrom(&o.Spec) || !isSick(&o.Spec) {
 			continue
 		}
 
@@ -45,69 +42,37 @@ func (ck checker) deadAnswerBreaches(rule *policy.SafetyRule) (texts []message.T
 }
 
 // rateHealth rates an answer by whether its endpoints work.
-func (s stateView) rateHealth(_ whatif.Side, a *whatif.Answer) (harm, bool) {
+func (s stateView) rateHealth(a *whatif.Answer) (harm, bool) {
 	if a.Tier == steer.Withheld {
 		return harm{unfit: 1, dead: 1}, true
 	}
 
-	unfit := func(p *steer.Pool, i int) bool {
-		return !whatif.Works(p, i) || (s.needsVerdict && p.Members[i].Pending)
+	dead := func(p *steer.Pool, i int) bool {
+		m := &p.Members[i]
+		return (!whatif.Works(p, i) && m.Measured == policy.Down) || (a.Kind == policy.IPv6 && m.HasDeadIPv6())
 	}
-	dead := func(p *steer.Pool, i int) bool { return !whatif.Works(p, i) && p.Members[i].Measured == policy.Down }
+	unfit := func(p *steer.Pool, i int) bool {
+		return dead(p, i) || !whatif.Works(p, i) || (s.needsVerdict && p.Members[i].Pending)
+	}
 	return harm{unfit: a.Share(unfit), dead: a.Share(dead)}, true
 }
 
-// mayBeWorse returns a function that reports whether the change takes something from a service that has an endpoint which is
-// not up. The others need no evaluation.
-func (ck checker) mayBeWorse() func(*policy.Service) bool {
-	was, is := ck.before.State, ck.after.State
-	view := newHealthView(is, nil)
-	all := was.Templates.Sum() != is.Templates.Sum() || was.Regions.Sum() != is.Regions.Sum() ||
-		!health.SameDomains(health.DownDomains(was, nil), view.domains)
-
-	changed, controls := ck.changedTargets(), is.ActiveControls("")
-	isSick := func(name string) bool {
-		pool := &is.Pools.Ref(name).Spec
-		return slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
-			h := view.endpointHealth(pool, &e)
-			return (h.Status != policy.Up && len(h.Checks) > 0) || h.Status == policy.Down || controls.EffectOn(pool, &e).Down != ""
-		})
-	}
+// sickness returns a function that reports whether a service has an endpoint or an address that is not known to work. The
+// others need no evaluation.
+func (s stateView) sickness() func(*policy.Service) bool {
+	view, controls := newHealthView(s.State, nil), s.ActiveControls("")
+	isDown := func(a policy.AddressHealth) bool { return a.Status == policy.Down }
 
 	return func(svc *policy.Service) bool {
-		pools := slices.Collect(is.PoolsOf(svc))
-		touched := all || changed["service/"+svc.ID()] || slices.ContainsFunc(pools, func(name string) bool { return changed["pool/"+name] })
-		return touched && slices.ContainsFunc(pools, isSick)
-	}
-}
-
-// changedTargets returns the pools and services that the change edits, or takes clients from.
-func (ck checker) changedTargets() map[string]bool {
-	changed := map[string]bool{}
-	for _, id := range editedKeys(ck.before.Services, ck.after.Services) {
-		changed["service/"+id] = true
-	}
-	for _, name := range editedKeys(ck.before.Pools, ck.after.Pools) {
-		changed["pool/"+name] = true
-	}
-
-	for _, c := range slices.Concat(ck.controls.put, ck.controls.tightened) {
-		target, err := policy.ParseTarget(c.Target)
-		if err != nil || !removesTraffic(c) {
-			continue
+		for pool, e := range endpointsOf(s.State, svc) {
+			h := view.endpointHealth(pool, e)
+			pending := h.Status == policy.Unknown && len(h.Checks) > 0
+			if pending || h.Status == policy.Down || controls.EffectOn(pool, e).Down != "" || slices.ContainsFunc(s.AddressHealth(pool, e, nil), isDown) {
+				return true
+			}
 		}
-
-		changed[c.Target] = true
-		for pool := range ck.after.CoveredEndpoints(target) {
-			changed["pool/"+pool.Name] = true
-		}
+		return false
 	}
-	return changed
-}
-
-// editedKeys returns the keys whose values differ between two tables. Unlike Touched, it gives the same on every node.
-func editedKeys[T any](before, after *cowtree.Tree[T]) []string {
-	return slices.DeleteFunc(after.Touched(before), func(key string) bool { return reflect.DeepEqual(before.Ref(key), after.Ref(key)) })
 }
 
 // describeDeadAnswer says that a group of a service's clients would get endpoints that do not work.

@@ -59,6 +59,9 @@ func judgeAddresses(s *policy.State, list []policy.AddressHealth, need int, inpu
 	return faults
 }
 
+// HasDeadIPv6 reports whether the member has IPv6 addresses, and works only over IPv4.
+func (m *Member) HasDeadIPv6() bool { return m.addresses.ipv6 >= addressDead }
+
 func familyOf(address netip.Addr) policy.AnswerKind {
 	if address.Is4() {
 		return policy.IPv4

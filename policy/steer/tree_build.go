@@ -258,14 +258,6 @@ func (t builder) resort(r *policy.LastResort, path string, depth int) (*Resort, 
 	return &Resort{Branch: n}, err
 }
 
-// ChildPath returns the position of child i, such as "geo[1]" or "geo.default".
-func (n *Node) ChildPath(i int) string {
-	if n.Default && i == len(n.Children)-1 {
-		return n.Path + ".default"
-	}
-	return n.Path + "[" + strconv.Itoa(i) + "]"
-}
-
 // childPath returns the path of a branch's child i.
 func childPath(path, kind string, i int, s *policy.Steering) string {
 	if kind == "geo" && i == len(s.Geo) {

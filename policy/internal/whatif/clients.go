@@ -1,6 +1,7 @@
 package whatif
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 
@@ -9,16 +10,10 @@ import (
 )
 
 // anyClients returns clients that stand for all others, wherever those are: first some whom no fence holds, and then those
-// of each fenced branch. Clients that prefer another branch get endpoints of the same tier, so they fare no worse, unless some
-// pool is uneven. Then each branch has clients that prefer it.
+// of each fenced branch. Clients that prefer another branch get endpoints of the same tier, so they fare no worse, unless the
+// tree is uneven. Then each branch has clients that prefer it.
 func anyClients(tree *steer.Tree) []Clients {
-	for _, n := range tree.Ordered {
-		for i, child := range n.Children {
-			child.Group = i // groups depend on rounding, which differs between processors
-		}
-	}
-
-	w := clientWalk{tree: tree, uneven: slices.ContainsFunc(tree.Pools, isUneven)}
+	w := clientWalk{tree: tree, uneven: slices.ContainsFunc(tree.Pools, isUneven) || hasInnerResort(tree.Root)}
 	w.add(Clients{Branch: tree.Root}, nil)
 	w.visit(tree.Root, w.list[0], nil)
 	return w.list
@@ -28,6 +23,11 @@ func anyClients(tree *steer.Tree) []Clients {
 // down although they pass their probes.
 func isUneven(p *steer.Pool) bool {
 	return p.Panic != "" || slices.ContainsFunc(p.Members, func(m steer.Member) bool { return m.Status == policy.Down && m.Measured != policy.Down })
+}
+
+// hasInnerResort reports whether a branch below n has a last resort, which the clients of other branches do not get.
+func hasInnerResort(n *steer.Node) bool {
+	return slices.ContainsFunc(n.Children, func(child *steer.Node) bool { return child.Resort != nil || hasInnerResort(child) })
 }
 
 // A clientWalk collects the results of anyClients.
@@ -51,9 +51,9 @@ func (w *clientWalk) visit(n *steer.Node, c Clients, choices []choice) {
 	for i, child := range n.Children {
 		inner, made := c, choices
 		if n.Fence {
-			inner = Clients{Fence: n.ChildPath(i), Branch: child}
+			inner = Clients{Fence: childPath(n, i), Branch: child}
 		} else if divides {
-			inner.Prefer = n.ChildPath(i)
+			inner.Prefer = childPath(n, i)
 		}
 		if divides {
 			made = append(slices.Clip(choices), choice{n, i})
@@ -65,6 +65,14 @@ func (w *clientWalk) visit(n *steer.Node, c Clients, choices []choice) {
 	if n.Fence && !n.Default {
 		w.add(Clients{Fence: n.Path}, append(slices.Clip(choices), choice{n, noChild}))
 	}
+}
+
+// childPath returns the position of child i of a branch, such as "geo[1]" or "geo.default".
+func childPath(n *steer.Node, i int) string {
+	if n.Default && i == len(n.Children)-1 {
+		return n.Path + ".default"
+	}
+	return fmt.Sprintf("%s[%d]", n.Path, i)
 }
 
 // add adds the clients that make some choices.

@@ -1,6 +1,8 @@
 package whatif
 
 import (
+	"slices"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/health"
@@ -13,7 +15,8 @@ type Model struct {
 	state      *policy.State
 	assume     Assumption
 	inputs     steer.PoolInputs
-	controlled map[string]bool // the services that have controls of their own
+	controlled map[string]bool      // the services that have controls of their own
+	rules      []*policy.SafetyRule // those for automation that name a service
 	pools      map[poolKey]*steer.Pool
 }
 
@@ -36,6 +39,12 @@ func NewModel(s *policy.State, assume Assumption) *Model {
 			m.controlled[t.Name] = true
 		}
 	}
+
+	for _, o := range s.SafetyRules.Refs {
+		if o.Spec.Service != "" && o.Spec.AppliesToActor(policy.ForAutomation) {
+			m.rules = append(m.rules, &o.Spec)
+		}
+	}
 	return m
 }
 
@@ -48,7 +57,7 @@ type Key struct {
 // Key returns the key of a service.
 func (m *Model) Key(svc *policy.Service) Key {
 	k := Key{steering: svc.SteeringID(), families: svc.Families}
-	if m.controlled[svc.ID()] {
+	if m.controlled[svc.ID()] || slices.ContainsFunc(m.rules, func(r *policy.SafetyRule) bool { return r.CoversService(svc) }) {
 		k.service = svc.ID()
 	}
 	return k
@@ -59,11 +68,25 @@ func (m *Model) Sides(svc *policy.Service) (list []Side) {
 	service := m.Key(svc).service
 	for spec, inside := range svc.Sides {
 		tree, err := steer.Build(spec, func(name string) *steer.Pool { return m.pool(poolKey{name, service}) }, m.state.Template)
-		if err == nil { // validation keeps the others out of the state
-			list = append(list, Side{Tree: tree, Inside: inside, Together: spec.Families != "independent", Clients: anyClients(tree)})
+		if err != nil {
+			continue // validation keeps such services out of the state
 		}
+
+		ungroup(tree)
+		tree.ApplySafetyRules(m.state, spec)
+		list = append(list, Side{Tree: tree, Inside: inside, Together: spec.Families != "independent", Clients: anyClients(tree)})
 	}
 	return list
+}
+
+// ungroup keeps the children of a branch from sharing their clients for being at the same place. That depends on rounding,
+// which differs between processors.
+func ungroup(tree *steer.Tree) {
+	for _, n := range tree.Ordered {
+		for i, child := range n.Children {
+			child.Group = i
+		}
+	}
 }
 
 // pool returns a resolved pool, or nil if there is none.
