@@ -32,8 +32,16 @@ func (a *Assessment) deserted(p *steer.Pool, failed []int) bool {
 	})
 
 	return slices.ContainsFunc(a.snap.ServicesOf([]string{p.Members[0].ID}), func(svc *snapshot.Service) bool {
-		return !sendsClients(svc, p) && a.wouldGet(svc, restored, inPool)
+		wouldGet := func() bool { return a.wouldGet(svc, restored, inPool) }
+		return !sendsClients(svc, p) && !a.inSimulation(svc) && knownDesertions.get(svc, p, failed, wouldGet)
 	})
+}
+
+// inSimulation reports whether a simulated outage takes out an endpoint of a service. That must page nobody.
+func (a *Assessment) inSimulation(svc *snapshot.Service) bool {
+	controls := a.state.OutageControls()
+	simulated := func(m steer.Member) bool { return slices.Contains(controls, m.Forced) }
+	return slices.ContainsFunc(svc.Pools(), func(p *steer.Pool) bool { return slices.ContainsFunc(p.Members, simulated) })
 }
 
 // failedMembers returns the indexes of the members of a pool that only a failure keeps out: their own, or that of their

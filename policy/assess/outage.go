@@ -27,7 +27,8 @@ type Outage struct {
 	Side     string       // "inside" or "outside" if only that side of the service is down
 }
 
-// Down reports whether nothing works for some clients. o may be nil.
+// Down reports whether some clients get nothing that works. That includes a panic, although its service is only degraded. o
+// may be nil.
 func (o *Outage) Down() bool {
 	return o != nil && o.Severity == policy.SeverityCritical && o.Code.Kind().State != StateFallback
 }
@@ -66,11 +67,10 @@ func (a *Assessment) NameOutages() (list []*Outage) {
 // SteeringOutages is like Outages, but assumes that every name reaches its service.
 func (a *Assessment) SteeringOutages() (list []*Outage) {
 	const usual = snapshot.Tiers(1<<steer.Available | 1<<steer.Unjudged)
-	ignoresHealth := func(p *steer.Pool) bool { return p.Panic != "" || a.lostPrimary(p) != 0 }
 
 	known := map[*atomic.Value]*Outage{}
 	for svc, tiers := range a.snap.Tiers {
-		if tiers != 0 && tiers&^usual == 0 && !slices.ContainsFunc(svc.Pools(), ignoresHealth) {
+		if tiers != 0 && tiers&^usual == 0 && !a.mayIgnoreHealth(svc) {
 			continue
 		}
 
@@ -90,6 +90,23 @@ func (a *Assessment) SteeringOutages() (list []*Outage) {
 
 	slices.SortFunc(list, byService)
 	return list
+}
+
+// mayIgnoreHealth reports whether a service may answer with dead endpoints from its usual tiers: in panic mode, for lack of a
+// primary, or in the part of its answers that is not a hostname.
+func (a *Assessment) mayIgnoreHealth(svc *snapshot.Service) bool {
+	var alias, down bool
+	for _, p := range svc.Pools() {
+		if p.Panic != "" || a.lostPrimary(p) != 0 {
+			return true
+		}
+
+		for i := range p.Members {
+			alias = alias || p.Members[i].Alias
+			down = down || p.Members[i].Status == policy.Down
+		}
+	}
+	return alias && down
 }
 
 // nameOutage returns the outage of a service that queries for one of its names do not reach, or nil. reached holds
@@ -200,6 +217,7 @@ func (o *Outage) worseThan(other *Outage) bool {
 // answered sums up the endpoints in an offer.
 type answered struct {
 	someDown  bool // other than beside working ones, as in panic mode
+	someDead  bool // the same, counting only those that fail their probes, are not forced up and are not a primary
 	hopeful   bool // some may work
 	gaveWay   bool
 	returning bool          // all have just been undrained
@@ -226,6 +244,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 			}
 
 			got.someDown = got.someDown || (p.Panic == "" && (m.Status == policy.Down || m.Measured == policy.Down))
+			got.someDead = got.someDead || (p.Panic == "" && m.Measured == policy.Down && !grade.MayServe(m) && !m.Primary)
 			got.hopeful = got.hopeful || grade.MayServe(m) || (m.Primary && !vacant)
 			got.returning = got.returning && a.returning(p, i)
 			got.gaveWay = got.gaveWay || (m.Drained != "" && m.GivesWay && offer.Tier == steer.BelowMin)
@@ -248,7 +267,7 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	switch {
 	case offer.Tier == steer.Withheld:
 		o.Code = NoAnswer
-	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, !got.hopeful:
+	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, got.someDead, !got.hopeful:
 		o.Code = NothingWorks
 	case got.panicking != "":
 		o.Code = InPanic

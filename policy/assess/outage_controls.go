@@ -16,7 +16,7 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 
 	// Clients are meant to get the last resort if it alone has their kind of answer, or they match no branch of a fence.
 	configured := len(usual) == 0 && !slices.ContainsFunc(choices, func(n *steer.Node) bool { return len(n.Pool.Members) == 0 })
-	if configured { // they follow the other kinds there
+	if configured || o.Code == InPanic { // what happens to one kind then depends on the others
 		usual = membersWith(choices, func(*steer.Member) bool { return true })
 	}
 

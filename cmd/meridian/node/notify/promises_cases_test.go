@@ -17,7 +17,7 @@ import (
 )
 
 const fleet = `
-regions: [{name: us, provider: cloud}, {name: eu, provider: cloud}, {name: ap}]
+regions: [{name: us, provider: cloud, place: {iata: IAD}}, {name: eu, provider: cloud, place: {iata: FRA}}, {name: ap}]
 monitors: [{name: m, tcp: {port: 80}}]
 pools:
   - {name: us, region: us, monitor: m, endpoints: [{name: a, address: 198.51.100.1}, {name: b, address: 198.51.100.2}]}
@@ -83,7 +83,11 @@ func TestRulesFollowTheLevel(t *testing.T) {
 		"IPv6 beside a CDN":  {service: "steer: {weighted: [{pool: us}, {pool: dual}]}, lastResort: {pool: cdn}", drain: "pool/dual"},
 		"a fence":            {service: fenced, drain: "provider/cloud", was: "geo[0]", is: "geo[0]"},
 		"a fence and resort": {service: fenced + ", lastResort: {pool: sorry}", drain: "provider/cloud", was: "geo[0]"},
-		"a service":          {service: "steer: {pool: us}", drain: "service/" + www, was: "add another region", is: "force down service/" + www},
+		"IPv6 in a fence": {
+			service: "steer: {geo: [{match: {cidrs: [10.1.0.0/16]}, weighted: [{pool: us}, {pool: dual}]}], default: {pool: eu}, fence: true}, lastResort: {pool: cdn}",
+			drain:   "pool/dual", was: "IPv6", is: "IPv6",
+		},
+		"a service": {service: "steer: {pool: us}", drain: "service/" + www, was: "add another region", is: "force down service/" + www},
 
 		"dead IPv6": {
 			service: "steer: {failover: [{pool: dual}, {pool: us}, {pool: dual-eu}]}", more: healthy,
@@ -91,6 +95,10 @@ func TestRulesFollowTheLevel(t *testing.T) {
 		},
 		"a dead fence":  {service: fenced, more: healthy, stop: []string{"pool/eu"}, drain: "pool/us", is: "fenced in geo[0]"},
 		"a dead region": {service: fenced, more: healthy, stop: []string{"pool/eu", "pool/us"}, drain: "pool/us"},
+		"a branch's last resort": {
+			service: "steer: {nearest: [{pool: us, lastResort: {pool: guarded}}, {pool: eu}]}", more: healthy,
+			stop: []string{"pool/eu"}, drain: "pool/us", is: "IPv4 clients",
+		},
 		"a panic": {
 			service: "steer: {failover: [{pool: guarded}, {pool: us}]}", more: healthy,
 			stop: []string{"endpoint/guarded/a", "endpoint/guarded/b"}, drain: "endpoint/guarded/c", is: "IPv4 clients",
@@ -177,4 +185,44 @@ func TestBootingServerDesertsNoPool(t *testing.T) {
 		w = w.settle()
 	}
 	w.require(evaluate(w.snap, booting).conds["pool/eu"].down, "the pool is down once that is overdue")
+}
+
+func TestHealthyRuleSeesDeadAddressesAndLifts(t *testing.T) {
+	const service = "steer: {failover: [{pool: dual}, {pool: dual-eu}]}"
+	w := fleetWorld(t, feature.Latest, service, "safetyRules: [{name: r, atLeast: {regions: 1, healthy: true}}]")
+
+	// The force-up of an operator overrides the drain of a drill.
+	forced := w.must(change.PutControl{Target: "pool/dual", Action: policy.ForceUp})
+	forced = forced.with(forced.state.WithControls([]policy.Control{{ID: "d", Target: "pool/dual", Action: policy.Drain, Source: policy.ByDrill}}))
+
+	ipv6Is := func(status policy.Status) change.RecordVerdicts {
+		return change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: policy.Verdict{Check: "dual-eu/a@m#2001:db8::5", Status: status, Ramp: 100}}}}
+	}
+
+	for _, c := range []struct {
+		world world
+		body  change.Body
+	}{{w, drainOf("pool/dual")}, {forced, change.DeleteControl{ID: controlsOf(forced.state)[0].ID}}} {
+		c.world.must(c.body)
+		if _, err := c.world.must(ipv6Is(policy.Up)).must(ipv6Is(policy.Down)).apply(c.body); err == nil || !strings.Contains(err.Error(), "IPv6 clients") {
+			t.Errorf("%T: got %v, want a refusal for the IPv6 clients", c.body, err)
+		}
+	}
+}
+
+func TestSimulatedOutageDesertsNoPool(t *testing.T) {
+	w := fleetWorld(t, feature.Latest, "steer: {failover: [{pool: us}, {pool: eu}]}", "").stop("endpoint/us/b")
+	outage := &policy.SimulatedOutage{Detected: []string{"endpoint/us/a"}}
+	w = w.with(w.state.WithControls([]policy.Control{{ID: "d", Target: "endpoint/us/a", Action: policy.ForceDown, Outage: outage}}))
+	w.require(!w.got.has(among(w.covered("pool/us"))) && w.pages() == nil, "a simulated outage moves the clients, and pages nobody")
+}
+
+func TestDrainReplacesARefusedOne(t *testing.T) {
+	for level, want := range map[int]int{feature.RefusedControls - 1: 2, feature.RefusedControls: 1} {
+		w := fleetWorld(t, level, "steer: {failover: [{pool: us}, {pool: eu}]}", "")
+		w = w.with(w.state.WithControls([]policy.Control{{ID: "c1", Target: "pool/us", Action: policy.Drain, Phase: policy.Refused}}))
+		if got := w.must(drainOf("pool/us")).state.Controls.Len(); got != want {
+			t.Errorf("at level %d, %d controls are left, want %d", level, got, want)
+		}
+	}
 }

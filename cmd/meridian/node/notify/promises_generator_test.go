@@ -83,10 +83,16 @@ func (g *generator) document() object {
 		providers = append(providers, object{"name": regions[0]["provider"], "downWhen": "50%"})
 	}
 
+	var rules []object
+	if g.oneIn(8) {
+		rules = append(rules, object{"name": "spread", "appliesTo": []string{"automation"}, "atLeast": object{"regions": 2}})
+	}
+
 	services := []object{g.service()}
 
 	return object{
 		"regions": regions, "places": places, "providers": providers, "pools": pools, "services": services, "templates": g.templates,
+		"safetyRules": rules,
 		"monitors": []object{
 			{"name": "m", "tcp": object{"port": 80}},
 			{"name": "second", "tcp": object{"port": 81}},
@@ -159,7 +165,7 @@ func (g *generator) service() object {
 
 	g.sometimes(3, svc, "families", "independent")
 	if g.oneIn(6) {
-		svc["sticky"] = "client"
+		svc["sticky"] = oneOf[any](g, "client", object{"ipv4": 24, "ipv6": 48})
 	} else if !g.hostnames {
 		g.sometimes(6, svc, "answers", 2)
 	}
@@ -175,6 +181,9 @@ func (g *generator) service() object {
 func (g *generator) lastResort() any {
 	if g.oneIn(3) {
 		return oneOf(g, "nodata", "lastGood", "responsive", "all")
+	}
+	if g.oneIn(4) {
+		return object{"failover": []object{g.leaf(), g.leaf()}}
 	}
 	return g.leaf()
 }
@@ -207,6 +216,8 @@ func (g *generator) tree(depth int) object {
 		child := g.leafOf(g.pools[pool])
 		if g.oneIn(4) {
 			child = g.tree(depth - 1)
+		} else {
+			g.sometimes(8, child, "lastResort", g.lastResort())
 		}
 		children = append(children, g.branch(kind, i, child))
 	}
@@ -281,7 +292,7 @@ func TestGeneratorHasEveryKey(t *testing.T) {
 	}
 
 	for _, v := range []any{
-		policy.Service{}, policy.Inside{}, policy.Steering{}, policy.Branch{}, policy.Match{}, policy.Pool{}, policy.Endpoint{}, policy.DownWhen{},
+		policy.Service{}, policy.Sticky{}, policy.LastResort{}, policy.Inside{}, policy.Steering{}, policy.Branch{}, policy.Match{}, policy.Pool{}, policy.Endpoint{}, policy.DownWhen{},
 	} {
 		for field := range reflect.TypeOf(v).Fields() {
 			if key := keyOf(reflect.TypeOf(v), field); key != "" && !seen[key] && !slices.Contains(notSteering, key) {

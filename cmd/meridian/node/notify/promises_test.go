@@ -126,7 +126,8 @@ func (tr *trial) step() {
 	tr.checkPools()
 	if tr.got.has(tr.isKnownDead) && !tr.isForced() {
 		tr.seen["dead answers"]++
-		tr.require(tr.pages() != nil && tr.failsCheck(), "dead addresses page, and fail cluster check")
+		paged := slices.Contains(tr.pages(), "service/"+www) || (tr.database != "" && slices.Contains(tr.pages(), "primary/"+tr.database))
+		tr.require(paged && tr.failsCheck(), "dead addresses page, and fail cluster check")
 	}
 }
 
@@ -205,7 +206,7 @@ func (tr *trial) checkNeverEmpty(c policy.Control, line string) bool {
 	would.require(refused == tr.healthy.empties(c, feature.Latest), "the never-empty rule ignores health")
 	would.require(!refused || formerly || !tr.legacy || tr.hidesLastResort(), "the never-empty rule refuses nothing that it accepted")
 	switch {
-	case !tr.isPlain() || was.got.has(among(out)) && !strands && !refused:
+	case !tr.isPlain(), was.got.has(among(out)) && !strands && !refused:
 	case refused && tr.fences < 2:
 		tr.seen["refused"]++
 		would.require(would.got.has(among(out)), "a control is refused only if clients would get drained endpoints")
@@ -274,7 +275,7 @@ func (tr *trial) checkPools() {
 		case undrained == 0:
 			tr.require(!pages, "a drained pool is never down: "+p.Name)
 		case tr.selectsOne(p.Name):
-			tr.require(!pages || passing == 0 || repairs != nil && !tr.got.has(inPool), "a healthy standby does not make its pool down: "+p.Name)
+			tr.require(!pages || passing == 0 || (repairs != nil && !tr.got.has(inPool)), "a healthy standby does not make its pool down: "+p.Name)
 		case deserted:
 			tr.seen["deserted"]++
 			tr.require(pages && tr.stateOf(p.Name) == "down", "a pool that a failure leaves without clients is down, and pages: "+p.Name)
