@@ -32,7 +32,7 @@ type Place struct {
 	Unmonitored bool
 	// Tie is set if a pool or endpoint is down because several servers pass an exclusive monitor, and says so.
 	Tie string
-	// Missed is set for a pool that has enough endpoints that pass their probes, but is down because a service sends it no
+	// Missed is set for a pool whose probes alone would page nobody, but that is down because a service sends it no
 	// clients. It holds the IDs of the failed, undrained endpoints that the pool would need.
 	Missed []string
 	// Domain says why some of those count as down with their failure domain, if any do.
@@ -125,11 +125,12 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	pool.Incident = a.PoolIncident(p)
 	pool.Unmonitored = pool.tally.unmonitored > 0 && !pool.tally.enough(pool.tally.usable()-pool.tally.unmonitored, p.Min)
 	pool.Down = pool.tally.Pool(p.Min) == StateDown
+	planned := pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
 	switch failed := a.failedMembers(p); {
-	case pool.Down:
-		pool.Planned = pool.failedDrained == pool.Failed || InSwitchover(a.state, p.Name)
-	case a.deserted(p, failed):
+	case (!pool.Down || planned) && a.deserted(p, failed):
 		a.markDeserted(&pool, p, failed)
+	case pool.Down:
+		pool.Planned = planned
 	default:
 		pool.Planned = !slices.ContainsFunc(p.Members, func(m steer.Member) bool { return m.Drained == "" })
 	}

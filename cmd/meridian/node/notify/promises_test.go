@@ -245,7 +245,7 @@ func (tr *trial) checkWarnings(before world, c policy.Control, harms bool) {
 		tr.seen["drain pages"]++
 		if pool, ok := strings.CutPrefix(key, "pool/"); ok {
 			tr.require(strings.Contains(strings.Join(warned.Pages, "\n"), "pool "+pool+" "), "a drain warns of the page "+key)
-		} else {
+		} else if !slices.Contains(before.pages(), "primary/"+tr.database) { // that page stands for the service's
 			tr.require(len(warned.Outages) > 0, "a drain warns of the page "+key)
 		}
 	}
