@@ -13,14 +13,15 @@ import (
 // place to go.
 func (a *Assessment) ShouldClose(endpoints []string) bool {
 	pools, services := a.snap.PoolsOf(endpoints), a.snap.ServicesOf(endpoints)
-	if answersWith(services, endpoints) {
+	own := setOf(endpoints)
+	if answersWith(services, own) {
 		return false
 	}
 
 	// A drained server may have clients from before its pool went out of use.
-	removed := slices.ContainsFunc(membersOf(pools, endpoints), func(m member) bool { return m.Drained != "" })
+	removed := slices.ContainsFunc(membersOf(pools, own), func(m member) bool { return m.Drained != "" })
 	for _, svc := range services {
-		for _, m := range membersOf(svc.Pools(), endpoints) {
+		for _, m := range membersOf(svc.Pools(), own) {
 			if !a.keptOut(svc, m) {
 				continue
 			}
@@ -42,11 +43,16 @@ type member struct {
 
 func (m member) site() snapshot.Site { return snapshot.Site{Pool: m.pool.Name, Region: m.Region} }
 
+// members returns the members that are some endpoints.
+func (a *Assessment) members(endpoints []string) []member {
+	return membersOf(a.snap.PoolsOf(endpoints), setOf(endpoints))
+}
+
 // membersOf returns the members of some pools that are among endpoints.
-func membersOf(pools []*steer.Pool, endpoints []string) (list []member) {
+func membersOf(pools []*steer.Pool, endpoints map[string]bool) (list []member) {
 	for _, p := range pools {
 		for i := range p.Members {
-			if slices.Contains(endpoints, p.Members[i].ID) {
+			if endpoints[p.Members[i].ID] {
 				list = append(list, member{&p.Members[i], p, i})
 			}
 		}
@@ -54,9 +60,21 @@ func membersOf(pools []*steer.Pool, endpoints []string) (list []member) {
 	return list
 }
 
+// setOf returns the set of some IDs. One address can have thousands of endpoints.
+func setOf(ids []string) map[string]bool {
+	set := make(map[string]bool, len(ids))
+	for _, id := range ids {
+		set[id] = true
+	}
+	return set
+}
+
 // answersWith reports whether any of the services answers with any of the endpoints.
-func answersWith(services []*snapshot.Service, endpoints []string) bool {
-	return slices.ContainsFunc(services, func(svc *snapshot.Service) bool { return slices.ContainsFunc(endpoints, servedBy(svc)) })
+func answersWith(services []*snapshot.Service, endpoints map[string]bool) bool {
+	return slices.ContainsFunc(services, func(svc *snapshot.Service) (found bool) {
+		svc.EachServedEndpoint(func(id string, _ uint32) { found = found || endpoints[id] })
+		return found
+	})
 }
 
 // impaired reports whether a failure or control takes all clients from a member, or may do so.

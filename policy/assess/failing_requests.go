@@ -65,7 +65,7 @@ func (a *Assessment) Unobserved(endpoints []string) (list []string) {
 
 // served reports whether any service answers with any of the endpoints.
 func (a *Assessment) served(endpoints ...string) bool {
-	return answersWith(a.snap.ServicesOf(endpoints), endpoints)
+	return answersWith(a.snap.ServicesOf(endpoints), setOf(endpoints))
 }
 
 // WithholdingDrain returns the ID of a drain that keeps a working endpoint from the services of some others, or "".

@@ -18,7 +18,7 @@ type Traffic struct {
 // total rate. windowClosed reports whether, and since when, all answers with some endpoints have expired.
 func (a *Assessment) Remaining(windowClosed func(endpoints []string) (time.Time, bool)) (endpoints []string, rate float64) {
 	for _, t := range a.logs.Traffic {
-		members := membersOf(a.snap.PoolsOf(t.Endpoints), t.Endpoints)
+		members := a.members(t.Endpoints)
 		at := slices.IndexFunc(members, a.failedOrDrilled)
 		if at < 0 || a.served(t.Endpoints...) {
 			continue

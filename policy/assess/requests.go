@@ -163,5 +163,5 @@ func (a *Assessment) JudgeRequests(endpoint string, l *Logged, previous Logged) 
 // failsProbes reports whether an endpoint's probes have found it down or unreliable.
 func (a *Assessment) failsProbes(endpoint string) bool {
 	ids := []string{endpoint}
-	return slices.ContainsFunc(membersOf(a.snap.PoolsOf(ids), ids), func(m member) bool { return !a.unnoticed(m.pool, m.index) })
+	return slices.ContainsFunc(a.members(ids), func(m member) bool { return !a.unnoticed(m.pool, m.index) })
 }

@@ -12,9 +12,11 @@ import (
 
 // endpointPools returns the indexes of the pools of some endpoints.
 func (s *Snapshot) endpointPools(endpoints []string) (indexes []int32) {
+	seen := map[int32]bool{}
 	for _, id := range endpoints {
 		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-		if at, ok := s.poolIndex(pool); ok && !slices.Contains(indexes, at) {
+		if at, ok := s.poolIndex(pool); ok && !seen[at] {
+			seen[at] = true
 			indexes = append(indexes, at)
 		}
 	}
