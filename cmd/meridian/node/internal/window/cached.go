@@ -1,6 +1,8 @@
 package window
 
 import (
+	"net/netip"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -21,21 +23,36 @@ type cacheStatus struct {
 func (t *tracker) cachedUntil(q policy.WindowQuery) cacheStatus { return t.cachedUntilExcept(nil, q) }
 
 // cachedUntilExcept is like cachedUntil, but ignores what the snapshot seen is serving, which the caller checks itself.
-func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, q policy.WindowQuery) (h cacheStatus) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, q policy.WindowQuery) cacheStatus {
+	snap, _ := t.current()
+	if snap == nil {
+		return t.departed(q)
+	}
 
-	now, of, endpoints := t.now(), serviceFilter(q.Services), setOf(q.Endpoints)
-	h.served = map[string]bool{}
-	if t.settled != nil && t.settled != seen {
-		t.settled.EachServing(endpoints, func(_ int32, service, endpoint string, ttl uint32) {
+	hosts := slices.Concat(flatten(snap.State.HostsOf(q.Endpoints)), q.Hosts)
+	logged := windowsByHost(snap, t.entriesWith(hosts, nil))
+	h := t.departed(q) // second, so that it covers an entry that is evicted meanwhile
+	h.include(logged.of(hosts...).own)
+
+	if snap != seen {
+		of := serviceFilter(q.Services)
+		snap.EachServing(setOf(q.Endpoints), func(_ int32, service, endpoint string, ttl uint32) {
 			if of(service) {
 				h.served[endpoint] = true
 				h.ttl = max(h.ttl, ttl)
 			}
 		})
 	}
+	return h
+}
 
+// departed returns what the departures add to the window in q, including those that there was no room for.
+func (t *tracker) departed(q policy.WindowQuery) cacheStatus {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	h := cacheStatus{served: map[string]bool{}}
+	now, of, endpoints := t.now(), serviceFilter(q.Services), setOf(q.Endpoints)
 	first := map[[2]string]bool{}
 	for i := range t.entriesOf(endpoints) {
 		e := &t.list[i]
@@ -54,14 +71,6 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, q policy.WindowQuer
 		}
 	}
 
-	if t.settled != nil && len(t.hosts.stopped) > 0 {
-		hosts := t.settled.State.HostsOf(q.Endpoints)
-		hosts[""] = q.Hosts
-		for _, w := range t.hosts.windows(t.settled, anyOf(hosts), now) {
-			h.include(w.own)
-		}
-	}
-
 	if len(q.Endpoints)+len(q.Hosts) > 0 && t.hosts.lost.isOpen(now) {
 		h.include(t.hosts.lost)
 	}
@@ -71,21 +80,22 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, q policy.WindowQuer
 // ClosedSince returns when the last of this node's answers with some endpoints or addresses expired, or the zero time if
 // it remembers none. closed is false while it serves one of the endpoints, or resolvers may cache such an answer.
 func (t *tracker) ClosedSince(names []string) (at time.Time, closed bool) {
-	t.mu.Lock()
-	started := t.settled != nil // until then, the previous process's answers are not accounted for
-	t.mu.Unlock()
+	snap, _ := t.current()
+	if snap == nil { // the previous process's answers are not accounted for yet
+		return at, false
+	}
 
 	var q policy.WindowQuery
 	for _, name := range names {
-		if isEndpoint(name) {
-			q.Endpoints = append(q.Endpoints, name)
-		} else {
+		if _, err := netip.ParseAddr(name); err == nil {
 			q.Hosts = append(q.Hosts, name)
+		} else {
+			q.Endpoints = append(q.Endpoints, name)
 		}
 	}
 
 	cached := t.cachedUntil(q)
-	return cached.closesAt(), started && len(cached.served) == 0 && !cached.isOpen(t.now())
+	return cached.closesAt(), len(cached.served) == 0 && !cached.isOpen(t.now())
 }
 
 // serviceFilter returns a function that reports whether a service is in services. An empty list matches all.

@@ -3,13 +3,11 @@ package window
 import (
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 const (
@@ -70,19 +68,27 @@ type hostLog struct {
 	waiting map[dnszone.Name]map[origin]withdrawal // by zone
 	waits   int                                    // the entries in waiting
 	lost    expiry                                 // of the answers that there was no room for, which may have any address
+	index   hostIndex
 	changes int
 }
 
 func newHostLog() hostLog {
-	return hostLog{stopped: map[origin]expiry{}, waiting: map[dnszone.Name]map[origin]withdrawal{}}
+	return hostLog{stopped: map[origin]expiry{}, waiting: map[dnszone.Name]map[origin]withdrawal{}, index: newHostIndex()}
 }
 
 // stop records that some answers have stopped.
 func (l *hostLog) stop(o origin, e expiry) {
-	if e.until.After(l.stopped[o].until) {
-		l.stopped[o] = e
-		l.changes++
+	earlier, ok := l.stopped[o]
+	if !e.until.After(earlier.until) {
+		return
 	}
+
+	if !ok {
+		l.index.add(logKey{origin: o})
+	}
+
+	l.stopped[o] = e
+	l.changes++
 }
 
 // lose records that answers with unknown addresses have stopped.
@@ -107,6 +113,7 @@ func (l *hostLog) await(zone dnszone.Name, o origin, w withdrawal) {
 	earlier, ok := l.waiting[zone][o]
 	if !ok {
 		l.waits++
+		l.index.add(logKey{o, zone})
 	}
 
 	w.ttl = max(w.ttl, earlier.ttl)
@@ -138,6 +145,8 @@ func (l *hostLog) confirm(zone dnszone.Name, followed func(withdrawal) bool, now
 
 // prune drops expired entries. If too many remain, it gives up those that expire first.
 func (l *hostLog) prune(now time.Time) {
+	defer l.compactIndex()
+
 	maps.DeleteFunc(l.stopped, func(o origin, e expiry) bool {
 		return !e.isOpen(now) && (!o.secondary || !e.isOpen(now.Add(-keepSecondaries)))
 	})
@@ -151,99 +160,4 @@ func (l *hostLog) prune(now time.Time) {
 		l.lose(l.stopped[o])
 		delete(l.stopped, o)
 	}
-}
-
-// A hostWindow is what a hostLog holds about a host or an endpoint.
-type hostWindow struct {
-	own, secondaries expiry
-	behind           []dnszone.Name // the zones whose secondaries may still give the answers
-	awaitedTTL       uint32         // the largest TTL of those answers
-}
-
-// include extends w to cover other.
-func (w *hostWindow) include(other hostWindow) {
-	w.own.include(other.own)
-	w.secondaries.include(other.secondaries)
-	w.behind = append(w.behind, other.behind...)
-	w.awaitedTTL = max(w.awaitedTTL, other.awaitedTTL)
-}
-
-// hostWindows holds windows by host, and those of secondaries by endpoint too.
-type hostWindows map[string]hostWindow
-
-// include extends the window of a host or an endpoint to cover w.
-func (all hostWindows) include(name string, w hostWindow) {
-	total := all[name]
-	total.include(w)
-	all[name] = total
-}
-
-// of returns the window of some hosts and endpoints together.
-func (all hostWindows) of(names ...string) hostWindow {
-	var w hostWindow
-	w.include(all[anyHost])
-	for _, name := range names {
-		w.include(all[name])
-	}
-	return w
-}
-
-// windows returns the windows of the wanted hosts and endpoints, while the node serves snap. Answers hold the window of
-// a host open unless their endpoint still gives them, or they were records at a name that no service answers.
-func (l *hostLog) windows(snap *snapshot.Snapshot, wanted func(name string) bool, now time.Time) hostWindows {
-	type entry struct {
-		origin
-		hostWindow
-	}
-
-	var found []entry
-	sources := map[string]bool{}
-	add := func(o origin, w hostWindow) {
-		if o.zone == "" && (o.host == anyHost || wanted(o.host) || (o.secondary && wanted(o.endpoint))) {
-			found = append(found, entry{o, w})
-			sources[o.endpoint] = true
-		}
-	}
-
-	for o, e := range l.stopped {
-		if o.secondary {
-			add(o, hostWindow{secondaries: e})
-		} else if e.isOpen(now) {
-			add(o, hostWindow{own: e})
-		}
-	}
-	for zone, list := range l.waiting {
-		for o, w := range list {
-			add(o, hostWindow{behind: []dnszone.Name{zone}, awaitedTTL: w.ttl})
-		}
-	}
-
-	all, served := hostWindows{}, snap.ServedHosts(sources)
-	for _, e := range found {
-		_, goesOn := served[snapshot.EndpointHost{Endpoint: e.endpoint, Host: e.host}]
-		if e.record != "" && (e.host == anyHost || serviceAt(snap, e.record) == nil) {
-			continue
-		}
-
-		if e.host != "" && !goesOn {
-			all.include(e.host, e.hostWindow)
-		}
-		if e.secondary && e.endpoint != "" {
-			all.include(e.endpoint, e.hostWindow)
-		}
-	}
-	return all
-}
-
-// isEndpoint reports whether a name is the ID of an endpoint, as opposed to a host.
-func isEndpoint(name string) bool { return strings.HasPrefix(name, "endpoint/") }
-
-// zoneNames returns some zones as sorted text, each once.
-func zoneNames(zones []dnszone.Name) (names []string) {
-	for _, zone := range slices.Compact(slices.Sorted(slices.Values(zones))) {
-		names = append(names, zone.String())
-	}
-
-	slices.Sort(names)
-	return names
 }

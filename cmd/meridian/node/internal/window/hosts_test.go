@@ -236,6 +236,24 @@ func TestHostLogIsBounded(t *testing.T) {
 	}
 }
 
+func TestHostIndexIsBounded(t *testing.T) {
+	l, now := newHostLog(), time.Now()
+	l.await(exampleZone, origin{host: "192.0.2.1", endpoint: epA}, withdrawal{serial: 1, ttl: 60})
+
+	for range 100 {
+		l.stop(origin{host: "192.0.2.2", endpoint: epB}, expiryFrom(now, 5))
+		now = now.Add(time.Minute)
+		l.prune(now)
+	}
+
+	if l.index.added > 2 {
+		t.Errorf("the index has %d keys for one entry", l.index.added)
+	}
+	if len(l.entriesWith([]string{"192.0.2.1"}, nil, now)) != 1 || len(l.entriesWith([]string{"192.0.2.2"}, []string{epA}, now)) != 1 {
+		t.Error("the entry is not found by its host and by its endpoint")
+	}
+}
+
 func TestWindowWaitsForSecondaries(t *testing.T) {
 	w, dir := newZoneFixture(t), t.TempDir()
 	store := w.newStore(dir, "boot")

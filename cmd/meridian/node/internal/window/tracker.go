@@ -70,6 +70,23 @@ func NewTracker(now func() time.Time) *tracker {
 // NoteLeader records whether the node has a leader from now on.
 func (t *tracker) NoteLeader(hasLeader bool) { t.leaders.record(hasLeader, time.Now()) }
 
+// current returns t.settled and t.transferred. A query reads them before the logs, so that it can evaluate them without
+// the lock: entries that are added meanwhile only make its window longer.
+func (t *tracker) current() (*snapshot.Snapshot, *policy.State) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	return t.settled, t.transferred
+}
+
+// entriesWith is like [hostLog.entriesWith], but takes the lock.
+func (t *tracker) entriesWith(hosts, endpoints []string) []logEntry {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	return t.hosts.entriesWith(hosts, endpoints, t.now())
+}
+
 // Record records the departures and lowered TTLs of a swap, and returns the departures.
 func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	now := t.now()
@@ -206,7 +223,7 @@ func (t *tracker) windowsOfLeaving(l publish.Swap, departures []snapshot.Departu
 	}
 
 	hosts := l.Old.State.HostsOf(endpoints)
-	logged := t.hosts.windows(l.Next, anyOf(hosts), t.now())
+	logged := windowsByHost(l.Next, t.hosts.entriesWith(flatten(hosts), nil, t.now()))
 
 	windows := make(map[string]expiry, len(hosts))
 	for id, list := range hosts {
