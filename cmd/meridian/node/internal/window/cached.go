@@ -78,7 +78,7 @@ func (t *tracker) departed(q policy.WindowQuery) cacheStatus {
 }
 
 // ClosedSince returns when the last of this node's answers with some endpoints or addresses expired, or the zero time if
-// it remembers none. closed is false while it serves one of the endpoints, or resolvers may cache such an answer.
+// it remembers none. closed is false while it serves one of them, or resolvers may cache such an answer.
 func (t *tracker) ClosedSince(names []string) (at time.Time, closed bool) {
 	snap, _ := t.current()
 	if snap == nil { // the previous process's answers are not accounted for yet
@@ -86,16 +86,18 @@ func (t *tracker) ClosedSince(names []string) (at time.Time, closed bool) {
 	}
 
 	var q policy.WindowQuery
+	served := false
 	for _, name := range names {
-		if _, err := netip.ParseAddr(name); err == nil {
+		if addr, err := netip.ParseAddr(name); err == nil {
 			q.Hosts = append(q.Hosts, name)
+			served = served || snap.AnswersWith(addr)
 		} else {
 			q.Endpoints = append(q.Endpoints, name)
 		}
 	}
 
 	cached := t.cachedUntil(q)
-	return cached.closesAt(), len(cached.served) == 0 && !cached.isOpen(t.now())
+	return cached.closesAt(), !served && len(cached.served) == 0 && !cached.isOpen(t.now())
 }
 
 // serviceFilter returns a function that reports whether a service is in services. An empty list matches all.
