@@ -49,7 +49,23 @@ func (w *trackerFixture) apply(b change.Body) {
 	if err != nil || out.Refused != nil {
 		w.t.Fatal(err, out.Refused)
 	}
-	w.publish(next)
+
+	if w.batched {
+		w.state = next
+	} else {
+		w.publish(next)
+	}
+}
+
+// batch publishes all the changes that steps makes at once. If restored is set, they arrive in a raft snapshot.
+func (w *trackerFixture) batch(restored bool, steps func()) {
+	w.batched = true
+	steps()
+	w.batched = false
+
+	s := w.state
+	w.state = nil
+	w.publish(s)
 }
 
 // do takes steps such as "zone www 60 A 192.0.2.1", "drain pool/web" and "wait 10s". Any other is a document to merge.
@@ -70,6 +86,12 @@ func (w *trackerFixture) do(steps ...string) {
 			w.apply(change.PutZone{Zone: z})
 		case "drain":
 			w.apply(change.PutControl{Target: rest, Action: policy.Drain})
+		case "undrain":
+			for id, c := range w.state.Controls.All {
+				if c.Target == rest && c.Active() {
+					w.apply(change.DeleteControl{ID: id})
+				}
+			}
 		case "refresh":
 			w.apply(change.RaiseSerials{Services: edition.StaleServices(nil, w.state)})
 		case "transfer":
@@ -158,8 +180,8 @@ func TestWindowFollowsTheAddress(t *testing.T) {
 
 func TestLostFileShortensNoWindow(t *testing.T) {
 	for name, c := range waysOfServing {
-		if name == "a flattened hostname" || name == "a wildcard that never applied" {
-			continue // the audit log has no former addresses of hostnames, and the order of its entries is not used
+		if name == "a wildcard that never applied" {
+			continue // its window gets longer, because the order of the audit log's entries is not used
 		}
 
 		t.Run(name, func(t *testing.T) {

@@ -13,11 +13,19 @@ import (
 // having lost records at every name, with every address.
 const maxRecords = 2000
 
+// serverTypes are the types of the records that can lead to a server.
+var serverTypes = []uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeCNAME, dnszone.TypeSVCB, dnszone.TypeHTTPS}
+
 // A formerRecord is an ordinary record that has left the answers for a name, or whose TTL has been lowered.
 type formerRecord struct {
 	zone, name dnszone.Name
 	host       string
 	ttl        uint32
+}
+
+// lostRecords returns what stands for the former records of a zone that there is no room for.
+func lostRecords(zone dnszone.Name, ttl uint32) formerRecord {
+	return formerRecord{zone: zone, name: zone.WildcardChild(), host: anyHost, ttl: ttl}
 }
 
 // recordChanges holds what a swap does to the ordinary records at the names of services, and at names that may become such.
@@ -58,14 +66,14 @@ func compareRecords(old, next *snapshot.Snapshot, room int) (c recordChanges) {
 }
 
 // compareZone adds the records of z, a zone of old, that next does not have. Once there are room in all, it lists only
-// those at the names of services.
+// those at the names that services answer.
 func (c *recordChanges) compareZone(old, next *snapshot.Snapshot, z *snapshot.Zone, room int) {
 	owners := dnszone.New(z.Name).Owners
 	if now := next.Zones()[z.Name.Key()]; now != nil {
 		owners = now.Owners
 	}
 
-	lost := formerRecord{zone: z.Name, name: z.Name.WildcardChild()}
+	var lost formerRecord
 	for _, key := range owners.Touched(z.Owners) {
 		was, _ := z.Owners.Get(key)
 		if was == nil {
@@ -73,11 +81,12 @@ func (c *recordChanges) compareZone(old, next *snapshot.Snapshot, z *snapshot.Zo
 		}
 
 		is, _ := owners.Get(key)
+		name := dnszone.NameOfKey(key)
 		for _, set := range setsGone(was, is) {
-			if len(c.gone) < room || (is != nil && is.Service > 0) {
-				c.add(old.State, z.Name, dnszone.NameOfKey(key), set)
+			if len(c.gone) < room || serviceAt(next, name) != nil {
+				c.add(old.State, z.Name, name, set)
 			} else {
-				lost.host, lost.ttl = anyHost, max(lost.ttl, set.TTL)
+				lost = lostRecords(z.Name, max(lost.ttl, set.TTL))
 			}
 		}
 	}
@@ -110,7 +119,7 @@ func setsGone(was, is *dnszone.Owner) (sets []dnszone.RRset) {
 	}
 
 	for _, set := range was.RRsets {
-		if !slices.Contains([]uint16{dnszone.TypeA, dnszone.TypeAAAA, dnszone.TypeCNAME, dnszone.TypeSVCB, dnszone.TypeHTTPS}, set.Type) {
+		if !slices.Contains(serverTypes, set.Type) {
 			continue
 		}
 
@@ -189,8 +198,8 @@ func (t *tracker) noteRecords(c recordChanges, next *policy.State, left time.Tim
 
 	below := map[dnszone.Name][]dnszone.Name{} // the new names of services, by each wildcard that may have answered for them
 	for _, name := range c.steered {
-		for above := name; above.Labels() > 0; above = above.Parent() {
-			below[above.WildcardChild()] = append(below[above.WildcardChild()], name)
+		for _, wildcard := range wildcardsFor(name) {
+			below[wildcard] = append(below[wildcard], name)
 		}
 	}
 
@@ -206,6 +215,14 @@ func (t *tracker) noteRecords(c recordChanges, next *policy.State, left time.Tim
 			}
 		}
 	}
+}
+
+// wildcardsFor returns the wildcards above a name. It includes the name's own, which stands for lost records at an apex.
+func wildcardsFor(name dnszone.Name) (wildcards []dnszone.Name) {
+	for ; name.Labels() > 0; name = name.Parent() {
+		wildcards = append(wildcards, name.WildcardChild())
+	}
+	return wildcards
 }
 
 // heirsOf returns the origins of the answers that a former wildcard record may have given for some names of services.

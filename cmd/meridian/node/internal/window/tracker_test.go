@@ -37,6 +37,7 @@ type trackerFixture struct {
 	state   *policy.State
 	local   snapshot.Local
 	given   time.Time // time of the last answer that named endpoint a
+	batched bool      // changes are applied, but not yet published
 }
 
 func newTrackerFixture(t failer) *trackerFixture {
