@@ -67,6 +67,7 @@ type hostLog struct {
 	stopped map[origin]expiry
 	waiting map[dnszone.Name]map[origin]withdrawal // by zone
 	waits   int                                    // the entries in waiting
+	records int                                    // those of them that were ordinary records
 	lost    expiry                                 // of the answers that there was no room for, which may have any address
 	index   hostIndex
 	changes int
@@ -111,14 +112,25 @@ func (l *hostLog) await(zone dnszone.Name, o origin, w withdrawal) {
 	}
 
 	earlier, ok := l.waiting[zone][o]
-	if !ok {
-		l.waits++
+	switch {
+	case !ok:
+		l.countWaiting(o, 1)
 		l.index.add(logKey{o, zone})
+	case dnszone.SerialAfter(earlier.serial, w.serial):
+		w.serial = earlier.serial
 	}
 
 	w.ttl = max(w.ttl, earlier.ttl)
 	l.waiting[zone][o] = w
 	l.changes++
+}
+
+// countWaiting adds n to the counts of the waiting entries that o is among.
+func (l *hostLog) countWaiting(o origin, n int) {
+	l.waits += n
+	if o.record != "" {
+		l.records += n
+	}
 }
 
 // confirm starts the TTLs of the withdrawals that the secondaries of a zone have followed.
@@ -129,7 +141,7 @@ func (l *hostLog) confirm(zone dnszone.Name, followed func(withdrawal) bool, now
 		}
 
 		delete(l.waiting[zone], o)
-		l.waits--
+		l.countWaiting(o, -1)
 
 		if o == (origin{host: anyHost, secondary: true}) {
 			l.lose(expiryFrom(now, w.ttl))

@@ -184,37 +184,63 @@ func (l *hostLog) roomForRecords(now time.Time) int {
 // noteRecords records the changes that led to next, and took effect at left. The caller must hold t.mu.
 func (t *tracker) noteRecords(c recordChanges, next *policy.State, left time.Time) {
 	for _, r := range c.gone {
-		o := origin{host: r.host, record: r.name}
-		t.hosts.stop(o, expiryFrom(left, r.ttl))
-		t.awaitSecondaries(r.zone, o, r.ttl)
+		t.hosts.stop(origin{host: r.host, record: r.name}, expiryFrom(left, r.ttl))
+	}
+	t.awaitRecords(c, next)
+
+	if len(c.steered) == 0 {
+		return
+	}
+
+	heirs := c.heirs(next)
+	for o, e := range t.hosts.stopped {
+		for _, heir := range heirs(o) {
+			t.hosts.stop(heir, e)
+		}
+	}
+}
+
+// awaitRecords is like noteRecords for the secondaries alone. A dead secondary confirms nothing, so they have their own
+// limit of maxRecords.
+func (t *tracker) awaitRecords(c recordChanges, next *policy.State) {
+	if t.transferred == nil {
+		return
+	}
+
+	for _, r := range c.gone {
+		if t.hosts.records >= maxRecords && serviceAt(t.settled, r.name) == nil {
+			r = lostRecords(r.zone, r.ttl)
+		}
+		t.awaitSecondaries(r.zone, origin{host: r.host, record: r.name}, r.ttl)
 	}
 
 	if len(c.steered) == 0 {
 		return
 	}
 
+	heirs := c.heirs(next)
+	for zone, list := range t.hosts.waiting {
+		for o, w := range list {
+			for _, heir := range heirs(o) {
+				t.hosts.await(zone, heir, w)
+			}
+		}
+	}
+}
+
+// heirs returns a function that applies heirsOf to the names that have become those of services in next.
+func (c *recordChanges) heirs(next *policy.State) func(origin) []origin {
 	services := next.SteeredBy(c.steered...)
 	hostsAt := func(name dnszone.Name) []string { return hostsOfService(next, services[name]) }
 
-	below := map[dnszone.Name][]dnszone.Name{} // the new names of services, by each wildcard that may have answered for them
+	below := map[dnszone.Name][]dnszone.Name{} // by each wildcard that may have answered for them
 	for _, name := range c.steered {
 		for _, wildcard := range wildcardsFor(name) {
 			below[wildcard] = append(below[wildcard], name)
 		}
 	}
 
-	for o, e := range t.hosts.stopped {
-		for _, heir := range heirsOf(o, below[o.record], hostsAt) {
-			t.hosts.stop(heir, e)
-		}
-	}
-	for zone, list := range t.hosts.waiting {
-		for o, w := range list {
-			for _, heir := range heirsOf(o, below[o.record], hostsAt) {
-				t.hosts.await(zone, heir, w)
-			}
-		}
-	}
+	return func(o origin) []origin { return heirsOf(o, below[o.record], hostsAt) }
 }
 
 // wildcardsFor returns the wildcards above a name. It includes the name's own, which stands for lost records at an apex.
@@ -244,9 +270,6 @@ func heirsOf(wildcard origin, names []dnszone.Name, hostsAt func(dnszone.Name) [
 }
 
 // hostsOfService returns the addresses and hostnames of a service's endpoints.
-func hostsOfService(s *policy.State, id string) (hosts []string) {
-	for _, list := range s.HostsOf(s.EndpointsOf(policy.Target{Kind: "service", Name: id})) {
-		hosts = append(hosts, list...)
-	}
-	return hosts
+func hostsOfService(s *policy.State, id string) []string {
+	return flatten(s.HostsOf(s.EndpointsOf(policy.Target{Kind: "service", Name: id})))
 }
