@@ -265,8 +265,7 @@ type Departure struct {
 	ClosesAt    time.Time       `json:"closesAt"`
 	LastAnswer  time.Time       `json:"lastAnswerAt,omitzero"`
 	Nodes       []NodeDeparture `json:"nodes"`
-	// Secondaries is the part of the listed secondaries, which ClosesAt and MaxTTL include. Only the latest departure of
-	// an endpoint from a service has it.
+	// Secondaries is the part of the listed secondaries, which ClosesAt and MaxTTL include.
 	Secondaries SecondaryWindow `json:"-"`
 }
 

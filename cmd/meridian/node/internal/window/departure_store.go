@@ -88,6 +88,7 @@ type hostEntry struct {
 	ToGo      time.Duration `json:"toGo,omitempty"`
 	Awaits    dnszone.Name  `json:"awaits,omitempty"` // the zone whose secondaries have yet to reach Serial
 	Serial    uint32        `json:"serial,omitempty"`
+	Index     uint64        `json:"index,omitempty"` // as in withdrawal
 }
 
 // Store saves a tracker's departures to disk, and restores them at startup.
@@ -159,8 +160,9 @@ func (st *Store) load() error {
 	for _, e := range r.Hosts {
 		o := origin{host: e.Host, endpoint: e.Endpoint, record: e.Record, zone: e.Zone, secondary: e.Secondary}
 		if e.Awaits != "" {
-			t.hosts.await(e.Awaits, o, withdrawal{e.Serial, e.TTL})
+			t.hosts.await(e.Awaits, o, withdrawal{e.Serial, e.TTL, e.Index})
 		} else {
+			o.index = e.Index
 			t.hosts.stop(o, expiry{e.TTL, now.Add(e.ToGo - since)})
 		}
 	}
@@ -284,7 +286,7 @@ func (st *Store) contents() (r fileContents, entries int) {
 // appendEntries appends the entries that can still hold a window open.
 func (l *hostLog) appendEntries(list []hostEntry, now time.Time) []hostEntry {
 	entry := func(o origin, ttl uint32) hostEntry {
-		return hostEntry{Host: o.host, Endpoint: o.endpoint, Record: o.record, Zone: o.zone, Secondary: o.secondary, TTL: ttl}
+		return hostEntry{Host: o.host, Endpoint: o.endpoint, Record: o.record, Zone: o.zone, Secondary: o.secondary, TTL: ttl, Index: o.index}
 	}
 
 	for o, cached := range l.stopped {
@@ -298,7 +300,7 @@ func (l *hostLog) appendEntries(list []hostEntry, now time.Time) []hostEntry {
 	for zone, waiting := range l.waiting {
 		for o, w := range waiting {
 			e := entry(o, w.ttl)
-			e.Awaits, e.Serial = zone, w.serial
+			e.Awaits, e.Serial, e.Index = zone, w.serial, w.index
 			list = append(list, e)
 		}
 	}

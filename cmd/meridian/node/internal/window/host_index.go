@@ -88,6 +88,7 @@ func (l *hostLog) appendLive(list []logEntry, keys []logKey, now time.Time) []lo
 	for _, k := range keys {
 		if k.awaits != "" {
 			if w, ok := l.waiting[k.awaits][k.origin]; ok {
+				k.index = w.index
 				list = append(list, logEntry{k.origin, hostWindow{behind: []dnszone.Name{k.awaits}, awaitedTTL: w.ttl}})
 			}
 			continue

@@ -1,6 +1,7 @@
 package window
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"time"
@@ -28,6 +29,7 @@ type origin struct {
 	record    dnszone.Name // the owner, if they were ordinary records
 	zone      dnszone.Name // with anyHost: they are what its secondaries served before this node watched them
 	secondary bool         // listed secondaries gave them, and not this node
+	index     uint64       // that of their withdrawal, once it is confirmed; it keeps those of several departures apart
 }
 
 // An expiry says how long resolvers may cache some answers.
@@ -60,6 +62,7 @@ func (e expiry) isOpen(now time.Time) bool { return e.closesAt().After(now) }
 type withdrawal struct {
 	serial uint32 // the first without them
 	ttl    uint32
+	index  uint64 // the log index at which the node first saw it follow a departure; 0 if it followed none
 }
 
 // A hostLog records the answers that have stopped by the addresses in them, which is how resolvers cache them.
@@ -121,6 +124,7 @@ func (l *hostLog) await(zone dnszone.Name, o origin, w withdrawal) {
 	}
 
 	w.ttl = max(w.ttl, earlier.ttl)
+	w.index = cmp.Or(earlier.index, w.index)
 	l.waiting[zone][o] = w
 	l.changes++
 }
@@ -146,6 +150,7 @@ func (l *hostLog) confirm(zone dnszone.Name, followed func(withdrawal) bool, now
 		if o == (origin{host: anyHost, secondary: true}) {
 			l.lose(expiryFrom(now, w.ttl))
 		} else {
+			o.index = w.index
 			l.stop(o, expiryFrom(now, w.ttl))
 		}
 	}

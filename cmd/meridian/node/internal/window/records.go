@@ -211,7 +211,7 @@ func (t *tracker) awaitRecords(c recordChanges, next *policy.State) {
 		if t.hosts.records >= maxRecords && serviceAt(t.settled, r.name) == nil {
 			r = lostRecords(r.zone, r.ttl)
 		}
-		t.awaitSecondaries(r.zone, origin{host: r.host, record: r.name}, r.ttl)
+		t.awaitSecondaries(r.zone, origin{host: r.host, record: r.name}, withdrawal{ttl: r.ttl})
 	}
 
 	if len(c.steered) == 0 {

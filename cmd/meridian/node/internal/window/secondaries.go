@@ -1,6 +1,7 @@
 package window
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 
@@ -88,8 +89,14 @@ func (t *tracker) withSecondaries(q policy.WindowQuery, w policy.Window) policy.
 
 	q.Endpoints = slices.Concat(q.Endpoints, t.removedBy(q.By))
 	hosts, now := snap.State.HostsOf(q.Endpoints), t.now()
+	published := cmp.Or(w.PublishedAt, now)
 	current := t.transferWindows(snap, s, q)
+
+	// Answers that had expired before the change would only raise the window's TTL.
+	expired := func(e expiry) bool { return !e.isOpen(now) && !e.isOpen(published) }
+
 	entries := t.entriesWith(slices.Concat(flatten(hosts), q.Hosts), q.Endpoints)
+	entries = slices.DeleteFunc(entries, func(e logEntry) bool { return len(e.behind) == 0 && expired(e.secondaries) })
 	byHost, byEndpoint := windowsByHost(snap, entries), windowsByEndpoint(entries)
 
 	var total transferWindow
@@ -104,6 +111,10 @@ func (t *tracker) withSecondaries(q policy.WindowQuery, w policy.Window) policy.
 
 	for id := range setOf(q.Endpoints) {
 		one := current[id]
+		if expired(one.secondaries) {
+			one.secondaries = expiry{}
+		}
+
 		one.include(byHost.of(hosts[id]...))
 		one.include(byEndpoint[id])
 		add(id, one)
@@ -116,66 +127,7 @@ func (t *tracker) withSecondaries(q policy.WindowQuery, w policy.Window) policy.
 	if len(named) == 0 { // hosts are named only in place of endpoints
 		named = slices.Sorted(maps.Keys(serving))
 	}
-
-	part := total.part()
-	if !total.secondaries.isOpen(now) && part.ClosesAt.Before(w.PublishedAt) { // they belong to an earlier change
-		part.MaxTTL = 0
-	}
-	return w.WithSecondaries(part, named, now)
-}
-
-// addSecondaries adds the part of the listed secondaries to the latest departure of each endpoint from each service.
-// list is newest first.
-func (t *tracker) addSecondaries(list []policy.Departure) {
-	snap, s := t.current()
-	if snap == nil || s == nil || s.Editions.Len() == 0 {
-		return
-	}
-
-	seen := map[[2]string]bool{}
-	var endpoints []string
-	for i := range list {
-		endpoints = append(endpoints, list[i].Endpoint)
-	}
-
-	hosts, now := snap.State.HostsOf(endpoints), t.now()
-	current := t.transferWindows(snap, s, policy.WindowQuery{Endpoints: endpoints})
-	entries := t.entriesWith(flatten(hosts), endpoints)
-	byHost, byEndpoint := windowsByHost(snap, entries), windowsByEndpoint(entries)
-
-	for i := range list {
-		d := &list[i]
-		if key := [2]string{d.Service, d.Endpoint}; !seen[key] {
-			seen[key] = true
-			w := current[d.Endpoint]
-			if d.ClosesAt.After(now) {
-				w.include(byHost.of(hosts[d.Endpoint]...))
-			} else { // the answers of other endpoints with its hosts may have stopped much later
-				w.secondaries = expiry{}
-			}
-
-			w.include(byEndpoint[d.Endpoint])
-			d.Secondaries = w.separateStatic(s).part()
-		}
-
-		if d.Secondaries.ClosesAt.After(d.ClosesAt) {
-			d.ClosesAt, d.MaxTTL = d.Secondaries.ClosesAt, max(d.MaxTTL, d.Secondaries.MaxTTL)
-		}
-	}
-}
-
-// separateStatic returns w with the zones that do not follow health in s as static, and not as behind.
-func (w transferWindow) separateStatic(s *policy.State) transferWindow {
-	behind := w.behind
-	w.behind, w.static = nil, slices.Clip(w.static)
-	for _, zone := range behind {
-		if follows(s, zone) {
-			w.behind = append(w.behind, zone)
-		} else {
-			w.static = append(w.static, zone)
-		}
-	}
-	return w
+	return w.WithSecondaries(total.part(), named, now)
 }
 
 // zoneNames returns some zones as sorted text, each once.

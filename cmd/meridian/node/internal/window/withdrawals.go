@@ -35,9 +35,11 @@ func (t *tracker) confirmSecondaries(zone dnszone.Name) {
 }
 
 // awaitSecondaries records that some answers are not in the current version of a zone, if that has listed secondaries.
-func (t *tracker) awaitSecondaries(zone dnszone.Name, o origin, ttl uint32) {
+// It sets w.serial.
+func (t *tracker) awaitSecondaries(zone dnszone.Name, o origin, w withdrawal) {
 	if s := t.transferred; s != nil && len(s.Secondaries(zone)) > 0 {
-		t.hosts.await(zone, o, withdrawal{s.Editions.Ref(zone.Key()).Serial, ttl})
+		w.serial = s.Editions.Ref(zone.Key()).Serial
+		t.hosts.await(zone, o, w)
 	}
 }
 
@@ -61,7 +63,7 @@ func (t *tracker) noteTransfers(next *policy.State) {
 		case len(next.Secondaries(zone)) == 0:
 			delete(t.serials, zone)
 		case len(prev.Secondaries(zone)) == 0:
-			t.awaitSecondaries(zone, origin{host: anyHost, zone: zone}, 0)
+			t.awaitSecondaries(zone, origin{host: anyHost, zone: zone}, withdrawal{})
 		}
 	}
 
@@ -88,6 +90,11 @@ func (t *tracker) noteFlat(prev *policy.State, name dnszone.Name, svc *policy.Ob
 		return // the wildcard itself has the same records
 	}
 
+	served := map[string]bool{}
+	if now := serviceAt(t.settled, name); now != nil {
+		now.EachServedEndpoint(func(endpoint string, _ uint32) { served[endpoint] = true })
+	}
+
 	was, _ := prev.Flats.Get(name.Key())
 	is, _ := t.transferred.Flats.Get(name.Key())
 	kept := dnszone.Owner{RRsets: is.Sets}
@@ -97,8 +104,13 @@ func (t *tracker) noteFlat(prev *policy.State, name dnszone.Name, svc *policy.Ob
 			hosts := orBlank(slices.Collect(record.Hosts))
 
 			for _, endpoint := range orBlank(sources.of(prev, &svc.Spec, data)) {
+				w := withdrawal{ttl: set.TTL}
+				if endpoint != "" && !served[endpoint] {
+					w.index = t.at.Index
+				}
+
 				for _, host := range hosts {
-					t.awaitSecondaries(was.Zone, origin{host: host, endpoint: endpoint}, set.TTL)
+					t.awaitSecondaries(was.Zone, origin{host: host, endpoint: endpoint}, w)
 				}
 			}
 		}
