@@ -151,6 +151,12 @@ func (n *Node) applyState(s *policy.State) {
 	n.vantage.References.SetPeers(n.cfg.Region, find.Nodes(s, n.id.Get()))
 }
 
+// recordCommit passes the state after a commit to the components that must see every version of a zone.
+func (n *Node) recordCommit(s *policy.State) {
+	n.recorder.Tracker.NoteCommit(s)
+	n.outgoing.RecordState(s)
+}
+
 // yield lets a burst of verdicts go first. Components that are created before the publisher can take it as a function.
 func (n *Node) yield(ctx context.Context) { n.publisher.Yield(ctx) }
 

@@ -95,7 +95,7 @@ func (n *Node) connectCluster() {
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal, CheckStopped: n.dnsReach.CheckStopped,
 		Began: n.created, ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
 		Publisher: &n.gate, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
-		OnState: n.applyState, OnCommit: func(s *policy.State) { n.outgoing.RecordState(s) }, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
+		OnState: n.applyState, OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})
 
 	n.connectIsland()

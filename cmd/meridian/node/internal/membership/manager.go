@@ -78,6 +78,7 @@ type Deps struct {
 
 	OnState   func(*policy.State)                     // receives the store's visible state whenever that may have changed
 	OnCommit  func(*policy.State)                     // receives the state after every commit
+	OnRestore func(*policy.State)                     // receives each state that does not follow the one before by a single commit
 	OnRemoved func()                                  // called once Raft has stopped after this node's removal
 	Lead      func(context.Context, *raftstore.Store) // runs the leader's duties until the term ends
 }
@@ -208,7 +209,10 @@ func (m *Manager) runStore(outer context.Context) error {
 			m.Journal.AppendTimed(c.Index, c.Data, c.State, c.Took)
 			m.OnCommit(c.State)
 		},
-		OnRestore: m.Journal.Replace,
+		OnRestore: func(s *policy.State) {
+			m.Journal.Replace(s)
+			m.OnRestore(s)
+		},
 		OnLost:    m.handleLostLog,
 		Where:     m.AddressOf,
 		Validated: m.Validated,

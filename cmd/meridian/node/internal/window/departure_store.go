@@ -198,6 +198,7 @@ func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snaps
 		t.assumeEditedServed(journalled, 0)
 	case !complete:
 		t.assumeEditedServed(journalled, st.reached.Index)
+		t.watchedTo = st.reached.Index
 	default:
 		t.transferred = journalled
 	}

@@ -50,6 +50,10 @@ func (w *trackerFixture) apply(b change.Body) {
 		w.t.Fatal(err, out.Refused)
 	}
 
+	if !w.restoring {
+		w.tracker.NoteCommit(next)
+	}
+
 	if w.batched {
 		w.state = next
 	} else {
@@ -59,11 +63,15 @@ func (w *trackerFixture) apply(b change.Body) {
 
 // batch publishes all the changes that steps makes at once. If restored is set, they arrive in a raft snapshot.
 func (w *trackerFixture) batch(restored bool, steps func()) {
-	w.batched = true
+	w.batched, w.restoring = true, restored
 	steps()
-	w.batched = false
+	w.batched, w.restoring = false, false
 
 	s := w.state
+	if restored {
+		w.tracker.NoteRestore(s)
+	}
+
 	w.state = nil
 	w.publish(s)
 }

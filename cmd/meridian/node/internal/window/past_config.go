@@ -27,8 +27,9 @@ const (
 // A pastConfig collects, from the audit log, what may have been served besides what a state has.
 type pastConfig struct {
 	state   *policy.State
-	ttls    map[string]uint32 // by pool: the longest TTL of a service that has used it
-	longest uint32            // of all services
+	ttls    map[string]uint32                // by pool: the longest TTL of a service that has used it
+	zones   map[string]map[dnszone.Name]bool // by pool: the zones of those services
+	longest uint32                           // of all services
 
 	endpoints []pastEndpoint
 	records   recordChanges
@@ -43,17 +44,19 @@ type pastEndpoint struct {
 	age  time.Duration
 }
 
-// A pastHost is an address or a hostname that an endpoint of a pool may have been answered with.
+// A pastHost is an address or a hostname that an endpoint may have been answered with.
 type pastHost struct {
 	origin
-	pool string
-	ttl  uint32
+	zones map[dnszone.Name]bool
+	ttl   uint32
 }
 
 // readPast returns what the changes after a log index replaced. If onTime is set, each took effect when it was made, so
 // those that are older than their TTLs are left out.
 func readPast(s *policy.State, after uint64, onTime bool) *pastConfig {
-	p := &pastConfig{state: s, ttls: map[string]uint32{}, templateEdited: never, editsOmitted: never}
+	p := &pastConfig{
+		state: s, ttls: map[string]uint32{}, zones: map[string]map[dnszone.Name]bool{}, templateEdited: never, editsOmitted: never,
+	}
 	for _, o := range s.Services.Refs {
 		p.addService(&o.Spec)
 	}
@@ -81,12 +84,22 @@ func readPast(s *policy.State, after uint64, onTime bool) *pastConfig {
 // outlives reports whether an answer that stopped some time ago may still be cached.
 func outlives(ttl uint32, age time.Duration) bool { return time.Duration(ttl)*time.Second >= age }
 
-// addService notes the TTL with which a service serves its pools.
+// addService notes the TTL and the zones with which a service serves its pools.
 func (p *pastConfig) addService(svc *policy.Service) {
 	ttl := uint32(svc.TTLRange().Max)
 	p.longest = max(p.longest, ttl)
+
 	for pool := range p.state.PoolsOf(svc) {
 		p.ttls[pool] = max(p.ttls[pool], ttl)
+		if p.zones[pool] == nil {
+			p.zones[pool] = map[dnszone.Name]bool{}
+		}
+
+		for _, name := range svc.Owners() {
+			if z := p.state.ZoneFor(name); z != nil {
+				p.zones[pool][z.Name] = true
+			}
+		}
 	}
 }
 
@@ -171,7 +184,7 @@ func (p *pastConfig) addNames(id string, was *policy.Service, age time.Duration)
 // zones.
 func (p *pastConfig) hosts() (list []pastHost) {
 	add := func(e pastEndpoint, host string, ttl uint32) {
-		list = append(list, pastHost{origin{host: host, endpoint: policy.EndpointID(e.pool, e.spec.Name)}, e.pool, ttl})
+		list = append(list, pastHost{origin{host: host, endpoint: policy.EndpointID(e.pool, e.spec.Name)}, p.zones[e.pool], ttl})
 	}
 
 	for _, e := range p.endpoints {

@@ -66,6 +66,7 @@ func (t *tracker) unseenWindow(zone dnszone.Name, ttl uint32) (w hostWindow) {
 	}
 	if e, ok := t.hosts.stopped[unseen]; ok {
 		w.secondaries = expiryFrom(e.until, ttl)
+		w.secondaries.include(e)
 	}
 	return w
 }

@@ -39,6 +39,7 @@ type Departure struct {
 type tracker struct {
 	now     func() time.Time
 	leaders leaderLog // distinguishes removals without a leader from those of the whole cluster
+	commits commitLog
 
 	mu       sync.Mutex
 	list     []Departure // in order of departure
@@ -51,6 +52,7 @@ type tracker struct {
 	onChange func()
 
 	transferred *policy.State           // the latest state that secondaries may have been given; nil if unknown
+	watchedTo   uint64                  // until then: the log index up to which hosts has their withdrawals
 	serials     map[dnszone.Name]uint32 // by zone: the serial that all its listed secondaries have reached
 
 	// OnRemovals is called for each swap, with all that it removed. It must not block.
@@ -91,6 +93,7 @@ func (t *tracker) entriesWith(hosts, endpoints []string) []logEntry {
 func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	now := t.now()
 	records := t.formerRecords(l)
+	missed := t.findMissed(l.Source, len(records.steered) > 0)
 
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -109,7 +112,7 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	defer func() { t.OnRemovals(l.Next, removals) }()
 
 	t.recordReturns(l.Next, left)
-	t.recordHosts(l, records, left)
+	t.recordHosts(l, records, missed, left)
 	if l.Old == nil {
 		return nil
 	}
@@ -193,9 +196,9 @@ func (t *tracker) formerRecords(l publish.Swap) recordChanges {
 }
 
 // recordHosts records the addresses that a swap withdraws. The old snapshot went out of use at left.
-func (t *tracker) recordHosts(l publish.Swap, records recordChanges, left time.Time) {
+func (t *tracker) recordHosts(l publish.Swap, records recordChanges, missed missedVersions, left time.Time) {
 	if l.Source != nil {
-		t.noteTransfers(l.Source)
+		t.noteVersions(missed, l.Source)
 	}
 
 	if l.Old != nil {

@@ -30,14 +30,15 @@ type failer interface {
 
 // trackerFixture feeds a tracker with published states, on a fake clock.
 type trackerFixture struct {
-	t       failer
-	now     time.Time
-	tracker *tracker
-	snap    *snapshot.Snapshot
-	state   *policy.State
-	local   snapshot.Local
-	given   time.Time // time of the last answer that named endpoint a
-	batched bool      // changes are applied, but not yet published
+	t         failer
+	now       time.Time
+	tracker   *tracker
+	snap      *snapshot.Snapshot
+	state     *policy.State
+	local     snapshot.Local
+	given     time.Time // time of the last answer that named endpoint a
+	batched   bool      // changes are applied, but not yet published
+	restoring bool      // and the tracker does not hear of their commits
 }
 
 func newTrackerFixture(t failer) *trackerFixture {

@@ -51,19 +51,9 @@ func (t *tracker) noteTransfers(next *policy.State) {
 	}
 	t.transferred = next
 
-	zones := next.Editions.Touched(prev.Editions)
-	if prev.ZoneTransfers.Sum() != next.ZoneTransfers.Sum() {
-		for key := range next.Editions.Refs {
-			zones = append(zones, key)
-		}
-	}
-
-	for _, key := range zones {
-		switch zone := dnszone.NameOfKey(key); {
-		case len(next.Secondaries(zone)) == 0:
+	for _, zone := range changedZones(prev, next) {
+		if len(next.Secondaries(zone)) == 0 {
 			delete(t.serials, zone)
-		case len(prev.Secondaries(zone)) == 0:
-			t.awaitSecondaries(zone, origin{host: anyHost, zone: zone}, withdrawal{})
 		}
 	}
 
@@ -81,6 +71,20 @@ func (t *tracker) noteTransfers(next *policy.State) {
 	for _, name := range owners {
 		t.noteFlat(prev, name, prev.Services.Ref(services[name]), sources)
 	}
+}
+
+// changedZones returns the zones whose versions or secondaries may differ between two states, some perhaps twice.
+func changedZones(prev, next *policy.State) (zones []dnszone.Name) {
+	for _, key := range next.Editions.Touched(prev.Editions) {
+		zones = append(zones, dnszone.NameOfKey(key))
+	}
+
+	if prev.ZoneTransfers.Sum() != next.ZoneTransfers.Sum() {
+		for key := range next.Editions.Refs {
+			zones = append(zones, dnszone.NameOfKey(key))
+		}
+	}
+	return zones
 }
 
 // noteFlat records the records that secondaries got for a name of svc in prev, and now do not get, or only with a lower
