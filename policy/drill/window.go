@@ -36,8 +36,14 @@ func LastChange(r *policy.Drill, step int) (index uint64) {
 func extendToWindowSteps(v *policy.EvacuationReport, r *policy.Drill) {
 	for i := range r.Steps {
 		st := &r.Steps[i]
-		if v.At.Closed != 0 && st.Kind == policy.StepWindow && st.State == policy.StepDone && st.StartedAt < v.At.Closed && st.EndedAt <= v.At.Restored {
+		if v.At.Closed != 0 && knowsWindow(st) && st.StartedAt < v.At.Closed && st.EndedAt <= v.At.Restored {
 			v.At.Closed = max(v.At.Closed, st.Until)
 		}
 	}
+}
+
+// knowsWindow reports whether st has waited for a TTL window, whose end is then st.Until. Below feature.WindowTimeouts,
+// a step with a timeout has its deadline there instead.
+func knowsWindow(st *policy.DrillStepRun) bool {
+	return st.Kind == policy.StepWindow && st.State == policy.StepDone && (st.Timeout == 0 || st.Until != st.StartedAt+int64(st.Timeout))
 }

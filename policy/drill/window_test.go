@@ -44,3 +44,24 @@ func TestTimeoutOfWindowStep(t *testing.T) {
 		}
 	}
 }
+
+// Below feature.WindowTimeouts, a step with a timeout waits for all of it, and never learns when the window closes.
+func TestWindowStepExtendsTheReport(t *testing.T) {
+	for name, c := range map[string]struct {
+		timeout     time.Duration
+		until, want int
+	}{
+		"a window that closed later": {0, 50, 50},
+		"the same with a timeout":    {time.Minute, 50, 50},
+		"only the timeout":           {time.Minute, 61, 33},
+	} {
+		r := successfulRun()
+		r.Steps[1].Controls = []string{"c9"}
+		r.Steps[2].Timeout, r.Steps[2].Until, r.Steps[2].EndedAt = units.Duration(c.timeout), at(c.until), at(c.until)
+
+		d := policy.Departures{Items: []policy.Departure{departure("endpoint/us/a", "drain", "control/c9", 40, 1)}}
+		if v := AddNodeReports(Report(&r), &r, d); v.At.Closed != at(c.want) {
+			t.Errorf("%s: it closed at %s, want %s", name, formatTime(v.At.Closed), formatTime(at(c.want)))
+		}
+	}
+}
