@@ -33,6 +33,11 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 			continue
 		}
 
+		if restored && takesOut(st) { // another stage begins
+			v.At.Closed, v.At.Restored, v.At.Recovered = 0, 0, 0
+			restored = false
+		}
+
 		switch st.Kind {
 		case policy.StepOutage:
 			if v.At.Decided == 0 {
@@ -50,7 +55,10 @@ func Report(r *policy.Drill) policy.EvacuationReport {
 					v.At.Recovered = st.EndedAt
 				}
 			case v.At.Decided != 0 && v.At.Closed == 0:
-				v.At.Closed, v.Missing = st.EndedAt, st.Nodes
+				v.At.Closed = st.EndedAt
+				if len(st.Nodes) > 0 {
+					v.Missing = st.Nodes
+				}
 			}
 		case policy.StepRestore:
 			if v.At.Decided != 0 && !restored && slices.ContainsFunc(r.Steps, func(o policy.DrillStepRun) bool { return o.Restored }) {

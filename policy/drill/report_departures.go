@@ -56,7 +56,7 @@ func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departu
 		v.At.Closed = 0
 	}
 
-	if len(own) > 0 && v.At.Closed > v.At.Restored { // the targets were restored before the window closed
+	if len(own) > 0 && (v.At.Closed > v.At.Restored || restoredEarly(r, own)) { // targets were restored before the window closed
 		v.At.Closed = 0
 	}
 

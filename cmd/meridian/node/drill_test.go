@@ -149,9 +149,9 @@ func TestDrillResults(t *testing.T) {
 			result: "failed clients", text: "moved nobody",
 		},
 		"a quick drain does not stand for a later outage": {
-			edits: steps("{name: a, drain: [pool/first]}, {name: b, window: true}, {name: c, restore: a}, {name: d, window: true}, " +
-				"{name: e, outage: [pool/first]}, {name: f, window: true}"),
-			result: "done not-measured",
+			edits: append(steps("{name: a, drain: [pool/first]}, {name: b, window: true}, {name: c, restore: a}, {name: d, window: true}, "+
+				"{name: e, outage: [pool/first]}, {name: f, window: true}"), "rto: 30s", "rto: 10s"),
+			result: "done missed",
 		},
 		"an exclusive monitor": {
 			edits:  []string{"first, monitor: m", "first, monitor: other", "{port: 81}", "{port: 81}, exclusive: true"},

@@ -37,7 +37,9 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 		if len(departures.Missing) > 0 && d.Clock()-r.EndedAt < int64(missingNodeWait) {
 			return
 		}
-		v = d.addResidualTraffic(ctx, drill.AddNodeReports(v, &r, departures), drill.Endpoints(s, &r.Plan))
+
+		v = drill.AddNodeReports(v, &r, departures)
+		v = d.addResidualTraffic(ctx, v, drill.EndpointsOutAt(s, &r, v.At.Closed))
 		v = d.addTail(ctx, v, drill.Endpoints(s, &r.Plan))
 	}
 
