@@ -62,7 +62,7 @@ func (s *server) shouldClose(node windowTracker, name string, endpoints []string
 
 	if addr, err := netip.ParseAddr(name); err == nil {
 		_, expired := node.WindowClosed([]string{name})
-		return expired && (left || a.Abandoned(addr, endpoints)) && !snap.AnswersWith(addr)
+		return expired && (left || a.FailedAlone(addr, endpoints)) && !snap.AnswersWith(addr)
 	}
 	return left
 }

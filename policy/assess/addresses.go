@@ -92,9 +92,9 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 	return list
 }
 
-// Abandoned reports whether an address is down, while one of the endpoints that have it works at another. The server there
-// should close its connections once its TTL window has closed.
-func (a *Assessment) Abandoned(address netip.Addr, endpoints []string) bool {
+// FailedAlone reports whether an address is down, while one of the endpoints that have it works at another. The server
+// there should close its connections once its TTL window has closed.
+func (a *Assessment) FailedAlone(address netip.Addr, endpoints []string) bool {
 	isDown := func(s policy.AddressStatus) bool { return s.Address == address && s.Status == policy.Down }
 	return slices.ContainsFunc(a.members(endpoints), func(m member) bool {
 		return slices.ContainsFunc(a.snap.AddressStatuses(a.spec(m.pool, m.index)), isDown) && a.works(m) && len(a.snap.ServicesOf([]string{m.ID})) > 0

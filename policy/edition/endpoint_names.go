@@ -13,7 +13,11 @@ type TransferredName struct {
 	Edition *policy.ZoneVersion // the version of the name's zone
 	Service *policy.Service
 	Leaving map[string]*policy.Endpoint // the service's endpoints that the query names, by ID
-	Others  []*policy.Endpoint
+
+	// Others holds the rest of them.
+	//
+	// Deprecated: Windows follow addresses, so the other endpoints no longer matter.
+	Others []*policy.Endpoint
 }
 
 // TransferredNames iterates over the transferred names whose services use one of the endpoints in a TTL window query.
