@@ -160,7 +160,7 @@ func (s *server) twinsOf(state *policy.State, v policy.Control) policy.Twins {
 	if err != nil || t.Kind == "service" {
 		return policy.Twins{}
 	}
-	return state.TwinsOf(state.EndpointsOf(t), s.endpointHosts.get(state))
+	return state.TwinsOf(state.EndpointsOf(t), s.endpointsByHost(state))
 }
 
 // twinEvidence adds to facts what the drains of twins leave open, and returns the rows of the twins' own sources. Their

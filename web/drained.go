@@ -19,7 +19,7 @@ import (
 func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 	state := s.cfg.Node.State()
 	name, effects := policy.ObservableName(params.Endpoint), state.ActiveControls("")
-	endpoints := s.endpointHosts.get(state)[name]
+	endpoints := s.endpointsByHost(state)[name]
 
 	var drains []string // one for each endpoint; "" if it is not drained
 	for _, id := range endpoints {

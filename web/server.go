@@ -69,8 +69,8 @@ type server struct {
 	answerMaps      answerMapCache
 	revoked         revokedTokens
 	touching        sync.Map // the IDs of the tokens whose use is being recorded
-	endpointNames   endpointNameCache
-	endpointHosts   endpointHostCache
+	endpointNames   endpointCache
+	endpointHosts   endpointCache
 	largestTTLs     largestTTLCache
 	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
 	memory          *budget.Pool

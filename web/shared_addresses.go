@@ -3,7 +3,6 @@ package web
 import (
 	"net/netip"
 	"slices"
-	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -76,23 +75,4 @@ func noteStaticRecords(s *policy.State, drained map[netip.Addr][]string, note fu
 			}
 		}
 	}
-}
-
-// endpointHostCache holds the result of [policy.State.EndpointsByHost] for the latest pools and addresses.
-type endpointHostCache struct {
-	mu     sync.Mutex
-	sums   [3]uint64
-	byHost map[string][]string
-}
-
-// get returns the IDs of a state's endpoints by ID, address and hostname. The caller must not modify them.
-func (c *endpointHostCache) get(state *policy.State) map[string][]string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	sums := [...]uint64{state.Pools.Sum(), state.Resolutions.Sum(), state.Zones.Sum()}
-	if c.byHost == nil || c.sums != sums {
-		c.byHost, c.sums = state.EndpointsByHost(), sums
-	}
-	return c.byHost
 }

@@ -8,7 +8,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -55,7 +54,7 @@ func (s *server) sources(ctx context.Context) api.SourceList {
 		items[item.Id] = item
 	}
 
-	endpoints := s.endpointNames.get(state)
+	endpoints := s.endpointsByName(state)
 	for _, log := range logs {
 		id := feed.Source{Target: log.Name, Log: log.Source}.ID()
 		if endpoints[log.Name] != nil && len(log.Samples) > 0 {
@@ -190,7 +189,7 @@ func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) b
 		return true
 	}
 
-	byName, objects := s.endpointNames.get(state), map[string][]string{}
+	byName, objects := s.endpointsByName(state), map[string][]string{}
 	seen := map[[2]string]bool{} // pairs of an endpoint and a service
 	for _, o := range batch {
 		if pair := [2]string{o.Endpoint, o.Service}; !seen[pair] {
@@ -229,22 +228,4 @@ func usesAny(state *policy.State, svc *policy.Service, endpoints []string) bool 
 		}
 	}
 	return false
-}
-
-// endpointNameCache holds the result of [policy.State.EndpointsByName] for the latest pools.
-type endpointNameCache struct {
-	mu     sync.Mutex
-	sum    uint64
-	byName map[string][]string
-}
-
-// get returns the IDs of a state's endpoints by name. The caller must not modify them.
-func (c *endpointNameCache) get(state *policy.State) map[string][]string {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-
-	if c.byName == nil || c.sum != state.Pools.Sum() {
-		c.byName, c.sum = state.EndpointsByName(), state.Pools.Sum()
-	}
-	return c.byName
 }
