@@ -126,7 +126,7 @@ func (d *deployment) addAddress() string {
 // findings returns all findings with a code.
 func (d *deployment) findings(code Code) []Finding {
 	list := d.assess().Findings()
-	for _, f := range NameserversOf(d.state).Findings() {
+	for _, f := range slices.Concat(NameserversOf(d.state).Findings(), StaticSecondaries(d.state)) {
 		list = append(list, f.Finding)
 	}
 	return withCode(code, list)

@@ -19,8 +19,7 @@ type NameserverFinding struct {
 // String returns the finding and its remedy as one line.
 func (f NameserverFinding) String() string { return f.Text + ". " + f.Next + ": " + f.Command }
 
-// Findings returns a finding for each stale address, for each set of nodes that zones leave out, and for each setting whose
-// secondaries do not follow health.
+// Findings returns a finding for each stale address, and for each set of nodes that zones leave out.
 func (v *Nameservers) Findings() (list []NameserverFinding) {
 	names := map[StaleNameserver][]dnszone.Name{}
 	for _, s := range v.Stale {
@@ -36,7 +35,6 @@ func (v *Nameservers) Findings() (list []NameserverFinding) {
 	for o, zones := range v.unlisted {
 		list = append(list, o.finding(zones))
 	}
-	list = append(list, staticSecondaries(v.state)...)
 
 	slices.SortFunc(list, func(a, b NameserverFinding) int {
 		return cmp.Or(cmp.Compare(a.Code, b.Code), cmp.Compare(a.Text, b.Text))

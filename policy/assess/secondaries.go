@@ -2,6 +2,7 @@ package assess
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -9,9 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// staticSecondaries returns a finding for each zone transfer that lists secondaries of zones with services, and does not
+// StaticSecondaries returns a finding for each zone transfer that lists secondaries of zones with services, and does not
 // have them follow health.
-func staticSecondaries(s *policy.State) (list []NameserverFinding) {
+func StaticSecondaries(s *policy.State) (list []NameserverFinding) {
 	zones := map[*policy.ZoneTransfer][]dnszone.Name{}
 	seen := map[dnszone.Name]bool{}
 	for _, flat := range s.Flats.Refs {
@@ -39,5 +40,7 @@ func staticSecondaries(s *policy.State) (list []NameserverFinding) {
 
 		list = append(list, NameserverFinding{Finding: f, Next: k.Next, Command: command})
 	}
+
+	slices.SortFunc(list, func(a, b NameserverFinding) int { return strings.Compare(a.String(), b.String()) })
 	return list
 }

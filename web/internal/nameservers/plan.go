@@ -122,9 +122,7 @@ func (p *planner) finalWarnings() []string {
 	slices.Sort(p.warnings)
 	list := append([]string{}, slices.Compact(p.warnings)...)
 	for _, f := range assess.NameserversOf(p.after).Findings() {
-		if f.Code != assess.StaticSecondary { // no edit of NS records changes that
-			list = append(list, f.String())
-		}
+		list = append(list, f.String())
 	}
 
 	if more := len(list) - maxWarnings; more > 0 {

@@ -1,14 +1,17 @@
 package status
 
 import (
+	"slices"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// nameserverProblems returns the lines about nameservers at former addresses, and nodes that zones leave out.
+// nameserverProblems returns the lines about nameservers at former addresses, nodes that zones leave out, and secondaries
+// that do not follow health.
 func nameserverProblems(s *policy.State) (list []problem) {
-	for _, f := range assess.NameserversOf(s).Findings() {
+	for _, f := range slices.Concat(assess.NameserversOf(s).Findings(), assess.StaticSecondaries(s)) {
 		p := problem{rank: rankAdvice, StatusProblem: api.StatusProblem{
 			Kind: "set-up", Tone: toneUnknown, Summary: f.Text, Next: f.Next, Command: f.Command, Manual: f.Code.Kind().Manual,
 		}}

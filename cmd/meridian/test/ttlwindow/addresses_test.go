@@ -273,8 +273,8 @@ drillPlans:
 	if out, err := s.RunCLI(0, "drill", "preflight", "stages"); err == nil || !strings.Contains(out, "set followHealth on zone-transfer/example.com") {
 		t.Errorf("with a secondary that does not follow health, the preflight ended with %v, and want it to name the setting:\n%s", err, out)
 	}
-	if out := s.run("status"); !strings.Contains(out, "--follow-health") {
-		t.Errorf("the status has no note about the secondary:\n%s", out)
+	if out := s.run("status"); strings.Count(out, "--follow-health") != 1 {
+		t.Errorf("want one note about the secondary in the status:\n%s", out)
 	}
 
 	// NSD has no TLS here, so it keeps its copy.
