@@ -92,17 +92,17 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	case len(twins.InUse) > 0:
 		facts.Obstacles = append(facts.Obstacles, twins.String())
 	case len(a.Covers.SharedWith) > 0:
-		facts.Caveats = append(facts.Caveats, "the same address is also in "+strings.Join(a.Covers.SharedWith, ", "))
+		facts.AddLasting("the same address is also in " + strings.Join(a.Covers.SharedWith, ", "))
 	}
 
 	if v.GiveWay {
-		facts.Caveats = append(facts.Caveats, "the drain gives way when nothing else works")
+		facts.AddLasting("the drain gives way when nothing else works")
 	}
 	if v.ExpiresAt != 0 {
 		facts.Notes = append(facts.Notes, "clients return at "+expiryText(v)+", when the drain expires")
 	}
 	if strings.HasPrefix(v.Target, "service/") {
-		facts.Caveats = append(facts.Caveats, "other services may use the same servers")
+		facts.AddLasting("other services may use the same servers")
 	}
 
 	if w.State == policy.WindowDrained {
@@ -184,7 +184,7 @@ func (s *server) twinEvidence(ctx context.Context, state *policy.State, twins po
 			facts.Obstacles = append(facts.Obstacles, "the TTL window of "+v.ID+", which drains the same address, has not closed")
 		}
 		if v.GiveWay {
-			facts.Caveats = append(facts.Caveats, v.ID+", which drains the same address, gives way when nothing else works")
+			facts.AddLasting(v.ID + ", which drains the same address, gives way when nothing else works")
 		}
 
 		if v.ExpiresAt != 0 {
@@ -263,6 +263,8 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 func renderVerdict(v tail.Verdict) *api.DrainVerdict {
 	shown := min(len(v.Rows), maxVerdictRows)
 	out := &api.DrainVerdict{Result: v.Result, Text: v.Text, Below: v.Limit.Share, Floor: v.Limit.Floor, Rows: []api.TrafficRow{}, More: len(v.Rows) - shown}
+	out.Lasting = v.Lasting
+
 	for _, r := range v.Rows[:shown] {
 		row := api.TrafficRow{
 			Endpoint: r.Endpoint, Kind: r.Kind, Target: r.Target, Log: r.Log, Before: r.Before, Rate: r.Rate, Age: r.Age,

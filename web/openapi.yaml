@@ -6225,6 +6225,7 @@ components:
             unsafe: clients still come, or may be sent here.
             unknown: some evidence is missing.
         text: {type: string, description: The reasons in words.}
+        lasting: {type: boolean, description: 'The result is quiet because of the configuration or a drain, so waiting will not make it safe.'}
         below: {type: number, format: double, description: 'The threshold, as a share from 0 to 1.'}
         floor: {type: number, format: double, description: The rate that passes whatever its share is.}
         rows: {type: array, items: {$ref: '#/components/schemas/TrafficRow'}, description: 'Up to 200 rows, those that stand in the way first.'}

@@ -37,14 +37,22 @@ type Facts struct {
 	Doubts    []string // what could not be checked
 	Caveats   []string // why the target may be needed although its traffic has left
 	Notes     []string // what is worth saying, but does not change the result
+	Lasting   bool     // one of the caveats does not end by itself
+}
+
+// AddLasting adds a caveat that only a change of the configuration or of a drain ends.
+func (f *Facts) AddLasting(caveat string) {
+	f.Caveats = append(f.Caveats, caveat)
+	f.Lasting = true
 }
 
 // Verdict says whether a drained target can be powered off.
 type Verdict struct {
-	Result string // Safe, Quiet, Unsafe or Unknown
-	Text   string // the reasons, on one line
-	Limit  Limit
-	Rows   []Row // those that stand in the way come first
+	Result  string // Safe, Quiet, Unsafe or Unknown
+	Text    string // the reasons, on one line
+	Limit   Limit
+	Rows    []Row // those that stand in the way come first
+	Lasting bool  // the result is Quiet, and waiting will not make it Safe
 }
 
 // Left reports whether the traffic is proved to have left.
@@ -94,7 +102,7 @@ func Judge(q Query, c *Curve, l Limit, facts Facts) Verdict {
 		v.Result = Unsafe
 	case len(reasons) > 0:
 	case len(facts.Caveats) > 0:
-		v.Result = Quiet
+		v.Result, v.Lasting = Quiet, facts.Lasting
 		reasons = []string{gone[0].describe()}
 	default:
 		v.Result = Safe

@@ -2816,6 +2816,9 @@ type DrainVerdict struct {
 	// Floor The rate that passes whatever its share is.
 	Floor float64 `json:"floor,omitempty,omitzero"`
 
+	// Lasting The result is quiet because of the configuration or a drain, so waiting will not make it safe.
+	Lasting bool `json:"lasting,omitempty,omitzero"`
+
 	// More The number of rows not listed.
 	More int `json:"more,omitempty,omitzero"`
 

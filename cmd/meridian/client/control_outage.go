@@ -7,7 +7,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -44,16 +43,9 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through %s; %s", v.Target, shortList(v.Verdict.StillAnswering), shortList(v.Verdict.ServedThrough), advice)
 	case len(v.Verdict.ServedThrough) > 0 && wait.below > 0:
 		return fmt.Errorf("do not power off %s: its addresses are still served through %s; %s", v.Target, shortList(v.Verdict.ServedThrough), advice)
-	case wait.requireSafe && staysQuiet(v):
+	case wait.requireSafe && v.Verdict.Lasting:
 		return fmt.Errorf("do not power off %s: the verdict is quiet, and waiting will not make it safe: %s. The drain is still active (meridian get control %s)", v.Target, v.Verdict.Text, v.Id)
 	}
 
 	return nil
-}
-
-// staysQuiet reports whether a drain's verdict is quiet because of the configuration or the drain itself. Trouble at the
-// clients' new servers also makes it quiet, but may pass.
-func staysQuiet(v api.Control) bool {
-	shared := v.Covers != nil && len(v.Covers.SharedWith) > 0
-	return v.Verdict.Result == tail.Quiet && (shared || v.GiveWay || strings.HasPrefix(v.Target, "service/"))
 }

@@ -53,6 +53,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 
 func TestRequireSafe(t *testing.T) {
 	const staticRecord = "zone add example.com old 60 A 192.0.2.11"
+	const twinGivesWay = "drain pool/twin --reason x --give-way"
 	unreliable := policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}}
 
 	for _, c := range []struct {
@@ -70,6 +71,8 @@ func TestRequireSafe(t *testing.T) {
 		{"not measured", "", false, -1, "--require-safe", 1, "traffic not measured"},
 		{"quiet for good", staticRecord, false, 0, "--require-safe", 1, "waiting will not make it safe"},
 		{"quiet for good, with JSON", staticRecord, false, 0, "--require-safe -o json", 1, "waiting will not make it safe"},
+		{"a twin gives way", twinGivesWay, false, 0, "--require-safe", 1, "waiting will not make it safe"},
+		{"an expiry", "", false, 0, "--require-safe --for 2h", 0, "Z, when the drain expires"},
 		{"quiet is enough", staticRecord, false, 0, "--until-below 1%", 0, "the same address is also in"},
 		{"quiet for now", "", true, 0, "--require-safe", 1, "stopped waiting after 1ms: traffic is at 0%"},
 		{"giving way", "", false, 0, "--require-safe --give-way", 1, "cannot be used with --give-way"},
@@ -77,6 +80,9 @@ func TestRequireSafe(t *testing.T) {
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
 		runLine(t, addr, "apply -f -", thirdRegion)
+		if c.before == twinGivesWay {
+			runLine(t, addr, "apply -f -", "pools: [{name: twin, endpoints: [{name: a, address: 192.0.2.11}]}]")
+		}
 		if c.before != "" {
 			runLine(t, addr, c.before, "")
 		}
