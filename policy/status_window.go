@@ -62,9 +62,14 @@ type SecondaryWindow struct {
 	MaxTTL   uint32    // of those answers
 }
 
+// Zones returns the zones whose secondaries may still answer with the addresses, sorted.
+func (w SecondaryWindow) Zones() []string {
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.Behind, w.Static))))
+}
+
 // Serving names the secondaries that may still answer with the addresses, as in "the secondaries of example.com".
 func (w SecondaryWindow) Serving() (list []string) {
-	for _, zone := range slices.Compact(slices.Sorted(slices.Values(slices.Concat(w.Behind, w.Static)))) {
+	for _, zone := range w.Zones() {
 		list = append(list, "the secondaries of "+zone)
 	}
 	return list

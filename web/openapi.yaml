@@ -5460,7 +5460,7 @@ components:
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
         practice: {type: boolean, description: 'The report is from a practice run, which changed nothing.'}
         reason: {type: string, description: The reason given.}
-        missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition. If there are any, the publish time, window close and achieved recovery time are unknown.'}
+        missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown.'}
         at: {$ref: '#/components/schemas/ReportTimes'}
         outage: {$ref: '#/components/schemas/ReportOutage', x-go-type: '*ReportOutage'}
         rto: {type: string, description: The plan's recovery time objective., examples: [1m30s]}
@@ -6150,7 +6150,8 @@ components:
         maxTTL: {type: integer, minimum: 0, maximum: 2147483647, description: 'The highest TTL that any node served for the affected endpoints, in seconds.', examples: [30]}
         closesAt: {type: string, format: date-time, description: When the TTL window of the endpoint's addresses closes.}
         lastAnswerAt: {type: string, format: date-time, description: When the endpoint was last returned in an answer.}
-        unconfirmed: {type: array, items: {type: string}, description: 'Nodes that are unreachable or have no record of this removal, and entries such as `the secondaries of example.com` for listed secondaries that may still serve the endpoint. The times do not cover them.'}
+        unconfirmed: {type: array, items: {type: string}, description: 'Nodes that are unreachable or have no record of this removal. The times do not cover them.'}
+        awaitedZones: {type: array, items: {type: string}, description: 'The zones whose listed secondaries may still serve the endpoint. `closesAt` does not cover them.'}
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeDeparture'}, description: 'The times for each node, sorted by label.'}
       examples: [{"service": "www.example.com", "endpoint": "endpoint/web/a", "cause": "verdict", "publishedAt": "2026-01-02T03:04:06Z", "maxTTL": 30, "closesAt": "2026-01-02T03:04:37Z", "nodes": []}]
     NodeDeparture:

@@ -75,7 +75,7 @@ func (s *server) ListWindows(c *gin.Context) {
 	d := s.cfg.Node.Departures(c.Request.Context())
 	now := s.cfg.Now()
 	items, more := firstMatches(d.Items, f.limit, func(v *policy.Departure) bool {
-		return !f.open || v.ClosesAt.After(now) || len(v.Secondaries.Serving()) > 0
+		return !f.open || v.ClosesAt.After(now) || len(v.Secondaries.Zones()) > 0
 	})
 
 	list := api.DepartureList{Items: make([]api.Departure, 0, len(items)), More: more, Missing: append([]string{}, d.Missing...)}
@@ -86,7 +86,7 @@ func (s *server) ListWindows(c *gin.Context) {
 			MaxTTL: int(v.MaxTTL), ClosesAt: apiTime(v.ClosesAt), LastAnswerAt: apiTime(v.LastAnswer), Nodes: make([]api.NodeDeparture, 0, len(v.Nodes)),
 		}
 
-		out.Unconfirmed = append(d.Unconfirmed(&v), v.Secondaries.Serving()...)
+		out.Unconfirmed, out.AwaitedZones = d.Unconfirmed(&v), v.Secondaries.Zones()
 		for _, n := range v.Nodes {
 			out.Nodes = append(out.Nodes, api.NodeDeparture{
 				Node: n.Node, Index: n.Index, PublishedAt: apiTime(n.PublishedAt), MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer),

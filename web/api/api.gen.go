@@ -2366,6 +2366,9 @@ type DeliveryList struct {
 //
 // Examples: {"cause":"verdict","closesAt":"2026-01-02T03:04:37Z","endpoint":"endpoint/web/a","maxTTL":30,"nodes":[],"publishedAt":"2026-01-02T03:04:06Z","service":"www.example.com"}
 type Departure struct {
+	// AwaitedZones The zones whose listed secondaries may still serve the endpoint. `closesAt` does not cover them.
+	AwaitedZones []string `json:"awaitedZones,omitempty,omitzero"`
+
 	// By The control or check that caused it, if any.
 	//
 	// Examples: control/c17
@@ -2412,7 +2415,7 @@ type Departure struct {
 	// Examples: www.example.com
 	Service string `json:"service"`
 
-	// Unconfirmed Nodes that are unreachable or have no record of this removal, and entries such as `the secondaries of example.com` for listed secondaries that may still serve the endpoint. The times do not cover them.
+	// Unconfirmed Nodes that are unreachable or have no record of this removal. The times do not cover them.
 	Unconfirmed []string `json:"unconfirmed,omitempty,omitzero"`
 }
 
@@ -6926,7 +6929,7 @@ type Report struct {
 	// Met Whether the recovery time objective was met. Absent if there is nothing to compare.
 	Met *bool `json:"met,omitempty,omitzero"`
 
-	// Missing Nodes that were unreachable or have no record of the removal, as after a partition. If there are any, the publish time, window close and achieved recovery time are unknown.
+	// Missing Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown.
 	Missing []string `json:"missing,omitempty,omitzero"`
 
 	// Nodes When each node published the change, sorted by name.

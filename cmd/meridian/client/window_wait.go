@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -256,11 +257,15 @@ var windowsKind = resourceKind{
 		if id, ok := strings.CutPrefix(d.By, "control/"); ok {
 			cause += " " + id
 		}
+
 		published, closes := formatTimeOfDay(d.PublishedAt), formatTimeOfDay(d.ClosesAt)
 		if len(d.Unconfirmed) > 0 {
 			published = "unknown"
-			closes = "unknown: not confirmed by " + strings.Join(d.Unconfirmed, ", ")
 		}
+		if awaited := slices.Concat(d.Unconfirmed, policy.SecondaryWindow{Behind: d.AwaitedZones}.Serving()); len(awaited) > 0 {
+			closes = "unknown: not confirmed by " + strings.Join(awaited, ", ")
+		}
+
 		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
 	}),
 }

@@ -287,8 +287,12 @@ drillPlans:
 
 		closedOnNode := len(windows.Items) > 0 && time.Now().After(windows.Items[0].Nodes[0].ClosesAt)
 		return closedOnNode && strings.Contains(stepNamed(r, "web-gone").WaitingFor, "the secondaries of example.com") &&
-			slices.Contains(windows.Items[0].Unconfirmed, "the secondaries of example.com")
+			slices.Contains(windows.Items[0].AwaitedZones, "example.com") && len(windows.Items[0].Unconfirmed) == 0
 	})
+
+	if out := s.run("get", "windows"); strings.Count(out, "unknown") != 1 || !strings.Contains(out, "not confirmed by the secondaries of example.com") {
+		t.Errorf("want the time of publication, and an end that waits for NSD:\n%s", out)
+	}
 
 	var status api.DrainStatus
 	s.Must(s.CallAPI(0, http.MethodGet, "/drained?endpoint="+us, "", nil, &status))
