@@ -39,7 +39,7 @@ func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.
 	}
 
 	members := func() []policy.MemberStatus { return s.cfg.Node.Cluster(c.Request.Context()).Members }
-	window := func(q policy.WindowQuery) policy.Window { return s.cfg.Node.Window(c.Request.Context(), q) }
+	window := func(q policy.WindowQuery) policy.Window { return s.knownWindow(c.Request.Context(), q) }
 
 	state := s.cfg.Node.State()
 	limit := max(1, maxValidatedObjects/(state.IDs.Len()+1))

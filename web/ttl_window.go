@@ -18,6 +18,15 @@ func (s *server) controlWindow(ctx context.Context, state *policy.State, v polic
 	return pendingWindow(s.cfg.Node.Settle(ctx, creationIndex(v)))
 }
 
+// knownWindow returns a TTL window without waiting long for a dead node. It waits only if a reachable node has yet to
+// publish the change, because that node then reports no TTL.
+func (s *server) knownWindow(ctx context.Context, q policy.WindowQuery) policy.Window {
+	if w := s.cfg.Node.Windows(ctx, []policy.WindowQuery{q})[0]; w.State != policy.WindowPublishing {
+		return w
+	}
+	return s.cfg.Node.Window(ctx, q)
+}
+
 // pendingWindow returns the TTL window of a control that has not started.
 func pendingWindow(nodes []policy.Publication) policy.Window {
 	w := policy.Window{State: policy.WindowPublishing}
