@@ -1,6 +1,7 @@
 package web_test
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -13,12 +14,16 @@ import (
 // trackingNode is a node whose TTL windows are set by the test.
 type trackingNode struct {
 	web.Node
-	windowOpen bool
+	windowOpen bool     // for all names
+	open       []string // the names whose windows are open in any case
 	closedAt   time.Time
 	logs       assess.Logs
 }
 
-func (n *trackingNode) WindowClosed([]string) (time.Time, bool) { return n.closedAt, !n.windowOpen }
+func (n *trackingNode) WindowClosed(names []string) (time.Time, bool) {
+	isOpen := func(name string) bool { return slices.Contains(n.open, name) }
+	return n.closedAt, !n.windowOpen && !slices.ContainsFunc(names, isOpen)
+}
 
 // newFailoverRig returns a rig whose service fails over from web-us-east to web-eu.
 func newFailoverRig(t *testing.T) (*rig, *trackingNode) {
@@ -91,5 +96,29 @@ services: [{name: www.example.com, steer: {failover: [{pool: web-us-east}, {pool
 				t.Errorf("without a drain, got %+v", got)
 			}
 		})
+	}
+}
+
+func TestDrainedFollowsTheServersOwnWindow(t *testing.T) {
+	const id, address = "endpoint/web-us-east/a", "192.0.2.11"
+
+	r, node := newFailoverRig(t)
+	r.drain(drainUSEast).wantStatus(201)
+
+	for _, c := range []struct {
+		ask, open, state string
+		closes           bool
+	}{
+		{id, id, "draining", false},
+		{address, id, "draining", false},
+		{id, "endpoint/web-us-east/b", "drained", true},
+		{address, "192.0.2.12", "drained", true},
+		{address, address, "drained", false}, // another endpoint had it a moment ago
+	} {
+		node.open = []string{c.open}
+		got := decode[api.DrainStatus](r.call("GET", "/drained?endpoint="+c.ask, "").wantStatus(200))
+		if got.State != c.state || got.Drained != (c.state == "drained") || *got.Close != c.closes {
+			t.Errorf("%+v: got the state %q, drained %v and close %v", c, got.State, got.Drained, *got.Close)
+		}
 	}
 }

@@ -20,7 +20,9 @@ import (
 )
 
 // longTTL outlasts the changes and drains of a test, which use a TTL of one second.
-const longTTL = 20
+const longTTL = 40
+
+const apex = "@ 300 SOA ns1 hostmaster 1 3600 1 1209600 1\n@ 300 NS ns1\nns1 300 A 127.0.0.1\n"
 
 // A site is one node with NSD as a listed secondary, and an unbound in front of each.
 type site struct {
@@ -31,8 +33,7 @@ type site struct {
 
 func newSite(t *testing.T, records string) *site {
 	s := &site{Cluster: harness.StartSingleNode(t), nsd: peertest.NewNameserver(t, peertest.NSD)}
-	zone := "@ 300 SOA ns1 hostmaster 1 3600 1 1209600 1\n@ 300 NS ns1\nns1 300 A 127.0.0.1\n" + records
-	s.Must(s.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(zone), nil))
+	s.Must(s.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(apex+records), nil))
 	s.run("zone", "transfer", "enable", "example.com", "--to", s.nsd.Addr)
 	s.nsd.Start(peertest.Zone{Name: "example.com", Primary: s.Nodes[0].DNSAddr})
 	harness.AwaitAddress(t, "nsd", s.nsd.Addr, "ns1.example.com")
@@ -104,6 +105,7 @@ type way struct {
 	records string // before; $name, $address and $ttl stand for their values, here and below
 	pools   string // before, besides the spare
 	service string // the keys of the service before, if there is one
+	sibling bool   // that service has a name of its own, and stays
 	between string // a command that runs before the service replaces those
 	after   string // one that runs afterwards
 
@@ -119,7 +121,8 @@ var ways = []way{
 	{name: "alias", records: "$name $ttl CNAME $name-host\n$name-host $ttl A $address", after: "zone unset example.com $name-host A --yes"},
 	{name: "www.wildcard", records: "*.wildcard $ttl A $address", between: "zone unset example.com *.wildcard A --yes"},
 	{name: "renamed", pools: "{name: $name, endpoints: [{name: first, address: $address}]}", service: "steer: {pool: $name}"},
-	{name: "other", pools: otherPool, service: "steer: {pool: $name-old}"},
+	{name: "moved", pools: otherPool, service: "steer: {pool: $name-old}"},
+	{name: "other", pools: otherPool, service: "steer: {pool: $name-old}", sibling: true},
 	{
 		name: "inside", pools: otherPool, nodeOnly: true,
 		service: "steer: {pool: spare}, inside: {sources: [127.0.0.0/8], steer: {pool: $name-old}}",
@@ -134,6 +137,14 @@ func (w way) address() string {
 	return fmt.Sprint("192.0.2.", 1+slices.IndexFunc(ways, func(other way) bool { return other.name == w.name }))
 }
 
+// cachedAs returns the name under which resolvers have the address.
+func (w way) cachedAs() string {
+	if w.sibling {
+		return w.name + "-sibling"
+	}
+	return w.name
+}
+
 func (w way) expand(text string) string {
 	return strings.NewReplacer("$name", w.name, "$address", w.address(), "$ttl", fmt.Sprint(longTTL)).Replace(text)
 }
@@ -146,7 +157,7 @@ func waysBefore() (records, document string) {
 		records += w.expand(w.records) + "\n"
 		if w.service != "" {
 			pools = append(pools, w.expand(w.pools))
-			services = append(services, w.expand("{name: $name.example.com, ttl: $ttl, "+w.service+"}"))
+			services = append(services, w.expand("{name: "+w.cachedAs()+".example.com, ttl: $ttl, "+w.service+"}"))
 		}
 	}
 	return records, fmt.Sprintf("pools: [%s]\nservices: [%s]\n", strings.Join(pools, ", "), strings.Join(services, ", "))
@@ -173,10 +184,10 @@ func TestNobodyReturnsAnAddressThatIsSafe(t *testing.T) {
 
 	for _, w := range ways {
 		if !w.nodeOnly {
-			s.awaitAnswer(s.nsd.Addr, w.name, w.address())
-			s.awaitAnswer(s.resolvers[1], w.name, w.address())
+			s.awaitAnswer(s.nsd.Addr, w.cachedAs(), w.address())
+			s.awaitAnswer(s.resolvers[1], w.cachedAs(), w.address())
 		}
-		s.awaitAnswer(s.resolvers[0], w.name, w.address())
+		s.awaitAnswer(s.resolvers[0], w.cachedAs(), w.address())
 	}
 
 	runEach := func(command func(way) string) {
@@ -202,6 +213,13 @@ func TestNobodyReturnsAnAddressThatIsSafe(t *testing.T) {
 		loads = append(loads, "endpoint/"+w.name+"/a=0")
 	}
 
+	// The services' own answers last for a second, so only what was cached before can show that a window is too short.
+	for _, w := range ways {
+		if !returns(t, s.resolvers[0], w.cachedAs(), w.address()) || (!w.nodeOnly && !returns(t, s.resolvers[1], w.cachedAs(), w.address())) {
+			t.Errorf("%s: a resolver dropped the address before the drains began, so the test proves nothing; raise longTTL", w.name)
+		}
+	}
+
 	safe := map[string]bool{}
 	harness.Eventually(t, 2*time.Minute, "every drain is safe", func() error {
 		s.run(loads...)
@@ -216,11 +234,25 @@ func TestNobodyReturnsAnAddressThatIsSafe(t *testing.T) {
 				open = append(open, fmt.Errorf("%s is %s: %s", w.name, verdict.Result, verdict.Text))
 			} else if !safe[w.name] {
 				safe[w.name] = true
-				s.checkGone(t, w.name, w.address())
+				s.checkGone(t, w.cachedAs(), w.address())
 			}
 		}
 		return errors.Join(open...)
 	})
+}
+
+func TestReplacedServerOutlastsALoweredTTL(t *testing.T) {
+	t.Parallel()
+	s := &site{Cluster: harness.StartSingleNode(t)}
+	s.Must(s.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", []byte(apex), nil))
+
+	for _, ttl := range []string{"600", "5"} {
+		s.apply("pools: [{name: web, endpoints: [{name: a, address: 192.0.2.1}]}]\nservices: [{name: www.example.com, ttl: " + ttl + ", steer: {pool: web}}]")
+	}
+
+	if out := s.run("server", "replace", "192.0.2.1", "192.0.2.2", "--dry-run"); !strings.Contains(out, "Keep 192.0.2.1 working for at least 600 s") {
+		t.Errorf("want the earlier TTL to count:\n%s", out)
+	}
 }
 
 func TestFlattenedEndpointIsNeverSafe(t *testing.T) {

@@ -3,6 +3,7 @@ package incidents
 import (
 	"maps"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -99,6 +100,34 @@ func TestNodeThatDiesAfterAFailoverHasNotMissedIt(t *testing.T) {
 			w.Errorf("%v missed the decision, want only ns3", v.Missing)
 		}
 	})
+}
+
+func TestFailoverWaitsForSecondaries(t *testing.T) {
+	report := func(part func(decided time.Time) policy.SecondaryWindow) (v *policy.EvacuationReport) {
+		simulate(t, stateOf(t, document), func(w *world) {
+			w.set(policy.Down, "a/x", "a/z")
+			decided := time.Unix(0, w.snap.State.Clock)
+			w.departures = []policy.Departure{{Service: www, Endpoint: "endpoint/a/x", Cause: policy.DepartureVerdict, DecidedAt: decided, Secondaries: part(decided)}}
+
+			w.pass(88)
+			w.set(policy.Up, servers...)
+			w.pass(20)
+			v = w.wantReports(1)
+		})
+		return v
+	}
+
+	late := report(func(decided time.Time) policy.SecondaryWindow {
+		return policy.SecondaryWindow{ClosesAt: decided.Add(time.Minute), Static: []string{"example.org"}}
+	})
+	if got := time.Duration(late.At.Closed - late.At.Decided); got != time.Minute || len(late.Missing) > 0 {
+		t.Errorf("with a late secondary, the window lasts %v and lacks %q; want one minute and nothing", got, late.Missing)
+	}
+
+	behind := report(func(time.Time) policy.SecondaryWindow { return policy.SecondaryWindow{Behind: []string{"example.com"}} })
+	if text := drill.Markdown(behind); behind.Reached != 0 || !strings.Contains(text, "the secondaries of example.com") {
+		t.Errorf("with a secondary that is still behind, want no recovery time, and its zone named:\n%s", text)
+	}
 }
 
 func TestFailureWithoutALeader(t *testing.T) {

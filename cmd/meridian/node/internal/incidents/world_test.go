@@ -54,6 +54,7 @@ type world struct {
 	island     map[string]bool // the checks that are down in island mode
 	frozen     map[string]bool
 	clockAhead time.Duration
+	departures []policy.Departure
 }
 
 // stateOf returns the state after applying documents, with all checks up.
@@ -128,7 +129,7 @@ func (w *world) start(node, dir string) *Recorder {
 		Onset: func(_ context.Context, _ string, decided int64) (int64, string) {
 			return decided - detection*second, "status 503"
 		},
-		Departures: func(context.Context) policy.Departures { return policy.Departures{} },
+		Departures: func(context.Context) policy.Departures { return policy.Departures{Items: w.departures} },
 		ClockAhead: func() time.Duration { return w.clockAhead },
 		Current:    func() bool { return !w.cutOff[node] },
 		CutOff:     func() bool { return w.cutOff[node] },
