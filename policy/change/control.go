@@ -339,6 +339,9 @@ func (tx *txn) checkTargetExists(target string) error {
 	case "label":
 		known = tx.labelTargets()
 	case "address":
+		if ids := tx.EndpointsByHost()[t.Name]; len(ids) > 0 && tx.Feature >= feature.FlattenedHints {
+			return apierr.Errorf(apierr.NotFound, "only a flattened hostname has the address %s, and an address does not cover that; name the endpoint instead: %s", t.Name, strings.Join(ids[:min(len(ids), 8)], ", "))
+		}
 		return apierr.Errorf(apierr.NotFound, "no endpoint has the address %s; see meridian get pools", t.Name)
 	}
 

@@ -275,6 +275,11 @@ services:
 
 	s.checkGone(t, "www", "192.0.2.1")
 	s.awaitAnswer(s.resolvers[0], "api", "192.0.2.1")
+
+	s.run("zone", "set", "example.com", "host", "60", "A", "192.0.2.3")
+	if out, err := s.RunCLI(0, "drain", "192.0.2.3", "--reason", "new disk"); err == nil || !strings.Contains(out, "name the endpoint instead: endpoint/api/a") {
+		t.Errorf("the drain of an address that only the hostname has ended with %v, and want it to name the endpoint:\n%s", err, out)
+	}
 }
 
 func TestDrillWaitsForSecondaries(t *testing.T) {
