@@ -294,9 +294,10 @@ func (l *trafficLab) startServer(name, meridian string) (flag string) {
 	program := harness.RequireProgram(l.T, name)
 	config := filepath.Join(l.dir, "server.conf")
 	pid := filepath.Join(l.dir, "pid")
+	host, _, _ := net.SplitHostPort(l.addr)
 	l.manual = strings.NewReplacer(
 		"/etc/"+name, l.dir, "/var/log/nginx", l.dir, "ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name,
-		"\nmeridian ", "\n"+meridian+" ", "watch.sh 192.0.2.10", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" "+l.Regions[0].Host(),
+		"\nmeridian ", "\n"+meridian+" ", "watch.sh 192.0.2.10", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" "+host,
 		"nginx -s reload", program+" -c "+config+" -s reload", "systemctl reload haproxy", "sh -c 'kill -USR2 $(cat "+pid+")'",
 	).Replace(harness.ReadRepoFile(l.T, "docs/drain.md"))
 
