@@ -14,9 +14,10 @@ import (
 )
 
 const (
-	maxWatches  = 64              // the most windows followed at once; further ones get no events
-	watchPoll   = time.Second     // between queries while some node has yet to publish
-	watchGiveUp = 5 * time.Minute // after this, a window is reported as incomplete
+	maxWatches  = 64               // the most windows followed at once; further ones get no events
+	watchPoll   = time.Second      // between queries while some node has yet to publish
+	watchGiveUp = 5 * time.Minute  // after this, a window is reported as incomplete
+	maxLagPoll  = 10 * time.Second // between queries while secondaries lag, which get rarer as that goes on
 )
 
 // Watcher follows the TTL windows of this node's departures. It emits one event when all nodes have published the
@@ -142,6 +143,7 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 		pause := watchPoll
 		switch {
 		case onlySecondariesServe(v):
+			pause = min(watchPoll+time.Since(began), maxLagPoll)
 			if time.Since(began) > watchGiveUp {
 				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more%s, but secondaries still may", g.names(), g.forServices())))
 				return
