@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -34,15 +35,11 @@ func (s *Snapshot) HostsWithdrawnSince(prev *Snapshot) map[EndpointHost]uint32 {
 	return withdrawn
 }
 
-// ServedHosts returns the hosts that some endpoints are answered with, and their largest TTLs. It may include other
-// endpoints of their services.
-func (s *Snapshot) ServedHosts(endpoints map[string]bool) map[EndpointHost]uint32 {
-	served, seen := map[EndpointHost]uint32{}, map[*steer.Tree]bool{}
-	for _, i := range s.usersOf(endpoints) {
-		if svc := s.Services.At(i); !seen[svc.tree] && svc.hasAnyEndpoint(endpoints) {
-			seen[svc.tree] = true
-			svc.addServedHosts(served)
-		}
+// HostsServedWith returns the hosts that the services of a pool answer with, and their largest TTLs. The result is not nil.
+func (s *Snapshot) HostsServedWith(pool string) map[EndpointHost]uint32 {
+	served := map[EndpointHost]uint32{}
+	for _, svc := range s.ServicesOf([]string{policy.EndpointID(pool, "")}) {
+		svc.addServedHosts(served)
 	}
 	return served
 }

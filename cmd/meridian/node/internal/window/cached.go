@@ -30,7 +30,12 @@ func (t *tracker) cachedUntilExcept(seen *snapshot.Snapshot, q policy.WindowQuer
 	}
 
 	hosts := slices.Concat(flatten(snap.State.HostsOf(q.Endpoints)), q.Hosts)
-	logged := windowsByHost(snap, t.entriesWith(hosts, nil))
+
+	t.mu.Lock()
+	entries := t.hosts.ownEntriesWith(hosts, t.now())
+	t.mu.Unlock()
+
+	logged := windowsByHost(snap, entries)
 	h := t.departed(q) // second, so that it covers an entry that is evicted meanwhile
 	h.include(logged.of(hosts...).own)
 

@@ -15,13 +15,13 @@ func (t *tracker) addSecondaries(list []policy.Departure) {
 		return
 	}
 
-	var endpoints []string
+	var endpoints, services []string
 	for i := range list {
-		endpoints = append(endpoints, list[i].Endpoint)
+		endpoints, services = append(endpoints, list[i].Endpoint), append(services, list[i].Service)
 	}
 
 	hosts, now := snap.State.HostsOf(endpoints), t.now()
-	current := t.transferWindows(snap, s, policy.WindowQuery{Endpoints: endpoints})
+	current := t.transferWindows(snap, s, policy.WindowQuery{Endpoints: endpoints, Services: slices.Compact(slices.Sorted(slices.Values(services)))})
 	entries := t.entriesWith(flatten(hosts), endpoints)
 	byHost, withdrawals := windowsByHost(snap, entries), map[string][]logEntry{}
 	for _, e := range entries {

@@ -75,6 +75,19 @@ func (l *hostLog) entriesWith(hosts, endpoints []string, now time.Time) []logEnt
 	return list
 }
 
+// ownEntriesWith is like entriesWith for the answers that this node gave.
+func (l *hostLog) ownEntriesWith(hosts []string, now time.Time) []logEntry {
+	list := l.appendLive(nil, l.index.byHost[anyHost], now)
+	for host := range setOf(hosts) {
+		for i, k := range l.index.byHost[host] {
+			if !k.secondary {
+				list = l.appendLive(list, l.index.byHost[host][i:i+1], now)
+			}
+		}
+	}
+	return list
+}
+
 // allEntries is like entriesWith for all hosts.
 func (l *hostLog) allEntries(now time.Time) (list []logEntry) {
 	for _, keys := range l.index.byHost {

@@ -1,6 +1,9 @@
 package window
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -8,7 +11,7 @@ import (
 // A hostWindow is what a hostLog holds about a host or an endpoint.
 type hostWindow struct {
 	own, secondaries expiry
-	behind           []dnszone.Name // the zones whose secondaries may still give the answers
+	behind           []dnszone.Name // the zones whose secondaries may still give the answers, sorted; shared
 	awaitedTTL       uint32         // the largest TTL of those answers
 }
 
@@ -16,8 +19,31 @@ type hostWindow struct {
 func (w *hostWindow) include(other hostWindow) {
 	w.own.include(other.own)
 	w.secondaries.include(other.secondaries)
-	w.behind = append(w.behind, other.behind...)
+	w.behind = union(w.behind, other.behind)
 	w.awaitedTTL = max(w.awaitedTTL, other.awaitedTTL)
+}
+
+// covers reports whether including other would leave w as it is.
+func (w hostWindow) covers(other hostWindow) bool {
+	both := w
+	both.include(other)
+	return both.own == w.own && both.secondaries == w.secondaries && both.awaitedTTL == w.awaitedTTL && len(both.behind) == len(w.behind)
+}
+
+// union returns the zones in either of two sorted lists, sorted. It may return one of the lists, and modifies neither.
+func union(a, b []dnszone.Name) []dnszone.Name {
+	isNew := func(zone dnszone.Name) bool {
+		_, found := slices.BinarySearch(a, zone)
+		return !found
+	}
+
+	switch {
+	case len(a) == 0:
+		return b
+	case !slices.ContainsFunc(b, isNew):
+		return a
+	}
+	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
 // hostWindows holds windows by name.
@@ -43,15 +69,22 @@ func (all hostWindows) of(hosts ...string) hostWindow {
 // windowsByHost returns the windows of the hosts in some entries, while the node serves snap. Answers hold the window of
 // a host open unless their endpoint still gives them, or they were records at a name that no service answers.
 func windowsByHost(snap *snapshot.Snapshot, entries []logEntry) hostWindows {
-	sources := map[string]bool{}
-	for _, e := range entries {
-		sources[e.endpoint] = true
+	served := map[string]map[snapshot.EndpointHost]uint32{} // by pool
+	goesOn := func(e *logEntry) bool {
+		pool, _, _ := strings.Cut(strings.TrimPrefix(e.endpoint, "endpoint/"), "/")
+		if served[pool] == nil {
+			served[pool] = snap.HostsServedWith(pool)
+		}
+
+		_, ok := served[pool][snapshot.EndpointHost{Endpoint: e.endpoint, Host: e.host}]
+		return ok
 	}
 
-	all, served := hostWindows{}, snap.ServedHosts(sources)
-	for _, e := range entries {
-		_, goesOn := served[snapshot.EndpointHost{Endpoint: e.endpoint, Host: e.host}]
-		if e.host != "" && !goesOn && (e.record == "" || serviceAt(snap, e.record) != nil) {
+	// Thousands of endpoints may share a host. Its newest entries usually cover the rest, which then need no lookup.
+	all := hostWindows{}
+	for i := range slices.Backward(entries) {
+		e := &entries[i]
+		if e.host != "" && !all[e.host].covers(e.hostWindow) && !goesOn(e) && (e.record == "" || serviceAt(snap, e.record) != nil) {
 			all.include(e.host, e.hostWindow)
 		}
 	}

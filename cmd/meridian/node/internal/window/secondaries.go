@@ -44,9 +44,9 @@ func (t *tracker) transferWindows(snap *snapshot.Snapshot, s *policy.State, q po
 
 			switch kept := slices.ContainsFunc(c.RecordsOf(s, e), withdrawn); {
 			case kept && !c.Edition.Follows:
-				w.static = append(w.static, zone)
+				w.static = union(w.static, []dnszone.Name{zone})
 			case kept || len(unseen.behind) > 0:
-				w.behind = append(w.behind, zone)
+				w.behind = union(w.behind, []dnszone.Name{zone})
 			}
 			found[id] = w
 		}
@@ -104,7 +104,7 @@ func (t *tracker) withSecondaries(q policy.WindowQuery, w policy.Window) policy.
 	serving := map[string]bool{}
 	add := func(name string, one transferWindow) {
 		total.include(one.hostWindow)
-		total.static = append(total.static, one.static...)
+		total.static = union(total.static, one.static)
 		if len(one.behind)+len(one.static) > 0 {
 			serving[name] = true
 		}
