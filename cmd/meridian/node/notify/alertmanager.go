@@ -133,11 +133,13 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) 
 				first.Cause = v.Cause
 			}
 			n.opened[v.Key] = first
+			n.labelEdits++
 		case v.Resolves && first.Firing:
 			v.Regions, v.Services = merge(v.Regions, first.Regions), merge(v.Services, first.Services)
 			v.Cause = cmp.Or(first.Cause, v.Cause)
 			first.Firing, first.At = false, v.At
 			n.opened[v.Key] = first
+			n.labelEdits++
 		}
 	}
 

@@ -39,6 +39,7 @@ func (n *Notifier) adoptCauses(ctx context.Context, r *notification.Receiver) {
 		if first, ok := n.opened[key]; ok {
 			first.Cause = labels.Cause
 			n.opened[key] = first
+			n.labelEdits++
 		}
 	}
 }

@@ -45,6 +45,7 @@ type Config struct {
 type Notifier struct {
 	cfg           Config
 	deferredMails atomic.Int32 // running calls of retryDeferred
+	lastSave      atomic.Pointer[save]
 
 	mu         sync.Mutex
 	notices    []notification.Notice // oldest first
@@ -58,6 +59,7 @@ type Notifier struct {
 	due        int64                          // conds.nextDue
 	watched    map[string]*watched            // problems that must last to fire or resolve, by key
 	opened     map[string]notification.Notice // by key: the labels of each open or recently resolved alert
+	labelEdits int                            // counts the changes of the open ones
 	deliveries []notification.Delivery        // newest last
 	delivered  map[string]uint64              // by receiver: the last index delivered, to be replicated
 	receivers  map[string]notification.ReceiverStatus

@@ -3,6 +3,7 @@ package notify
 import (
 	"encoding/json"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -15,11 +16,25 @@ type savedAlerts struct {
 	Labels   map[string]notification.Notice `json:"labels,omitempty"` // with which the alerts opened
 }
 
-// Save returns the data for [Notifier.Restore]. It is the same for as long as the open alerts are.
+// A save is a result of Save, with what it was made from.
+type save struct {
+	problems []OpenProblem
+	edits    int
+	data     []byte
+}
+
+// Save returns the data for [Notifier.Restore]. It is the same for as long as the open alerts are. The caller must not
+// modify it.
 func (n *Notifier) Save() []byte {
 	saved := savedAlerts{Problems: n.OpenProblems(), Labels: map[string]notification.Notice{}}
 
 	n.mu.Lock()
+	edits := n.labelEdits
+	if last := n.lastSave.Load(); last != nil && last.edits == edits && reflect.DeepEqual(last.problems, saved.Problems) {
+		n.mu.Unlock()
+		return last.data // a lost region has thousands of labels
+	}
+
 	for key, first := range n.opened {
 		if first.Firing {
 			saved.Labels[key] = first
@@ -28,6 +43,7 @@ func (n *Notifier) Save() []byte {
 	n.mu.Unlock()
 
 	data, _ := json.Marshal(saved) // notices always encode
+	n.lastSave.Store(&save{saved.Problems, edits, data})
 	return data
 }
 
@@ -43,10 +59,12 @@ func (n *Notifier) Restore(data []byte, now time.Time) error {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	maps.Copy(n.opened, saved.Labels)
+	n.labelEdits++
 	return nil
 }
 
 // dropEndedLabelsLocked forgets the labels of the alerts that ended before this node's first state. The lock must be held.
 func (n *Notifier) dropEndedLabelsLocked() {
 	maps.DeleteFunc(n.opened, func(key string, _ notification.Notice) bool { return !n.conds[key].down && n.watched[key] == nil })
+	n.labelEdits++
 }
