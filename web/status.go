@@ -50,6 +50,9 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	if snap, err := node.Snapshot(); err == nil { // otherwise the report says that the node serves nothing
 		from.Snapshot = snap
 	}
+	if index, ok := node.(healthIndex); ok {
+		from.Health = index.HealthOf
+	}
 	if tracker, ok := node.(windowTracker); ok {
 		from.WindowClosed = tracker.WindowClosed
 	}
@@ -58,4 +61,9 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	s.offerSuspensions(&report)
 	c.Header("X-Index", strconv.FormatUint(report.Index, 10))
 	s.writeJSON(c, http.StatusOK, report)
+}
+
+// healthIndex is implemented by a [Node] that can find the health of some endpoints without visiting the others.
+type healthIndex interface {
+	HealthOf(ids []string) []policy.EndpointHealth
 }

@@ -221,6 +221,15 @@ func (n *Node) Health(match func(*policy.EndpointHealth) bool) []policy.Endpoint
 	})
 }
 
+// HealthOf is like Health for the endpoints with some IDs, and is much quicker in a large installation.
+func (n *Node) HealthOf(ids []string) []policy.EndpointHealth {
+	list, logs := n.evidence.HealthOf(ids), n.requests.Logs()
+	for i := range list {
+		logs.MarkFailing(&list[i])
+	}
+	return list
+}
+
 // Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
 // a second, and the recent verdict changes that this node has seen.
 func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {

@@ -54,6 +54,19 @@ func (svc *Inspector) Health(match func(*policy.EndpointHealth) bool) []policy.E
 	return list
 }
 
+// HealthOf is like Health for the endpoints with some IDs, and visits no others.
+func (svc *Inspector) HealthOf(ids []string) (list []policy.EndpointHealth) {
+	v := svc.view()
+	for _, id := range ids {
+		for pool, e := range v.state.EndpointsNamed(id) {
+			h := v.endpointHealth(pool, e)
+			v.addReports(&h)
+			list = append(list, h)
+		}
+	}
+	return list
+}
+
 // healthView holds the inputs for reading endpoints' health at one moment.
 type healthView struct {
 	state    *policy.State
