@@ -164,6 +164,8 @@ func (m *meter) measureFailovers() {
 		m.backends.fail(regionPrefix(home))
 		m.awaitAnswers(m.sample(), away)
 	}))
+	m.T.Logf("| memory after that | %d MiB | %d MiB at the peak |", residentBytes(m.pid())>>20, procStatusBytes(m.pid(), "VmHWM")>>20)
+
 	harness.Eventually(m.T, 2*time.Minute, "the secondary follows", func() error {
 		got, err := query(m.secondary.Addr, m.services-1, home)
 		if err == nil && strings.HasPrefix(got, regionPrefix(home)) {
