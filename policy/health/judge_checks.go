@@ -25,8 +25,8 @@ type VantageReport struct {
 // the state alone. They are skipped in island mode, where signals cannot be renewed and their age means nothing.
 //
 // checks must be sorted by ID, as State.AllChecks returns them, and the opinions in reports must be in the same order. now
-// is the state clock in nanoseconds. Step does not modify s. It always scans the whole table, so its cost does not
-// depend on the outcome.
+// is the state clock in nanoseconds. Step does not modify s. It always scans the whole table, so a mass failure costs
+// little more than a calm moment.
 //
 // In island mode edges are not committed. A caller that wants them to persist stores them in a Clone of the state and
 // passes that to the next Step.
@@ -42,7 +42,16 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	judgesRates := s.Feature >= feature.FailureRates && rule.Reachable && !island
 	judgesReach := s.Feature >= feature.Responsive && rule.Reachable && !island
 	inNeed := neighbourhoodsInNeed(s, checks)
+
+	var found [policy.Down + 1]int // the edges, by status
+	hasRoom := func(status policy.Status) bool { return rule.MaxEdges <= 0 || found[status] < rule.MaxEdges }
+
 	judge := func(prev policy.Verdict) {
+		if !hasRoom(policy.Down) && !checks[at].Monitor.Exclusive {
+			at++
+			return
+		}
+
 		if checks[at].Monitor.Signal != nil {
 			if v, changed := judgeSignal(s, prev, &checks[at], rule, now); changed && !island {
 				edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
@@ -67,12 +76,16 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 			JudgeReach(&v, checks, at, reports, now)
 		}
 
-		if checks[at].Monitor.Exclusive && rule.Reachable {
+		switch {
+		case checks[at].Monitor.Exclusive && rule.Reachable:
 			claims = append(claims, claim{at, prev, v, countVotes(box.ballotsFor(at), checks[at].Monitor.Quorum) == policy.Up})
-		} else if changed {
+		case !hasRoom(v.Status):
+		case changed:
 			edges = append(edges, box.edge(at, prev, v))
-		} else if v.Failures != prev.Failures || v.Reach != prev.Reach {
+			found[v.Status]++
+		case v.Failures != prev.Failures || v.Reach != prev.Reach:
 			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
+			found[v.Status]++
 		}
 		at++
 	}

@@ -157,6 +157,29 @@ func TestMassFailure(t *testing.T) {
 	}
 }
 
+// With MaxEdges, a step has the first edges of a full one, and recoveries do not crowd out failures.
+func TestMaxEdges(t *testing.T) {
+	const checks, recovering, limit = 100, 40, 10
+	s, list, reports, rule := uniformCluster(checks, policy.Down)
+	for i, c := range list[:recovering] {
+		s.Verdicts.Set(c.ID, policy.Verdict{Check: c.ID, Status: policy.Unknown, Revision: 1, Ramp: 100})
+		for v := range reports {
+			reports[v].Opinions[i].Status = policy.Up
+		}
+	}
+
+	all := Step(s, list, reports, rule, int64(time.Hour))
+	if len(all) != checks {
+		t.Fatalf("without a limit, got %d edges, want %d", len(all), checks)
+	}
+
+	rule.MaxEdges = limit
+	want := slices.Concat(all[:limit], all[recovering:recovering+limit])
+	if got := Step(s, list, reports, rule, int64(time.Hour)); !reflect.DeepEqual(got, want) {
+		t.Errorf("got %d edges, want the first %d recoveries and the first %d failures", len(got), limit, limit)
+	}
+}
+
 // uniformCluster returns a state in which n checks are up, and three vantages that report the given status for all of
 // them.
 func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check, []VantageReport, Rule) {

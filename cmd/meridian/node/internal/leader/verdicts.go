@@ -25,6 +25,7 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 
 	rule := list.Rule(true)
 	rule.Began = d.startClock
+	rule.MaxEdges = health.MaxEntryVerdicts
 	if found := d.recovered.Load(); found != nil {
 		rule.RecoveredUnderLoad = *found
 	}
