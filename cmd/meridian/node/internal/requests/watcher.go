@@ -32,9 +32,11 @@ const (
 	callTimeout = 2 * time.Second
 	keepReplies = 15 * time.Second // so that a lost call changes nothing
 
-	// After a poll the watcher rests for restPerLog for each log, up to maxRest. That bounds the traffic between nodes.
-	restPerLog = 2 * time.Millisecond
-	maxRest    = 10 * time.Second
+	// After a poll the watcher rests for each log and each endpoint, up to maxRest. That bounds the traffic between
+	// nodes, and the work for addresses that thousands of endpoints share.
+	restPerLog      = 2 * time.Millisecond
+	restPerEndpoint = 100 * time.Microsecond
+	maxRest         = 10 * time.Second
 )
 
 // A reply is what one node tells the others.
@@ -144,7 +146,9 @@ func (w *Watcher) Poll(ctx context.Context) {
 	logs := w.merge(snap.State, all, known)
 	w.judge(snap, logs)
 	w.publish(logs, snap.State.Index)
-	w.restUntil = time.Now().Add(min(time.Duration(len(all))*restPerLog, maxRest))
+
+	rest := time.Duration(len(all))*restPerLog + time.Duration(len(logs.Endpoints))*restPerEndpoint
+	w.restUntil = time.Now().Add(min(rest, maxRest))
 }
 
 // publish stores the result of a poll, and emits an event if other endpoints fail than before.
@@ -167,7 +171,7 @@ func knownLogs(s *policy.State) (list []feed.Source) {
 
 // merge adds up summaries by source and by endpoint, and marks the endpoints of the known logs that have none.
 func (w *Watcher) merge(s *policy.State, all []summary, known []feed.Source) *assess.Logs {
-	logs := &assess.Logs{Sources: map[string]assess.Requests{}, Endpoints: map[string]assess.Logged{}}
+	logs := &assess.Logs{Sources: map[string]assess.Requests{}, Endpoints: make(map[string]assess.Logged, len(w.Logs().Endpoints))}
 	byName := w.endpointsByName(s)
 	for _, one := range all {
 		source := feed.Source{Target: one.Endpoint, Log: one.Source}.ID()
