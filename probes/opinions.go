@@ -91,6 +91,10 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 		j.lastPassed = time.Duration(d.at)
 	}
 
+	if p.cfg.OnSample != nil {
+		updates = make([]opinionUpdate, 0, len(j.tasks))
+	}
+
 	suspected := map[string]bool{} // regions
 	for _, t := range j.tasks {
 		before := t.track.Opinion(t.check)

@@ -28,10 +28,10 @@ func (t tallies) add(name string, h *policy.EndpointHealth) {
 // ListPoolHealth responds with the states of pools and regions, and the number of their endpoints in each state.
 func (s *server) ListPoolHealth(c *gin.Context) {
 	state := s.cfg.Node.State()
-	list := []api.PoolHealth{}
+	list := make([]api.PoolHealth, 0, state.Pools.Len())
 	pools, regions := tallies{}, tallies{}
-	var sites []assess.Tally // in the order of list
-	first := 0               // index in list of the current pool's first item
+	sites := make([]assess.Tally, 0, cap(list)) // in the order of list
+	first := 0                                  // index in list of the current pool's first item
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
 		if len(list) > 0 && list[first].Pool != h.Pool {
 			first = len(list)

@@ -1,6 +1,8 @@
 package window
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -43,6 +45,15 @@ func (x *hostIndex) add(k logKey) {
 	}
 }
 
+// keysWith returns the lists of the keys with some hosts, or with any host.
+func (x *hostIndex) keysWith(hosts []string) [][]logKey {
+	lists := [][]logKey{x.byHost[anyHost]}
+	for host := range setOf(hosts) {
+		lists = append(lists, x.byHost[host])
+	}
+	return lists
+}
+
 // compactIndex rebuilds the index if most of its keys are those of deleted entries.
 func (l *hostLog) compactIndex() {
 	if l.index.added <= 2*(len(l.stopped)+l.waits) {
@@ -64,55 +75,60 @@ func (l *hostLog) compactIndex() {
 // entriesWith returns the entries with some hosts or with any host, and the secondaries' entries of some endpoints. It
 // may return one twice.
 func (l *hostLog) entriesWith(hosts, endpoints []string, now time.Time) []logEntry {
-	list := l.appendLive(nil, l.index.byHost[anyHost], now)
-	for host := range setOf(hosts) {
-		list = l.appendLive(list, l.index.byHost[host], now)
-	}
-
+	keys := l.index.keysWith(hosts)
 	for id := range setOf(endpoints) {
-		list = l.appendLive(list, l.index.byEndpoint[id], now)
+		keys = append(keys, l.index.byEndpoint[id])
 	}
-	return list
+	return l.entries(keys, now, func(*logKey) bool { return true })
 }
 
 // ownEntriesWith is like entriesWith for the answers that this node gave.
 func (l *hostLog) ownEntriesWith(hosts []string, now time.Time) []logEntry {
-	list := l.appendLive(nil, l.index.byHost[anyHost], now)
-	for host := range setOf(hosts) {
-		for i, k := range l.index.byHost[host] {
-			if !k.secondary {
-				list = l.appendLive(list, l.index.byHost[host][i:i+1], now)
-			}
-		}
-	}
-	return list
+	return l.entries(l.index.keysWith(hosts), now, func(k *logKey) bool { return !k.secondary })
 }
 
 // allEntries is like entriesWith for all hosts.
-func (l *hostLog) allEntries(now time.Time) (list []logEntry) {
-	for _, keys := range l.index.byHost {
-		list = l.appendLive(list, keys, now)
-	}
-	return list
+func (l *hostLog) allEntries(now time.Time) []logEntry {
+	return l.entries(slices.Collect(maps.Values(l.index.byHost)), now, func(*logKey) bool { return true })
 }
 
-// appendLive appends the entries with some keys, except for those of this node's own answers that have expired.
-func (l *hostLog) appendLive(list []logEntry, keys []logKey, now time.Time) []logEntry {
-	for _, k := range keys {
-		if k.awaits != "" {
-			if w, ok := l.waiting[k.awaits][k.origin]; ok {
-				k.index = w.index
-				list = append(list, logEntry{k.origin, hostWindow{behind: []dnszone.Name{k.awaits}, awaitedTTL: w.ttl}})
+// entries returns the live entries of the wanted keys in some lists. There may be tens of thousands, so it counts first.
+func (l *hostLog) entries(lists [][]logKey, now time.Time, wanted func(*logKey) bool) []logEntry {
+	count := 0
+	for _, keys := range lists {
+		for i := range keys {
+			if wanted(&keys[i]) {
+				count++
 			}
-			continue
 		}
+	}
 
-		switch e, ok := l.stopped[k.origin]; {
-		case ok && k.secondary:
-			list = append(list, logEntry{k.origin, hostWindow{secondaries: e}})
-		case e.isOpen(now):
-			list = append(list, logEntry{k.origin, hostWindow{own: e}})
+	found := make([]logEntry, 0, count)
+	for _, keys := range lists {
+		for i := range keys {
+			if wanted(&keys[i]) {
+				found = l.appendLive(found, keys[i], now)
+			}
 		}
+	}
+	return found
+}
+
+// appendLive appends the entry with a key, unless it is gone, or is of this node's own answers and has expired.
+func (l *hostLog) appendLive(list []logEntry, k logKey, now time.Time) []logEntry {
+	if k.awaits != "" {
+		if w, ok := l.waiting[k.awaits][k.origin]; ok {
+			k.index = w.index
+			list = append(list, logEntry{k.origin, hostWindow{behind: []dnszone.Name{k.awaits}, awaitedTTL: w.ttl}})
+		}
+		return list
+	}
+
+	switch e, ok := l.stopped[k.origin]; {
+	case ok && k.secondary:
+		return append(list, logEntry{k.origin, hostWindow{secondaries: e}})
+	case e.isOpen(now):
+		return append(list, logEntry{k.origin, hostWindow{own: e}})
 	}
 	return list
 }
