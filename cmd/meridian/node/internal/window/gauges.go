@@ -38,7 +38,7 @@ func (t *tracker) OpenWindows() metrics.Windows {
 			continue
 		}
 
-		if svc := serviceAt(snap, e.record); svc != nil && !svc.AnswersWith(e.host) {
+		if svc := serviceBehind(snap, e.record); svc != nil && !svc.AnswersWith(e.host) {
 			extend(w.Services, svc.ID, e.own)
 			extend(w.Services, svc.ID, e.secondaries)
 		}

@@ -67,7 +67,7 @@ func (all hostWindows) of(hosts ...string) hostWindow {
 }
 
 // windowsByHost returns the windows of the hosts in some entries, while the node serves snap. Answers hold the window of
-// a host open unless their endpoint still gives them, or they were records at a name that no service answers.
+// a host open unless their endpoint still gives them, or they were records at a name that leads to no service.
 func windowsByHost(snap *snapshot.Snapshot, entries []logEntry) hostWindows {
 	served := map[string]map[snapshot.EndpointHost]uint32{} // by pool
 	goesOn := func(e *logEntry) bool {
@@ -84,7 +84,7 @@ func windowsByHost(snap *snapshot.Snapshot, entries []logEntry) hostWindows {
 	all := hostWindows{}
 	for i := range slices.Backward(entries) {
 		e := &entries[i]
-		if e.host != "" && !all[e.host].covers(e.hostWindow) && !goesOn(e) && (e.record == "" || serviceAt(snap, e.record) != nil) {
+		if e.host != "" && !all[e.host].covers(e.hostWindow) && !goesOn(e) && (e.record == "" || serviceBehind(snap, e.record) != nil) {
 			all.include(e.host, e.hostWindow)
 		}
 	}

@@ -135,6 +135,8 @@ var waysOfServing = map[string]struct {
 	"an expired record":             {[]string{"zone www 600 A 192.0.2.1", "zone", "wait 700s"}, 5},
 	"a record with a lowered TTL":   {[]string{"zone www 600 A 192.0.2.1", "zone www 1 A 192.0.2.1", "wait 100s"}, 490},
 	"a record at another name":      {[]string{"zone ftp 600 A 192.0.2.1", "zone"}, 5},
+	"a record that became an alias": {[]string{"zone ftp 600 A 192.0.2.1", "zone ftp 600 CNAME www"}, 590},
+	"an alias of the service":       {[]string{webPool, wwwService, "zone ftp 600 CNAME www", "zone ftp 60 CNAME www"}, 5},
 	"a CNAME":                       {[]string{"zone www 600 CNAME host\nhost 60 A 192.0.2.1"}, 590},
 	"a wildcard":                    {[]string{"zone * 600 A 192.0.2.1"}, 590},
 	"a deleted wildcard":            {[]string{"zone * 600 A 192.0.2.1", "zone", "wait 100s"}, 490},

@@ -66,7 +66,7 @@ func compareRecords(old, next *snapshot.Snapshot, room int) (c recordChanges) {
 }
 
 // compareZone adds the records of z, a zone of old, that next does not have. Once there are room in all, it lists only
-// those at the names that services answer.
+// those at the names that lead to services.
 func (c *recordChanges) compareZone(old, next *snapshot.Snapshot, z *snapshot.Zone, room int) {
 	owners := dnszone.New(z.Name).Owners
 	if now := next.Zones()[z.Name.Key()]; now != nil {
@@ -83,7 +83,7 @@ func (c *recordChanges) compareZone(old, next *snapshot.Snapshot, z *snapshot.Zo
 		is, _ := owners.Get(key)
 		name := dnszone.NameOfKey(key)
 		for _, set := range setsGone(was, is) {
-			if len(c.gone) < room || serviceAt(next, name) != nil {
+			if len(c.gone) < room || serviceBehind(next, name) != nil {
 				c.add(old.State, z.Name, name, set)
 			} else {
 				lost = lostRecords(z.Name, max(lost.ttl, set.TTL))
@@ -170,6 +170,23 @@ func serviceAt(snap *snapshot.Snapshot, name dnszone.Name) *snapshot.Service {
 	return nil
 }
 
+// serviceBehind is like serviceAt, but follows CNAME records within the hosted zones.
+func serviceBehind(snap *snapshot.Snapshot, name dnszone.Name) *snapshot.Service {
+	for range maxAliases {
+		_, owner := answering(snap, name)
+		if owner == nil || owner.Service > 0 {
+			break
+		}
+
+		alias := owner.Find(dnszone.TypeCNAME)
+		if alias == nil {
+			break
+		}
+		name = dnszone.NameFromRData(alias.Data[0])
+	}
+	return serviceAt(snap, name)
+}
+
 // roomForRecords returns how many more former records the log can take.
 func (l *hostLog) roomForRecords(now time.Time) int {
 	room := maxRecords
@@ -208,7 +225,7 @@ func (t *tracker) awaitRecords(c recordChanges, next *policy.State) {
 	}
 
 	for _, r := range c.gone {
-		if t.hosts.records >= maxRecords && serviceAt(t.settled, r.name) == nil {
+		if t.hosts.records >= maxRecords && serviceBehind(t.settled, r.name) == nil {
 			r = lostRecords(r.zone, r.ttl)
 		}
 		t.awaitSecondaries(r.zone, origin{host: r.host, record: r.name}, withdrawal{ttl: r.ttl})
