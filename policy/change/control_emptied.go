@@ -59,6 +59,10 @@ func (tx *txn) followServerControls(before *policy.State) {
 			continue
 		}
 
+		if tx.Feature >= feature.RenamedDrains {
+			tx.warnOfRenamed(before, c, was, is)
+		}
+
 		moved := slices.ContainsFunc(had, func(endpoint string) bool { return is[endpoint] != nil })
 		if !moved && c.Action == policy.Drain && c.Source == policy.ByOperator && (tx.automatic || c.Actor == tx.change.Actor) {
 			tx.EmptiedDrains.Set(id, policy.EmptiedDrain{Target: c.Target, Index: tx.Index, Endpoints: had})
@@ -102,6 +106,27 @@ func (tx *txn) warnOfDrain(endpoint string, c *policy.Control) {
 	if c.Active() && c.Removes() && c.TargetsServer() {
 		tx.warnCoded(message.EndpointDrained, "%s gets no clients, because of the %s of %s by %s (%q); if that is over, run meridian lift %s",
 			endpoint, c.Action, c.Target, wording.Actor(tx.State, c.Actor), c.Reason, c.ID)
+	}
+}
+
+// warnOfRenamed warns if a new endpoint has an address of the deleted one that a drain covered, and is not drained itself.
+// was and is are results of serverTargets.
+func (tx *txn) warnOfRenamed(before *policy.State, c *policy.Control, was, is map[string][]string) {
+	if !c.Active() || !c.Removes() {
+		return
+	}
+
+	effects := tx.ActiveControls("")
+	for _, address := range before.HostsOf([]string{c.Target})[c.Target] {
+		for _, id := range is["address/"+address] {
+			for pool, e := range tx.EndpointsNamed(id) {
+				if was[id] == nil && effects.EffectOn(pool, e).Drained == "" {
+					tx.warnf("%s has the address of %s, but its %s does not cover the new name; to keep clients away, run meridian drain %s",
+						id, c.Target, c.Action, address)
+					return
+				}
+			}
+		}
 	}
 }
 

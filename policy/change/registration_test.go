@@ -1,6 +1,8 @@
 package change
 
 import (
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -123,6 +125,26 @@ func TestRepeatedRegistration(t *testing.T) {
 
 	cl.accept(expiry)
 	mustEqual(t, "after its removal", repeats(byScaler(expiring())), false)
+}
+
+func TestRenamingADrainedEndpointWarns(t *testing.T) {
+	for _, byAddress := range []bool{false, true} {
+		cl := startCluster(t).withLevel(feature.RenamedDrains)
+		pool := cl.usPool()
+		pool.Endpoints = slices.Clone(pool.Endpoints)
+		e := findEndpoint(&pool, "a")
+
+		target := "endpoint/us/a"
+		if byAddress {
+			target = "address/" + e.Addrs()[0].String()
+		}
+		cl.accept(PutControl{Target: target, Action: policy.Drain})
+
+		e.Name = "renamed"
+		out := cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+		warned := strings.Contains(strings.Join(out.Warnings, "\n"), "endpoint/us/renamed has the address of endpoint/us/a, but its drain does not cover")
+		mustEqual(t, "a warning after a drain of "+target, warned, !byAddress)
+	}
 }
 
 func TestDrainEndsWithItsLastEndpoint(t *testing.T) {

@@ -72,6 +72,7 @@ const (
 	// Level 16 has a name for each of its subjects.
 	WindowTimeouts  = 16 // the timeout of a drill's window step fails it, instead of standing for the end of the window
 	FlattenedHints  = 16 // the refusal of a control on an address names the flattened endpoints that have it
+	RenamedDrains   = 16 // a change warns if the address of a drained endpoint returns under another name
 	SteeredRules    = 16 // the never-empty and healthy rules judge the answers
 	IdleFailures    = 16 // downWhen ignores the failures of endpoints that are drained, unused or standbys
 	RefusedControls = 16 // a control replaces a scheduled one like it that was refused
