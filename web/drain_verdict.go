@@ -255,7 +255,7 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 	case strings.HasPrefix(v.Target, "address/"):
 		return []string{t.String() + "; a drain of an address does not cover a flattened hostname, so drain that endpoint too"}
 	default:
-		return []string{t.String() + "; to take a server out of every pool, drain its address"}
+		return []string{t.String() + "; to take a server out of every pool, drain its address, and any flattened hostname that has it"}
 	}
 }
 

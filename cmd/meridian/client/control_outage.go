@@ -27,7 +27,7 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 // checkSafeToPowerOff returns an error if services still need the servers that a control covers, which no waiting changes.
 // That another service has their address is an error only if the user asked about their traffic.
 func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
-	advice := "to take a server out of every pool, drain its address"
+	advice := "to take a server out of every pool, drain its address, and any flattened hostname that has it"
 	if strings.HasPrefix(v.Target, "address/") {
 		advice = "a drain of an address does not cover a flattened hostname, so drain that endpoint too"
 	}
