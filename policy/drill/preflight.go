@@ -28,6 +28,7 @@ const (
 	CheckLast     = "last-available"
 	CheckPrimary  = "primary"
 	CheckTTL      = "ttl"
+	CheckShared   = "shared-address"
 	CheckRTO      = "rto"
 	CheckAbort    = CodeCondition
 	CheckCapacity = "capacity"

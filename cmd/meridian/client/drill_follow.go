@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -79,6 +80,12 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *apiClient, 
 
 	if !r.Practice && !report.At.Decided.IsZero() {
 		fmt.Fprintln(out, openConnectionsText(report.Residual))
+	}
+
+	for _, c := range report.Checks {
+		if c.Name == drill.CheckShared {
+			fmt.Fprintf(out, "The recovery time does not cover everybody, because %s.\n", c.Text)
+		}
 	}
 
 	outage := !report.At.First.IsZero()

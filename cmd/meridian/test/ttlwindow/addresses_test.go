@@ -348,6 +348,27 @@ drillPlans:
 	s.run("drill", "show", id, "--fail-on-missed-target")
 }
 
+func TestDrillNamesASharedAddress(t *testing.T) {
+	t.Parallel()
+
+	s := newSite(t, "cdn 1 A 192.0.2.1\n")
+	s.run("zone", "transfer", "enable", "example.com", "--follow-health")
+	s.apply(`
+pools:
+  - {name: us, endpoints: [{name: a, address: 192.0.2.1}]}
+  - {name: cdn, endpoints: [{name: a, hostname: cdn.example.com, resolve: flatten}]}
+services: [{name: www.example.com, ttl: 1, steer: {failover: [{pool: us}, {pool: cdn}]}}]
+drillPlans: [{name: us, evacuate: [pool/us], hold: 1s, rto: 5m}]`)
+
+	const warning = "clients can still reach the targets: the same address is served through endpoint/cdn/a"
+	if out := s.run("drill", "preflight", "us"); !strings.Contains(out, warning) {
+		t.Errorf("want the preflight to say %q:\n%s", warning, out)
+	}
+	if out := s.run("drill", "start", "us", "--wait"); !strings.Contains(out, "does not cover everybody, because "+warning) {
+		t.Errorf("want the result to say %q:\n%s", warning, out)
+	}
+}
+
 func (s *site) awaitDrill(id, what string, done func(api.Drill) bool) {
 	s.T.Helper()
 	harness.Eventually(s.T, 90*time.Second, what, func() error {

@@ -27,6 +27,10 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan
 	}
 
 	list = append(list, checkSecondaries(s, out)...)
+	if twins := assumed.TwinsOf(out, assumed.EndpointsByHost()); len(twins.InUse) > 0 {
+		text := "clients can still reach the targets: the same address is served through " + drill.Abridge(twins.InUse)
+		list = append(list, policy.DrillCheck{Name: drill.CheckShared, Result: policy.CheckWarn, Text: text})
+	}
 
 	// add adds a check whose text lists names. Without any, it passes with the text fine, or is left out.
 	add := func(name, result, format string, names []string, fine string) {
