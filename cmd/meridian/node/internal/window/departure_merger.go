@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -79,6 +80,11 @@ func (dep *Departure) predatesProcess(started time.Time, ahead time.Duration) bo
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
 // decision.
 func (svc *Service) Departures(ctx context.Context) policy.Departures {
+	return svc.departures(ctx, math.MaxInt)
+}
+
+// departures is like Departures, but returns no more than the newest limit.
+func (svc *Service) departures(ctx context.Context, limit int) policy.Departures {
 	members := find.Nodes(svc.State(), "")
 	var outside []rpc.Reply[[]observedReply] // earlier releases do not answer this call
 	var both sync.WaitGroup
@@ -110,15 +116,14 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 	}
 
 	out.Items = j.list()
+	out.Items = out.Items[:min(len(out.Items), limit)]
 	svc.Recorder.Tracker.addSecondaries(out.Items)
 	return out
 }
 
 // LatestDepartures is like Departures, but leaves out the older ones that only reports need.
 func (svc *Service) LatestDepartures(ctx context.Context) policy.Departures {
-	d := svc.Departures(ctx)
-	d.Items = d.Items[:min(len(d.Items), keepDepartures)]
-	return d
+	return svc.departures(ctx, keepDepartures)
 }
 
 // departureMerger merges the departures that several nodes report for the same decision.
