@@ -42,7 +42,7 @@ resource "meridian_service" "s" {
 	s.must("state", "rm", "meridian_provider.aws")
 	s.write(place)
 	out := s.applyFails()
-	contains(t, out, "!matches no client", "both.example.com A: 100% of clients", "both.example.com A (inside):", "A meridian_provider needs a region")
+	contains(t, out, "!matches no client", "both.example.com A: 100% of its clients", "both.example.com A (inside):", "A meridian_provider needs a region")
 	if n := strings.Count(strings.Join(strings.Fields(out), " "), "is in use by provider/aws"); n != 1 {
 		t.Errorf("the cause appears %d times in:\n%s", n, out)
 	}
