@@ -16,8 +16,11 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// worlds is the number of configurations that are generated, unless MERIDIAN_WORLDS asks for more.
+// worlds is the number of generated configurations in which every situation must come up.
 const worlds = 250
+
+// defaultWorlds is the number that are tried, unless MERIDIAN_WORLDS asks for more.
+var defaultWorlds = worlds
 
 // A trial puts one world through failures and controls.
 type trial struct {
@@ -32,10 +35,7 @@ type trial struct {
 // TestPromises holds what Meridian says about its answers against the answers themselves.
 func TestPromises(t *testing.T) {
 	more, _ := strconv.Atoi(os.Getenv("MERIDIAN_WORLDS"))
-	count := max(worlds, more)
-	if testing.Short() {
-		count = worlds / 10
-	}
+	count := max(defaultWorlds, more)
 
 	seen := map[string]int{}
 	for seed := range uint64(count) {
