@@ -1,6 +1,7 @@
 package health
 
 import (
+	"math"
 	"slices"
 	"strings"
 
@@ -43,7 +44,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	judgesReach := s.Feature >= feature.Responsive && rule.Reachable && !island
 	inNeed := neighbourhoodsInNeed(s, checks)
 
-	var found [policy.Down + 1]int // the edges, by status
+	var found [math.MaxUint8 + 1]int // the edges, by status; a damaged verdict may have any
 	hasRoom := func(status policy.Status) bool { return rule.MaxEdges <= 0 || found[status] < rule.MaxEdges }
 
 	judge := func(prev policy.Verdict) {

@@ -180,6 +180,16 @@ func TestMaxEdges(t *testing.T) {
 	}
 }
 
+func TestStepSurvivesAnInvalidStatus(t *testing.T) {
+	s, checks, _, rule := uniformCluster(1, policy.Down)
+	s.Verdicts.Set(checks[0].ID, policy.Verdict{Check: checks[0].ID, Status: policy.Down + 1, Revision: 1, Ramp: 100})
+	rule.MaxEdges = 1
+
+	if edges := Step(s, checks, nil, rule, int64(time.Hour)); len(edges) != 0 {
+		t.Errorf("got %d edges without any votes, want none", len(edges))
+	}
+}
+
 // uniformCluster returns a state in which n checks are up, and three vantages that report the given status for all of
 // them.
 func uniformCluster(n int, status policy.Status) (*policy.State, []policy.Check, []VantageReport, Rule) {

@@ -47,8 +47,8 @@ type Rule struct {
 	// RecoveredUnderLoad holds the IDs of the recovering checks whose endpoints have all their clients.
 	RecoveredUnderLoad map[string]bool
 
-	// MaxEdges, if positive, lets [Step] leave out the edges that follow that many with the same status, or that many
-	// failures. It saves work for a caller that commits no more at once, failures first.
+	// MaxEdges, if positive, is the most edges that the caller commits at once, failures first. [Step] may leave out
+	// those that would not fit.
 	MaxEdges int
 
 	// Roles enables verdicts on the roles of database servers. It requires feature.Roles.
