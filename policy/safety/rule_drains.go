@@ -181,7 +181,7 @@ func atLeastMeasures(a *policy.AtLeast, r steer.Coverage, subject string, svc *p
 		want int
 		have []string
 	}{{"region", a.Regions, r.Regions}, {"provider", a.Providers, r.Providers}} {
-		if n := len(c.have); c.want > 0 && n > c.want { // nobody reads the texts, and a status has thousands
+		if n := len(c.have); c.want > 0 && n > c.want { // only a limit that is reached needs its texts
 			list = append(list, measure{key: c.what + " " + subject, headroom: float64(n - c.want), service: svc})
 		} else if c.want > 0 {
 			text := message.Sprintf("requires %d undrained %ss for %s; %d would be left (%s)", c.want, c.what, subject, n, summarize(c.have))

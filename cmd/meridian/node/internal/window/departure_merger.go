@@ -83,7 +83,7 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 	return svc.departures(ctx, math.MaxInt)
 }
 
-// departures is like Departures, but returns no more than the newest limit.
+// departures is like Departures, but returns at most limit departures, the newest ones.
 func (svc *Service) departures(ctx context.Context, limit int) policy.Departures {
 	members := find.Nodes(svc.State(), "")
 	var outside []rpc.Reply[[]observedReply] // earlier releases do not answer this call

@@ -17,7 +17,8 @@ func (t *tracker) addSecondaries(list []policy.Departure) {
 
 	var endpoints, services []string
 	for i := range list {
-		endpoints, services = append(endpoints, list[i].Endpoint), append(services, list[i].Service)
+		endpoints = append(endpoints, list[i].Endpoint)
+		services = append(services, list[i].Service)
 	}
 
 	hosts, now := snap.State.HostsOf(endpoints), t.now()

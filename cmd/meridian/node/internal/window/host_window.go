@@ -11,7 +11,7 @@ import (
 // A hostWindow is what a hostLog holds about a host or an endpoint.
 type hostWindow struct {
 	own, secondaries expiry
-	behind           []dnszone.Name // the zones whose secondaries may still give the answers, sorted; shared
+	behind           []dnszone.Name // the zones whose secondaries may still give the answers; sorted, and never modified
 	awaitedTTL       uint32         // the largest TTL of those answers
 }
 

@@ -17,7 +17,7 @@ const (
 	maxWatches  = 64               // the most windows followed at once; further ones get no events
 	watchPoll   = time.Second      // between queries while some node has yet to publish
 	watchGiveUp = 5 * time.Minute  // after this, a window is reported as incomplete
-	maxLagPoll  = 10 * time.Second // between queries while secondaries lag, which get rarer as that goes on
+	maxLagPoll  = 10 * time.Second // the longest pause between queries while secondaries lag
 )
 
 // Watcher follows the TTL windows of this node's departures. It emits one event when all nodes have published the
