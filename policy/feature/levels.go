@@ -76,6 +76,10 @@ const (
 	SteeredRules    = 16 // the never-empty and healthy rules judge the answers
 	IdleFailures    = 16 // downWhen ignores the failures of endpoints that are drained, unused or standbys
 	RefusedControls = 16 // a control replaces a scheduled one like it that was refused
+	Subjects        = 16 // two logins with one issuer and subject are one person
+	ProbedNames     = 16 // a change to the name that a pool's probes ask for needs the scopes of the pool and its secrets
+	LiveEndpoints   = 16 // a restore leaves registered endpoints as they are
+	WallClocks      = 16 // the state records a wall clock's reading, from which downtime is measured
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
