@@ -83,6 +83,7 @@ type Session struct {
 	Subject string `json:"subject,omitempty"`
 	Role    string `json:"role,omitempty"`
 	Scopes  Scopes `json:"scopes,omitempty"`
+	Person  Person `json:"person,omitempty"`
 	// Times are by the state clock.
 	CreatedAt int64 `json:"createdAt,omitempty"`
 	SeenAt    int64 `json:"seenAt,omitempty"` // approximately when it was last used

@@ -40,7 +40,7 @@ type SafetyRule struct {
 	NeverTogether []string `json:"neverTogether,omitempty"`
 	// Gate names a switch. The controls that the rule covers can change only while it is on.
 	Gate string `json:"gate,omitempty"`
-	// TwoPeople requires that the switch was set by a different actor than the one who changes the control.
+	// TwoPeople requires that the switch was set by a different person than the one who changes the control.
 	TwoPeople bool `json:"twoPeople,omitempty"`
 	// MinBetween is the minimum time between changes of the controls that the rule covers.
 	MinBetween units.Duration `json:"minBetween,omitempty"`
@@ -228,7 +228,8 @@ type Switch struct {
 	On     bool   `json:"on,omitempty"`
 	Reason string `json:"reason"`
 	Actor  string `json:"actor"` // who last set it
-	At     int64  `json:"at"`    // state clock when it was last set
+	Person Person `json:"person,omitempty"`
+	At     int64  `json:"at"` // state clock when it was last set
 }
 
 // RulesGatedBy returns the sorted names of the safety rules that use the named switch as their gate.

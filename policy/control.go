@@ -58,6 +58,7 @@ type Control struct {
 	Action    Action  `json:"action"`
 	Reason    string  `json:"reason"`
 	Actor     string  `json:"actor"`
+	Person    Person  `json:"person,omitempty"`
 	CreatedAt int64   `json:"createdAt"`           // state clock, in nanoseconds; close to Unix time
 	StartsAt  int64   `json:"startsAt,omitempty"`  // state clock; 0 for immediately
 	ExpiresAt int64   `json:"expiresAt,omitempty"` // state clock; 0 for never

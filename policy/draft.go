@@ -31,6 +31,7 @@ type Draft struct {
 	ID        string   `json:"id"`
 	Title     string   `json:"title"`
 	Author    string   `json:"author,omitempty"`  // of the current content
+	Person    Person   `json:"person,omitempty"`  // behind Author
 	CreatedAt int64    `json:"createdAt"`         // state clock when the current content was written
 	Base      uint64   `json:"base"`              // the revision that it is based on
 	Version   uint64   `json:"version"`           // log index of the change that wrote the current content
@@ -48,9 +49,10 @@ const (
 	DraftWithdrawn = "withdrawn"
 )
 
-// Review is one actor's approval or rejection of a draft.
+// Review is one person's approval or rejection of a draft.
 type Review struct {
 	Actor   string `json:"actor"`
+	Person  Person `json:"person,omitempty"`
 	At      int64  `json:"at"`
 	Approve bool   `json:"approve"`
 	Comment string `json:"comment,omitempty"`
@@ -91,7 +93,7 @@ func (s *State) Approvers(d Draft) (approve, reject []string) {
 		switch {
 		case !r.Approve:
 			reject = append(reject, r.Actor)
-		case r.Actor != d.Author && r.Actor != LocalActor && s.MayEdit(r.Actor):
+		case !r.Login().SamePerson(d.Login()) && r.Actor != LocalActor && s.MayEdit(r.Actor):
 			approve = append(approve, r.Actor)
 		}
 	}

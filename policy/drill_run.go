@@ -38,6 +38,7 @@ type Drill struct {
 	ID        string         `json:"id"`   // "d17"
 	Plan      DrillPlan      `json:"plan"` // a copy from when the run was created
 	Actor     string         `json:"actor"`
+	Person    Person         `json:"person,omitempty"`
 	Reason    string         `json:"reason,omitempty"`
 	Due       int64          `json:"due,omitempty"` // the scheduled start; 0 if started on demand
 	Practice  bool           `json:"practice,omitempty"`
@@ -113,8 +114,9 @@ const (
 
 // StepApprover records one approval of a drill step.
 type StepApprover struct {
-	Actor string `json:"actor"`
-	At    int64  `json:"at"`
+	Actor  string `json:"actor"`
+	Person Person `json:"person,omitempty"`
+	At     int64  `json:"at"`
 }
 
 // DrillCheck is the result of one preflight check.

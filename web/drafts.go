@@ -174,7 +174,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
 	if v.Closed == "" {
 		resp.Conditions = s.canaryConditions(state, v)
-		next, _, err := s.dryRunOn(state, change.Change{Actor: v.Author, Body: change.PublishDraft{ID: id}})
+		next, _, err := s.dryRunOn(state, change.Change{Actor: v.Author, Person: v.Person, Body: change.PublishDraft{ID: id}})
 		if err == nil {
 			resp.Fits = true
 		} else if p, known := problemOf(err); known {

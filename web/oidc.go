@@ -352,7 +352,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		}
 	}
 
-	session = policy.Session{Subject: email, Role: role.Role, Scopes: role.Limits}
+	session = policy.Session{Subject: email, Person: policy.OIDCPerson(cfg.Issuer, id.Subject), Role: role.Role, Scopes: role.Limits}
 	if email == "" {
 		session.Subject = "sub/" + id.Subject
 	}

@@ -494,3 +494,44 @@ func TestOIDCSettingsAreValidated(t *testing.T) {
 		t.Errorf("an editor says who is an admin: %d", w.Code)
 	}
 }
+
+func TestOIDCSubjectIsOnePerson(t *testing.T) {
+	p := newMockProvider(t)
+	s := newServerWithOIDC(t, p)
+	settings := `{"issuer":"` + p.server.URL + `","clientID":"meridian","clientSecret":{"secret":"oidc"},
+		"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback","roles":[{"group":"dns-team","role":"admin"}]}`
+	if w := callAs(s, webtest.Token, "PUT", "/access/oidc", settings); w.Code != 200 {
+		t.Fatal(w.Body)
+	}
+
+	logIn := func(subject, email string) *browser {
+		p.mu.Lock()
+		p.claims = map[string]any{"sub": subject, "email": email}
+		p.mu.Unlock()
+
+		b := newBrowser(t, s)
+		b.expect(302, "GET", b.authorizeAtProvider(), "", crossSiteHeaders...)
+		return b
+	}
+
+	anna := logIn("1", "anna@example.com")
+	var draft struct{ ID string }
+	w := anna.expect(201, "POST", "/drafts", `{"title":"x","changes":[{"putObject":{"region":{"name":"sa"}}}]}`)
+	if err := json.Unmarshal(w.Body.Bytes(), &draft); err != nil {
+		t.Fatal(err)
+	}
+
+	reviews, approve := "/drafts/"+draft.ID+"/reviews", `{"verdict":"approve"}`
+	logIn("1", "Anna@example.com").expect(409, "POST", reviews, approve)
+	logIn("1", "").expect(409, "POST", reviews, approve)
+	logIn("2", "ben@example.com").expect(200, "POST", reviews, approve)
+
+	anna.expect(200, "PUT", "/switches/g", `{"on":true,"reason":"x"}`)
+	anna.expect(200, "DELETE", "/access/oidc", "") // audits the sessions that it ends
+	for _, path := range []string{"/audit", "/drafts/" + draft.ID, "/switches"} {
+		body := callAs(s, webtest.Token, "GET", path, "").Body.String()
+		if !strings.Contains(body, "oidc/anna@example.com") || strings.Contains(body, "person") {
+			t.Errorf("GET %s: want the name and no person, got %s", path, body)
+		}
+	}
+}

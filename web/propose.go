@@ -42,7 +42,10 @@ var idempotencyKeyPattern = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 // secret must not be stored in the state.
 func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) (change.Change, error) {
 	reason, err := singleHeader(c, "X-Reason")
-	ch := change.Change{Actor: c.GetString(actorKey), From: cmp.Or(callerOf(c).from, clientAddress(c.Request)), Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason)}
+	ch := change.Change{
+		Actor: c.GetString(actorKey), Person: callerOf(c).person, From: cmp.Or(callerOf(c).from, clientAddress(c.Request)),
+		Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason),
+	}
 	if err != nil {
 		return ch, err
 	}

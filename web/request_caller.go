@@ -14,9 +14,10 @@ const callerKey = "caller"
 
 // A caller is the authenticated identity behind a request, with its permissions.
 type caller struct {
-	actor      string // the ID used in the state and the audit log
-	name       string // the name used in messages, such as "token ci"
-	from       string // for root on a node: the node and the claimed user, in place of an address
+	actor      string        // the ID used in the state and the audit log
+	person     policy.Person // behind an OIDC login
+	name       string        // the name used in messages, such as "token ci"
+	from       string        // for root on a node: the node and the claimed user, in place of an address
 	role       string
 	session    string        // session ID, or empty for a bearer token
 	breakGlass bool          // uses the break-glass token: may read everything, and drain on this node only

@@ -144,7 +144,7 @@ func drainTargets(s *policy.State) (list []string) {
 func (s *server) previewDrain(c *gin.Context, target string, now int64, demand func() *capacity.Demand) api.DrainOutlook {
 	v := api.DrainOutlook{Target: target, Allowed: true, Rules: []string{}, Problems: []string{}}
 	next, out, err := s.dryRun(change.Change{
-		Actor: callerOf(c).actor, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if",
+		Actor: callerOf(c).actor, Person: callerOf(c).person, Scopes: callerOf(c).scopes, Clock: now, Reason: "what if",
 		Body: change.PutControl{Target: target, Action: policy.Drain},
 	})
 	if err == nil {

@@ -95,7 +95,7 @@ func (s *server) sessionCaller(id string) (who caller, session policy.Session, r
 		return who, session, apierr.Errorf(unauthenticated, "your session has ended; log in again (POST %s/session)", basePath)
 	}
 
-	who = caller{actor: session.Actor(), session: id}
+	who = caller{actor: session.Actor(), person: session.Person, session: id}
 	switch {
 	case session.User != "":
 		u, _ := state.Users.Get(session.User)
@@ -162,7 +162,7 @@ func (s *server) createSession(c *gin.Context, session policy.Session) (id strin
 	value := base64.RawURLEncoding.EncodeToString(random)
 	session.ID = sessionID(value)
 
-	out, ok := s.proposeOrAbort(c, change.Change{Actor: session.Actor(), Body: change.PutSession{Session: session}})
+	out, ok := s.proposeOrAbort(c, change.Change{Actor: session.Actor(), Person: session.Person, Body: change.PutSession{Session: session}})
 	if !ok {
 		return "", false
 	}

@@ -41,6 +41,10 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 		}
 	}
 
+	if s.Feature < feature.Subjects { // as on an older node, which does not know the field
+		c.Person = ""
+	}
+
 	next := stamp(s, index, c.Clock)
 	outcome := policy.Outcome{Request: c.Request, Index: index}
 	body := c.Body

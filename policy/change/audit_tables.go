@@ -45,27 +45,31 @@ var configTables = func() (list []auditTable) {
 
 // nonConfigTables are the audited tables outside the configuration document.
 var nonConfigTables = []auditTable{
-	treeTable("control/", func(s *policy.State) *cowtree.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any { return c.Decision() }),
+	treeTable("control/", func(s *policy.State) *cowtree.Tree[policy.Control] { return s.Controls }, func(c policy.Control) any {
+		c.Person = ""
+		return c.Decision()
+	}),
 	treeTable("member/", func(s *policy.State) *cowtree.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
 	treeTable("signal/", func(s *policy.State) *cowtree.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
-	treeTable("switch/", func(s *policy.State) *cowtree.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any { return v }),
+	treeTable("switch/", func(s *policy.State) *cowtree.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any {
+		v.Person = ""
+		return v
+	}),
 	signingTable,
 	treeTable("token/", func(s *policy.State) *cowtree.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any {
 		t.Hash, t.UsedAt = nil, 0
 		return t
 	}),
 	tsigTable,
-	treeTable("draft/", func(s *policy.State) *cowtree.Tree[policy.Draft] { return s.Drafts }, func(v policy.Draft) any {
-		return struct { // only a checksum of the draft's change, which is audited when published
-			policy.Draft
-			Body string `json:"body,omitempty"`
-		}{v.Decision(), auditlog.Sum(v.Body)}
-	}),
+	treeTable("draft/", func(s *policy.State) *cowtree.Tree[policy.Draft] { return s.Drafts }, auditedDraft),
 	treeTable("user/", func(s *policy.State) *cowtree.Tree[policy.User] { return s.Users }, func(u policy.User) any {
 		u.Password = nil
 		return u
 	}),
-	treeTable("session/", func(s *policy.State) *cowtree.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any { return v }),
+	treeTable("session/", func(s *policy.State) *cowtree.Tree[policy.Session] { return s.Sessions }, func(v policy.Session) any {
+		v.Person = ""
+		return v
+	}),
 	treeTable("drill/", func(s *policy.State) *cowtree.Tree[policy.Drill] { return s.Drills }, func(r policy.Drill) any {
 		return auditedDrill{r.ID, r.Plan.Name, r.Phase, r.Actor, r.Reason, r.Practice, r.Code, r.Decision().Problem, r.Why}
 	}),
@@ -195,6 +199,21 @@ var oidcTable = auditTable{
 		}
 		return mustJSON(s.Cluster.OIDC)
 	},
+}
+
+// auditedDraft returns a draft as the audit log shows it: without persons, and with a checksum in place of its change,
+// which is audited when published.
+func auditedDraft(v policy.Draft) any {
+	v.Person = ""
+	v.Reviews = slices.Clone(v.Reviews)
+	for i := range v.Reviews {
+		v.Reviews[i].Person = ""
+	}
+
+	return struct {
+		policy.Draft
+		Body string `json:"body,omitempty"`
+	}{v.Decision(), auditlog.Sum(v.Body)}
 }
 
 // auditedSecret returns a secret as the audit log shows it, with a checksum in place of the sealed value.

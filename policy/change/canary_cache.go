@@ -18,7 +18,7 @@ func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*poli
 	if err != nil {
 		return nil, err
 	}
-	c := Change{Actor: v.Author, Clock: s.Clock, Body: body, Reason: v.Title, Undoes: undoneBy(v.Body)}
+	c := Change{Actor: v.Author, Person: v.Person, Clock: s.Clock, Body: body, Reason: v.Title, Undoes: undoneBy(v.Body)}
 	tx := &txn{State: stamp(s, s.Index, s.Clock), base: s, change: &c, outcome: &policy.Outcome{}, effectiveBody: &body, usedOverrides: map[string]bool{}, validated: cache}
 	err = tx.applyChecked(body)
 	return tx.State, err

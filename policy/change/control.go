@@ -91,7 +91,7 @@ func (b PutControl) apply(tx *txn) error {
 
 	c := policy.Control{
 		ID: tx.newControlID(), Target: b.Target, Action: b.Action, Reason: tx.change.Reason,
-		Actor: tx.change.Actor, CreatedAt: tx.Clock, Override: tx.change.Override, GiveWay: b.GiveWay,
+		Actor: tx.change.Actor, Person: tx.change.Person, CreatedAt: tx.Clock, Override: tx.change.Override, GiveWay: b.GiveWay,
 		UntilBelow: b.UntilBelow, Floor: b.Floor,
 	}
 	if b.Share != nil {

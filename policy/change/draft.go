@@ -139,6 +139,7 @@ func (b PutDraft) apply(tx *txn) error {
 
 	v.Title = title
 	v.Author = tx.change.Actor
+	v.Person = tx.change.Person
 	v.CreatedAt = tx.Clock
 	v.Base = tx.base.Revision
 	v.Version = tx.Index
@@ -175,11 +176,13 @@ func (b ReviewDraft) apply(tx *txn) error {
 		return err
 	}
 
-	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return r.Actor == tx.change.Actor })
+	reviewer := tx.change.login()
+	others := slices.DeleteFunc(slices.Clone(v.Reviews), func(r policy.Review) bool { return reviewer.SamePerson(r.Login()) })
+	byAuthor := func(r policy.Review) bool { return v.Login().SamePerson(r.Login()) }
 	switch {
 	case len(b.Comment) > policy.MaxComment:
 		return apierr.Errorf(apierr.Invalid, "the comment has %d bytes; the limit is %d", len(b.Comment), policy.MaxComment)
-	case b.Approve && tx.change.Actor == v.Author && !slices.ContainsFunc(v.Reviews, func(r policy.Review) bool { return r.Actor == v.Author }):
+	case b.Approve && reviewer.SamePerson(v.Login()) && !slices.ContainsFunc(v.Reviews, byAuthor): // authors may lift their own rejection
 		return apierr.Errorf(apierr.Conflict, "%s wrote draft %s, so someone else must approve it", v.Author, v.ID)
 	case !b.Approve && strings.TrimSpace(b.Comment) == "":
 		return apierr.Errorf(apierr.Invalid, "add a comment to say why you reject the draft")
@@ -187,7 +190,7 @@ func (b ReviewDraft) apply(tx *txn) error {
 		return apierr.Errorf(apierr.Conflict, "draft %s has reached the limit of %d reviews", v.ID, policy.MaxReviews)
 	}
 
-	v.Reviews = append(others, policy.Review{Actor: tx.change.Actor, At: tx.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
+	v.Reviews = append(others, policy.Review{Actor: reviewer.Actor, Person: reviewer.Person, At: tx.Clock, Approve: b.Approve, Comment: strings.TrimSpace(b.Comment)})
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Revision = tx.Revision
 	return nil

@@ -98,7 +98,7 @@ func (b StartDrill) apply(tx *txn) error {
 // start creates a run of a plan.
 func (b StartDrill) start(tx *txn, plan policy.DrillPlan) error {
 	r := policy.Drill{
-		ID: fmt.Sprintf("d%d", tx.Index), Plan: plan, Actor: tx.change.Actor, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || plan.Practice,
+		ID: fmt.Sprintf("d%d", tx.Index), Plan: plan, Actor: tx.change.Actor, Person: tx.change.Person, Reason: strings.TrimSpace(tx.change.Reason), Due: b.Due, Practice: b.Practice || plan.Practice,
 		Phase: policy.DrillPreflight, CreatedAt: tx.Clock, PhaseAt: tx.Clock, ExpiresAt: tx.Clock + int64(policy.MaxDrillDuration), Steps: plan.Compile(),
 	}
 	if tx.Drills.Has(r.ID) {
@@ -302,7 +302,7 @@ func (b ApproveDrill) apply(tx *txn) error {
 		return err
 	}
 
-	m, err := drill.Approve(tx.State, r, tx.Clock, tx.change.Actor)
+	m, err := drill.ApproveAs(tx.State, r, tx.Clock, tx.change.login())
 	if err != nil {
 		return err
 	}

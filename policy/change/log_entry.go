@@ -24,6 +24,7 @@ type entryHeader struct {
 	Version  int           `json:"v"`
 	Request  string        `json:"request,omitempty"`
 	Actor    string        `json:"actor,omitempty"`
+	Person   policy.Person `json:"person,omitempty"`
 	From     string        `json:"from,omitempty"`
 	Clock    int64         `json:"clock,omitempty"`
 	IfMatch  *uint64       `json:"ifMatch,omitempty"`
@@ -52,7 +53,7 @@ func NewEntry(c Change) (Entry, error) {
 			return Entry{}, apierr.Errorf(apierr.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
 	}
-	return Entry{entryHeader{k.name, k.version, c.Request, c.Actor, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax, c.Loads, c.Undoes}, body}, nil
+	return Entry{entryHeader{k.name, k.version, c.Request, c.Actor, c.Person, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax, c.Loads, c.Undoes}, body}, nil
 }
 
 // ParseEntry parses the output of [Entry.Bytes] from another node. It fails if Decode could not read it.
@@ -154,7 +155,7 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 // decode decodes the entry's body, if its kind is in only or only is nil.
 func (e Entry) decode(only map[string]bool) (Change, error) {
 	h := e.head
-	c := Change{Request: h.Request, Actor: h.Actor, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax, Loads: h.Loads, Undoes: h.Undoes}
+	c := Change{Request: h.Request, Actor: h.Actor, Person: h.Person, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax, Loads: h.Loads, Undoes: h.Undoes}
 	if only != nil && !only[h.Kind] {
 		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft; send it in a request of its own", h.Kind)
 	}

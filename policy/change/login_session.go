@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// PutSession starts a login session at the change's clock, and deletes expired sessions.
+// PutSession starts a login session for the change's person and at its clock, and deletes expired sessions.
 type PutSession struct {
 	policy.Session
 }
@@ -20,6 +20,7 @@ func (b PutSession) apply(tx *txn) error {
 	}
 
 	s := b.Session
+	s.Person = tx.change.Person
 	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
 	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
 		return apierr.Errorf(apierr.Invalid, "cannot create the login session, because its ID is already in use or is not a hash of 32 bytes in hex; log in again")

@@ -27,7 +27,7 @@ func (tx *txn) checkSafety(before *policy.State) error {
 		return err
 	}
 
-	by := safety.Options{Actor: tx.change.Actor, Override: slices.Clone(over), Spent: tx.usedOverrides, Forecasts: &tx.forecasts, Served: tx.emptyChecked == emptyCheckKey(before, tx.State)}
+	by := safety.Options{Actor: tx.change.Actor, Person: tx.change.Person, Override: slices.Clone(over), Spent: tx.usedOverrides, Forecasts: &tx.forecasts, Served: tx.emptyChecked == emptyCheckKey(before, tx.State)}
 	by.Automatic = tx.automatic
 	for _, rule := range slices.Sorted(maps.Keys(tx.usedOverrides)) {
 		if !slices.Contains(over, rule) { // an override that a planned control carried
@@ -89,7 +89,7 @@ func CheckOverrideLevel(s *policy.State) error {
 // checkControlSafety is like checkSafety for one control of a change. The rules that the control overrides need not be
 // broken now: that is required of a change as a whole, and not of a planned control.
 func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, startsIn units.Duration) error {
-	by := safety.Options{Actor: tx.change.Actor, Forecasts: &tx.forecasts}
+	by := safety.Options{Actor: tx.change.Actor, Person: tx.change.Person, Forecasts: &tx.forecasts}
 	if startsIn > 0 {
 		by.Planned = tx.Clock + int64(startsIn)
 	}

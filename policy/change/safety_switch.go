@@ -31,13 +31,13 @@ func (b PutSwitch) apply(tx *txn) error {
 	if !ok && tx.Switches.Len() >= policy.MaxSwitches {
 		return apierr.Errorf(apierr.Invalid, "the limit of %d switches is reached; delete some", policy.MaxSwitches)
 	}
-	if ok && old.On == b.On && old.Actor == tx.change.Actor { // another actor takes it over, which matters to twoPeople rules
+	if ok && old.On == b.On && old.Login() == tx.change.login() { // another actor takes it over, which matters to twoPeople rules
 		tx.outcome.Revision = tx.Revision
 		return nil
 	}
 
 	tx.bumpRevision()
-	tx.Switches.Set(b.Name, policy.Switch{Name: b.Name, On: b.On, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, At: tx.Clock})
+	tx.Switches.Set(b.Name, policy.Switch{Name: b.Name, On: b.On, Reason: strings.TrimSpace(tx.change.Reason), Actor: tx.change.Actor, Person: tx.change.Person, At: tx.Clock})
 	if len(tx.RulesGatedBy(b.Name)) == 0 {
 		tx.warnf(`no safety rule uses switch %s, so the switch has no effect; to allow drains only while the switch is on, add "gate: %s" to a safety rule`, b.Name, b.Name)
 	}

@@ -197,8 +197,13 @@ func Window(s *policy.State, p *policy.DrillPlan) units.Duration {
 	return units.Duration(longest)*units.Duration(time.Second) + units.Duration(time.Second)
 }
 
-// Approve returns the transition that records actor's approval of the steps that wait for one.
+// Approve is like [ApproveAs] for an actor who is known only by name.
 func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transition, error) {
+	return ApproveAs(s, r, now, policy.Login{Actor: actor})
+}
+
+// ApproveAs returns the transition that records a person's approval of the steps that wait for one.
+func ApproveAs(s *policy.State, r policy.Drill, now int64, by policy.Login) (Transition, error) {
 	m := newRunner(s, r, now)
 	n := 0
 	for i := range m.Run.Steps {
@@ -208,19 +213,21 @@ func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transiti
 		}
 
 		n++
-		if slices.ContainsFunc(st.Approvals, func(a policy.StepApprover) bool { return a.Actor == actor }) {
-			return Transition{}, apierr.Errorf(apierr.Conflict, "%s has already approved step %s; someone else must approve it", actor, st.Name)
+		for _, a := range st.Approvals {
+			if by.SamePerson(a.Login()) {
+				return Transition{}, apierr.Errorf(apierr.Conflict, "%s has already approved step %s; someone else must approve it", a.Actor, st.Name)
+			}
 		}
 
-		st.Approvals = append(slices.Clip(st.Approvals), policy.StepApprover{Actor: actor, At: now})
-		m.note("approval", "%s approved %s (%d of %d)", actor, st.Name, len(st.Approvals), st.ApprovalsNeeded)
+		st.Approvals = append(slices.Clip(st.Approvals), policy.StepApprover{Actor: by.Actor, Person: by.Person, At: now})
+		m.note("approval", "%s approved %s (%d of %d)", by.Actor, st.Name, len(st.Approvals), st.ApprovalsNeeded)
 	}
 
 	switch {
 	case n == 0:
 		return Transition{}, apierr.Errorf(apierr.Conflict, "drill %s is not waiting for approval; its phase is %s", r.ID, r.Phase)
-	case actor == r.Actor:
-		return Transition{}, apierr.Errorf(apierr.Conflict, "%s started drill %s, so someone else must approve it", actor, r.ID)
+	case by.SamePerson(r.Login()):
+		return Transition{}, apierr.Errorf(apierr.Conflict, "%s started drill %s, so someone else must approve it", r.Actor, r.ID)
 	}
 
 	v, _ := m.result()

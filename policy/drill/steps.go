@@ -207,8 +207,8 @@ func (rn *runner) addControls(i int, targets []string, action policy.Action, pha
 		}
 
 		c := policy.Control{
-			Target: t, Action: action, Reason: truncate(strings.TrimSpace("drill " + r.ID + " (" + r.Plan.Name + ") " + r.Reason)), Actor: r.Actor, CreatedAt: rn.now,
-			ExpiresAt: r.ExpiresAt, Phase: phase, Source: policy.ByDrill, Drill: r.ID,
+			Target: t, Action: action, Reason: truncate(strings.TrimSpace("drill " + r.ID + " (" + r.Plan.Name + ") " + r.Reason)), Actor: r.Actor, Person: r.Person,
+			CreatedAt: rn.now, ExpiresAt: r.ExpiresAt, Phase: phase, Source: policy.ByDrill, Drill: r.ID,
 		}
 		if phase == policy.Imminent {
 			c.StartsAt = r.ExpiresAt // so that it never starts by itself

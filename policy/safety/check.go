@@ -20,7 +20,8 @@ import (
 
 // Options holds the context of a safety check: who makes the change, when, and with which overrides.
 type Options struct {
-	Actor string
+	Actor  string
+	Person policy.Person // behind Actor
 	// Override names the safety rules that the change may break. It must name exactly those that it does break, except
 	// for those in Spent, which another part of the change has already broken.
 	Override []string

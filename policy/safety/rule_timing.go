@@ -110,21 +110,21 @@ func (ck checker) timingBreaches(rule *policy.SafetyRule) (texts []message.Text)
 	both := slices.Concat(puts, lifts)
 	if rule.Gate != "" && len(both) > 0 && ck.by.Planned == 0 {
 		sw, _ := ck.after.Switches.Get(rule.Gate)
-		changedBy := func(actor string) bool {
+		changedBy := func(who policy.Login) bool {
 			return slices.ContainsFunc(both, func(c policy.Control) bool {
 				if slices.ContainsFunc(lifts, func(v policy.Control) bool { return v.ID == c.ID }) {
-					return ck.by.Actor == actor
+					return who.SamePerson(policy.Login{Actor: ck.by.Actor, Person: ck.by.Person})
 				}
-				return c.Actor == actor
+				return who.SamePerson(c.Login())
 			})
 		}
 
 		switch {
 		case !sw.On:
 			texts = append(texts, message.Sprintf("requires switch %s to be on before drains or other overrides on %s are changed; turn it on first with meridian switch on %s --reason TEXT", rule.Gate, both[0].Target, rule.Gate))
-		case rule.TwoPeople && ck.after.Feature >= feature.Nodes && (sw.Actor == policy.LocalActor || changedBy(policy.LocalActor)):
+		case rule.TwoPeople && ck.after.Feature >= feature.Nodes && (sw.Actor == policy.LocalActor || changedBy(policy.Login{Actor: policy.LocalActor})):
 			texts = append(texts, message.Sprintf("requires two people, and root on a node counts as neither: one user or token must turn on switch %s, and another change the drains or other overrides on %s", rule.Gate, both[0].Target))
-		case rule.TwoPeople && changedBy(sw.Actor):
+		case rule.TwoPeople && changedBy(sw.Login()):
 			texts = append(texts, message.Sprintf("requires two people: %s turned on switch %s, so someone else must change the drains or other overrides on %s", sw.Actor, rule.Gate, both[0].Target))
 		}
 	}
