@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 	"github.com/meridian-gtm/meridian/policy/location"
@@ -144,6 +145,8 @@ type State struct {
 	Undrains   *cowtree.Tree[int64]    // by target: the state clock at which a drain has just ended; empty below feature.Undrains
 
 	FormerAddresses *cowtree.Tree[FormerAddress] // by HostOf; empty below feature.Nodes
+
+	AuditKept *cowtree.Tree[auditlog.Record] // evicted from Audit; see auditlog.AppendAndKeep; empty below feature.KeptEntries
 }
 
 // RemovedByRecovery is the value in State.Removed for a node that was left out of a quorum recovery. It may rejoin under a new
@@ -160,6 +163,8 @@ func NewState() *State {
 
 		Requests: newDecisionTree[Outcome](), Updates: newDecisionTree[UpdateAnswer](), Controls: newDecisionTree[Control](), Drafts: newDecisionTree[Draft](),
 		Drills: newDecisionTree[Drill](), Handovers: newDecisionTree[Handover](), Fetched: newDecisionTree[SecondaryZoneState](),
+
+		AuditKept: cowtree.New(auditlog.StateHash),
 	}
 
 	for _, t := range Tables {
@@ -313,5 +318,9 @@ func (s *State) SigningsTouched(was *State) []string {
 
 // AppendAudit appends an entry to the audit log, and evicts the oldest entries that exceed the limits.
 func (s *State) AppendAudit(e auditlog.Entry) {
-	s.AuditHead = auditlog.Append(s.Audit, s.AuditHead, s.Revision, e)
+	kept := s.AuditKept
+	if s.Feature < feature.KeptEntries {
+		kept = nil
+	}
+	s.AuditHead = auditlog.AppendAndKeep(s.Audit, kept, s.AuditHead, s.Revision, e)
 }

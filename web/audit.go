@@ -50,7 +50,7 @@ func (s *server) ListAudit(c *gin.Context, params api.ListAuditParams) {
 		page.Base = h.Base
 	}
 
-	err = change.Audit(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
+	err = change.AuditWithKept(state, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
 		switch {
 		case !wanted(e, after):
 		case len(page.Items) == limit:
@@ -160,6 +160,11 @@ func renderAuditEdit(edit auditlog.Edit, after json.RawMessage) []api.Edit {
 				return nil
 			}
 			return &v
+		}
+		if edit.After != "" && after == nil { // the new records are unknown, but they were not deleted
+			e := rrsetEdit("zone/"+edit.Zone, name, set(edit.Before), &dnszone.RRset{Type: typ})
+			e.New = ""
+			return []api.Edit{e}
 		}
 		if old, now := set(edit.Before), set(after); old != nil || now != nil {
 			return []api.Edit{rrsetEdit("zone/"+edit.Zone, name, old, now)}

@@ -3,13 +3,16 @@ package web_test
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"net/url"
 
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
 func TestBackupIsAudited(t *testing.T) {
@@ -112,4 +115,60 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 
 	r.call("GET", "/audit?"+url.Values{"since": {"yesterday"}}.Encode(), "").wantProblem(400, "bad-request")
 	r.call("GET", "/audit?refused=maybe", "").wantProblem(400, "bad-request")
+}
+
+// addUpdates appends n dynamic updates from the given time to the audit log.
+func (r *rig) addUpdates(n int, at time.Time) {
+	state := r.node.State().Clone()
+	for range n {
+		state.AppendAudit(auditlog.Entry{Actor: "tsig/dhcp", Kind: "zone.update", Clock: at.UnixNano()})
+	}
+	r.node.SetState(state)
+}
+
+func TestStatusNotesAuditFlood(t *testing.T) {
+	r := newLoadedRig(t)
+	check := func(when string, want bool) {
+		t.Helper()
+		advice := strings.Join(problemsOfKind(r.status(), "set-up"), "\n")
+		if got := strings.Contains(advice, "reach back only 5 hours (most are by tsig/dhcp)"); got != want || strings.Contains(advice, "reach back") != want {
+			t.Errorf("%s: got %q, want a note on the audit log: %v", when, advice, want)
+		}
+	}
+
+	check("in a new cluster", false)
+	r.addUpdates(auditlog.MaxEntries/5, webtest.Start.Add(-5*time.Hour))
+	check("at a slow pace", false)
+	r.addUpdates(auditlog.MaxEntries/5, webtest.Start.Add(-time.Hour))
+	check("at a fast pace", true)
+}
+
+func TestChangesOutlastAuditFlood(t *testing.T) {
+	const path = "/zones/example.com/rrsets/new.example.com/A"
+	r := newLoadedRig(t)
+	r.send("PUT", path, `{"ttl":60,"records":["192.0.2.1"]}`).wantStatus(201)
+	r.send("PUT", path, `{"ttl":60,"records":["192.0.2.2"]}`, "X-Reason", "moved").wantStatus(200)
+	r.addUpdates(2*auditlog.MaxEntries, webtest.Start)
+
+	newest := func() api.AuditEntry {
+		t.Helper()
+		page := decode[api.AuditPage](r.send("GET", "/audit?object=zone/example.com&limit=1", "").wantStatus(200))
+		if len(page.Items) != 1 || page.Items[0].Reason != "moved" || page.Next != page.Items[0].Seq || page.BeginsAt.IsZero() {
+			t.Fatalf("got %+v, want the second change, a next page, and where the complete log begins", page)
+		}
+		return page.Items[0]
+	}
+	if edits := newest().Edits; !strings.Contains(edits[0].Old, "192.0.2.1") || !strings.Contains(edits[0].New, "192.0.2.2") {
+		t.Errorf("got %+v, want the old and the new address", edits)
+	}
+
+	// The records have changed again, in an entry that is gone.
+	before := r.node.State()
+	r.send("DELETE", path, "").wantStatus(200)
+	state := r.node.State().Clone()
+	state.Audit, state.AuditHead = before.Audit, before.AuditHead
+	r.node.SetState(state)
+	if edits := newest().Edits; edits[0].Op != "change" || edits[0].New != "" {
+		t.Errorf("got %+v, want a change without its new value", edits)
+	}
 }

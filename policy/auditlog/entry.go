@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-// Limits on the audit log in State. Older entries are evicted, and survive only in exports.
+// Limits on the audit log in State. Older entries are evicted; [AppendAndKeep] saves some of them.
 const (
 	MaxEntries   = 10_000   // entries
 	MaxSize      = 64 << 20 // bytes of all entries; the newest is always kept

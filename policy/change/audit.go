@@ -2,6 +2,7 @@ package change
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -330,8 +331,43 @@ func zoneNamed(s *policy.State, text string) *dnszone.Zone {
 // Audit calls yield for each audit entry, newest first, until yield returns false. after holds the values of the
 // entry's objects after the change, keyed by auditlog.Edit.ID.
 func Audit(s *policy.State, yield func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool) error {
+	return walkAuditBackward(s, withNewValues(s, yield))
+}
+
+// AuditWithKept is like [Audit], but goes on with the older entries that were kept after their eviction. Those have
+// gaps between them, so more of their new values are unknown.
+func AuditWithKept(s *policy.State, yield func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool) error {
+	more := true
+	visit := withNewValues(s, func(r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) bool {
+		more = yield(r, e, after)
+		return more
+	})
+	if err := walkAuditBackward(s, visit); err != nil || !more {
+		return err
+	}
+
+	var kept []auditlog.Record
+	for _, r := range s.AuditKept.All {
+		kept = append(kept, r)
+	}
+	slices.SortFunc(kept, func(a, b auditlog.Record) int { return cmp.Compare(b.Seq, a.Seq) })
+
+	for _, r := range kept {
+		e, err := r.Decode()
+		if err != nil {
+			return apierr.Errorf(apierr.Conflict, "entry %d of the audit log cannot be read: %v", r.Seq, err)
+		}
+		if more, err := visit(r, e); err != nil || !more {
+			return err
+		}
+	}
+	return nil
+}
+
+// withNewValues returns a visitor for a backward walk from s, which passes each entry to yield with its new values.
+func withNewValues(s *policy.State, yield func(auditlog.Record, auditlog.Entry, map[string]json.RawMessage) bool) func(auditlog.Record, auditlog.Entry) (bool, error) {
 	past := newRewinder(s)
-	return walkAuditBackward(s, func(r auditlog.Record, e auditlog.Entry) (bool, error) {
+	return func(r auditlog.Record, e auditlog.Entry) (bool, error) {
 		after := make(map[string]json.RawMessage, len(e.Edits))
 		for _, edit := range slices.Backward(e.Edits) {
 			if v := past.value(edit); v != nil && auditlog.Sum(v) == edit.After { // otherwise an unaudited change modified it, or its encoding has changed
@@ -341,7 +377,7 @@ func Audit(s *policy.State, yield func(r auditlog.Record, e auditlog.Entry, afte
 		}
 
 		return yield(r, e, after), nil
-	})
+	}
 }
 
 // walkRevisionsAfter calls visit for the audit entry of each later revision, newest first, until visit returns an error.

@@ -56,6 +56,7 @@ func backupState(s *policy.State, history bool) *policy.State {
 	if history {
 		b.AuditHead = s.AuditHead
 		b.Audit = s.Audit
+		b.AuditKept = s.AuditKept
 		b.Reports = s.Reports
 
 		for id, r := range s.Drills.All {

@@ -14,6 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/acmecert"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -401,12 +402,20 @@ func registrationsState() *policy.State {
 	return s
 }
 
+// keptState returns a state with an audit entry that was kept after its eviction.
+func keptState() *policy.State {
+	s := policy.NewState()
+	s.AuditKept.Set("user/anna zone.put 0000000000000007", auditlog.Record{Seq: 7, Hash: "0a1b", Entry: []byte(`{"seq":7,"index":9,"clock":1,"actor":"user/anna","kind":"zone.put"}`)})
+	return s
+}
+
 // TestStateGolden pins the bytes and the hash of a whole state. Nodes compare hashes with nodes of the previous version
 // (I-15), and start from its journals.
 func TestStateGolden(t *testing.T) {
 	states := map[string]*policy.State{"state": fullState(t), "state-zones": zonesState(t), "state-shedding": sheddingState(), "state-weights": weightsState()}
 	states["state-sources"] = sourcesState()
 	states["state-registrations"] = registrationsState()
+	states["state-kept"] = keptState()
 	states["state-losses"] = lossesState()
 	states["state-undrains"] = policy.NewState()
 	states["state-undrains"].Undrains.Set("region/us", 1)

@@ -208,6 +208,7 @@ func (tx *txn) restoreConfigAndZones(from *policy.State, force bool) error {
 func (tx *txn) restoreHistory(from *policy.State) {
 	tx.AuditHead = from.AuditHead
 	tx.Audit = from.Audit.Copy()
+	tx.AuditKept = from.AuditKept.Copy()
 	tx.Reports = from.Reports.Copy()
 	tx.Drills = from.Drills.Copy()
 

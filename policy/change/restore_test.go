@@ -335,6 +335,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.Sheds, zones.Weights = sheddingState().Sheds, weightsState().Weights
 	zones.Sources, zones.Retractions = sourcesState().Sources, sourcesState().Retractions
 	zones.NameLosses = lossesState().NameLosses
+	zones.AuditKept = keptState().AuditKept
 	zones.Registrants, zones.EmptiedDrains = registrationsState().Registrants, registrationsState().EmptiedDrains
 	zones.Undrains.Set("region/us", 1)
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})

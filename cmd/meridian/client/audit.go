@@ -65,7 +65,7 @@ node.`,
 				fmt.Fprintln(out, "No entries.")
 			}
 			if !page.BeginsAt.IsZero() {
-				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries have been dropped, and are only in earlier exports.\n", page.First, formatTime(page.BeginsAt))
+				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries may be missing, and are complete only in earlier exports.\n", page.First, formatTime(page.BeginsAt))
 			}
 			if page.Next != 0 {
 				fmt.Fprintf(out, "More: meridian audit --before %d\n", page.Next)

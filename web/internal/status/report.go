@@ -139,7 +139,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	if reachesLeader(cluster) { // otherwise there is a line about the leader
 		problems = append(problems, awaitReceivers()...)
 	}
-	problems = slices.Concat(problems, nameserverProblems(from.State), tokenAdvice(from), keepNamesAdvice(from.State))
+	problems = slices.Concat(problems, nameserverProblems(from.State), tokenAdvice(from), auditAdvice(from), keepNamesAdvice(from.State))
 
 	sortProblems(problems)
 	report.Ok = len(problems) == 0 || problems[0].rank >= rankDepleted

@@ -73,7 +73,7 @@ export default function Audit() {
       <Loaded of={page}>
         {({ body }) => (
           <Stack gap="xs">
-            {body.beginsAt && <Alert color="yellow" role="note" py="xs">The log begins at <Time at={body.beginsAt} full />. Older entries have been dropped, so they were not searched.</Alert>}
+            {body.beginsAt && <Alert color="yellow" role="note" py="xs">The log begins at <Time at={body.beginsAt} full />. Older entries may be missing.</Alert>}
             <DataTable label="Audit" rows={body.items} columns={columns} id={(e) => String(e.seq)} open={setShown} none={asked ? 'No entries match these filters.' : 'No entries yet. Every write appears here, including those the cluster refused.'}
               tools={<Text size="xs" c="dimmed">oldest entry <span className="num">{body.first}</span> · latest <span className="num">{body.head.seq}</span> <span className="mono" title={body.head.hash}>{body.head.hash.slice(0, 12)}</span></Text>} />
             <Group justify="space-between">
