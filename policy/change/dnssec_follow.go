@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 )
 
@@ -84,7 +85,12 @@ func (tx *txn) followSignedZone(before *policy.State, key string) error {
 		if s == nil {
 			return nil
 		}
+
 		tx.dropSigning(key)
+		if doubts := rollover.UncheckedMove(s); doubts != "" && tx.Feature >= feature.Codes { // below it, warnings are hashed
+			tx.outcome.Warn(message.Coded(message.MoveUnchecked, "deleting zone %s destroys its DNSSEC keys, but Meridian only assumes that it has moved: %s; "+
+				"make sure that the parent delegates to the right servers", s.Zone, doubts))
+		}
 		return rollover.CheckDelete(s, tx.Clock)
 	}
 

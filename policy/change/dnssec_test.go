@@ -3,6 +3,7 @@ package change
 import (
 	"bytes"
 	"encoding/base64"
+	"slices"
 	"testing"
 	"time"
 
@@ -11,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnskey"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
@@ -192,6 +194,31 @@ func TestSigningGuardsDeletion(t *testing.T) {
 	cl.advanceSigningTo(rollover.Leaving, "example.org", 1)
 	cl.accept(remove)
 	mustEqual(t, "signings", cl.s.Signings.Len(), 0)
+}
+
+func TestDeletionWarnsOfUncheckedMove(t *testing.T) {
+	apex := name("example.org")
+	for want, found := range map[string]rollover.Findings{
+		"":                                       {},
+		"not every server of the parent answers": {Parent: &zonesign.ParentView{Problem: "timeout"}},
+		"could not be checked (timeout)":         {Delegation: &zonesign.DelegationView{Problem: "timeout"}},
+		"ns.example cannot be checked":           {Delegation: &zonesign.DelegationView{Servers: []zonesign.ServerCheck{{Server: "ns.example", Error: "timeout"}}}},
+	} {
+		for _, remove := range []Body{DeleteZone{apex}, Batch{[]Part{{Body: DeleteZone{apex}}}}} {
+			cl := securedCluster(t, "example.org").withLevel(feature.Latest)
+			cl.accept(UnsignZone{Zone: apex, Moved: true})
+			cl.advanceSigningTo(rollover.Leaving, "example.org", 1)
+			found.Changed = cl.signing("example.org").Changed
+			cl.accept(StepSignings{[]ZoneFindings{{Zone: apex, Findings: found}}})
+
+			out := cl.accept(remove)
+			if want != "" {
+				mustWarnWithCode(t, out, message.MoveUnchecked, want)
+			} else if slices.ContainsFunc(out.Codes, func(c policy.WarningCode) bool { return c.Code == message.MoveUnchecked }) {
+				t.Errorf("got %q, want no warning about a move that was checked", out.Warnings)
+			}
+		}
+	}
 }
 
 func TestSigningGuardsTheDSInAnOwnParent(t *testing.T) {

@@ -22,8 +22,9 @@ const (
 	EndpointDrained = "endpoint-drained" // a control on its name or address keeps clients from an endpoint that was written
 	ControlStays    = "control-stays"    // a control has lost its last endpoint, and does not end by itself
 
-	ServiceEmpty = "service-empty" // a service has no endpoint for some or all of its clients
-	SignedImport = "signed-import" // a zone's own signatures are not served
+	ServiceEmpty  = "service-empty"  // a service has no endpoint for some or all of its clients
+	SignedImport  = "signed-import"  // a zone's own signatures are not served
+	MoveUnchecked = "move-unchecked" // a zone's keys are destroyed, although its move to another provider could not be checked
 
 	NamesLost           = "names-lost"           // names stop resolving; on a problem, a maxRemoved rule is broken
 	NameserversReplaced = "nameservers-replaced" // a zone keeps none of its NS records

@@ -3,6 +3,7 @@ package rollover
 import (
 	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -168,6 +169,27 @@ func CheckDelete(s *zonesign.Signing, clock int64) error {
 		advice = "see meridian zone status %[1]s"
 	}
 	return apierr.Errorf(apierr.Unsafe, "cannot delete signed zone %[1]s: %[2]s; "+advice, s.Zone, why)
+}
+
+// UncheckedMove returns why it is not certain that a zone which is being handed over has left this cluster, or "".
+func UncheckedMove(s *zonesign.Signing) string {
+	if !HandingOver(s) || parentless(s) {
+		return ""
+	}
+
+	var doubts []string
+	if !parentKnown(s) {
+		doubts = append(doubts, "not every server of the parent answers")
+	}
+	if s.Delegation.Problem != "" {
+		doubts = append(doubts, "the delegation could not be checked ("+s.Delegation.Problem+")")
+	}
+
+	silent := slices.DeleteFunc(slices.Clone(s.Delegation.Servers), func(d zonesign.ServerCheck) bool { return d.Error == "" })
+	if len(silent) > 0 {
+		doubts = append(doubts, describeServers(silent))
+	}
+	return strings.Join(doubts, "; ")
 }
 
 // CheckPolicy rejects a policy that would hide the parent's DS records from the safety checks.

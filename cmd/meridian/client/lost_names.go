@@ -44,7 +44,7 @@ func plannedLosses(ctx context.Context, conn *apiClient, item api.ChangeItem) []
 	}
 
 	var list []string
-	for _, code := range []string{message.NamesLost, message.NamesReduced, message.NameserversReplaced, message.DanglingRecords} {
+	for _, code := range []string{message.NamesLost, message.NamesReduced, message.NameserversReplaced, message.DanglingRecords, message.MoveUnchecked} {
 		list = append(list, warningsWithCode(code, plan)...)
 	}
 	return list

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -167,13 +168,13 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	}
 
 	impacts := []string{impact}
-	if dryRun.enabled {
+	if dryRun.enabled || (signed && !yes) { // no undo brings keys back, so the question has the warnings
 		impacts = append(impacts, plannedLosses(ctx, conn, api.ChangeItem{DeleteZone: &api.ZoneRef{Zone: zone}})...)
 	}
 	if done, err := dryRun.preview(cmd, g, conn, call, impacts...); done || err != nil {
 		return err
 	}
-	if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
+	if err := Confirm(cmd, yes, "This deletes "+strings.Join(impacts, ".\nwarning: ")+"."); err != nil {
 		return err
 	}
 

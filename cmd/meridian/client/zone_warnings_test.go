@@ -35,3 +35,15 @@ func TestReducedNamesOnlyWarn(t *testing.T) {
 	r.run("zone add example.com lab 300 NS ns.example.org.", "!hides")
 	r.run("zone set example.com @ 300 NS ns.example.net.", "add the new ones first")
 }
+
+func TestDeleteWarnsOfUncheckedMove(t *testing.T) {
+	const warning = "only assumes that it has moved: not every server of the parent answers"
+	r := newZoneRig(t)
+	r.load("example.com", threeNameservers)
+	r.run("zone sign example.com", "!Error")
+	r.run("zone unsign example.com --moved", "!Error")
+
+	r.run("zone delete example.com --dry-run", warning)
+	r.run("zone delete example.com", warning, "Nothing was changed")
+	r.run("zone delete example.com --yes", warning, "keys are destroyed")
+}
