@@ -2,17 +2,22 @@ package node
 
 import (
 	"context"
+	"crypto/ecdsa"
+	"crypto/elliptic"
+	"crypto/rand"
 	"crypto/tls"
+	"crypto/x509"
+	"crypto/x509/pkix"
 	"errors"
 	"fmt"
 	"net"
 	"net/http"
 	"os"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 )
@@ -60,9 +65,15 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	defer stop()
 
 	if n.apiCert != nil {
+		standIn := sync.OnceValues(standInCertificate)
 		server.TLSConfig = &tls.Config{MinVersion: tls.VersionTLS12,
-			NextProtos:     []string{"h2", "http/1.1"}, // or HTTP/2 is offered but not set up, if the socket is served first
-			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) { return n.apiCert.Current(), nil }}
+			NextProtos: []string{"h2", "http/1.1"}, // or HTTP/2 is offered but not set up, if the socket is served first
+			GetCertificate: func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+				if cert := n.apiCert.Current(); cert != nil {
+					return cert, nil
+				}
+				return standIn()
+			}}
 	}
 
 	var all errgroup.Group
@@ -80,10 +91,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		if n.apiCert == nil {
 			return server.Serve(n.apiListener)
 		}
-		if l := n.awaitTLSListener(ctx); l != nil {
-			return server.ServeTLS(l, "", "")
-		}
-		return http.ErrServerClosed
+		return server.ServeTLS(n.apiListener, "", "")
 	})
 
 	for _, l := range []net.Listener{n.unixListener, n.plainListener} {
@@ -94,27 +102,22 @@ func (n *Node) serveAPI(ctx context.Context) error {
 	return all.Wait()
 }
 
-// awaitTLSListener returns the API's listener once there is a certificate for it, or nil if ctx is done first. Until
-// then the port is closed, so that clients and load balancers turn to another node.
-func (n *Node) awaitTLSListener(ctx context.Context) net.Listener {
-	if n.apiCert.Current() != nil {
-		return n.apiListener
+// standInCertificate returns a self-signed certificate without names, for an API whose own has been broken since the
+// start. Clients that verify it turn to another node. Probes of /healthz and /readyz do not, and so leave DNS in service.
+func standInCertificate() (*tls.Certificate, error) {
+	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+	if err != nil {
+		return nil, err
 	}
 
-	n.apiListener.Close()
-	for ctx.Err() == nil {
-		if n.apiCert.Current() == nil {
-			timing.Sleep(ctx, tickInterval)
-			continue
-		}
-
-		l, err := net.Listen("tcp", n.cfg.API.Listen)
-		if err == nil {
-			return l
-		}
-		n.log.Error("cannot listen for the API; retrying", "error", err)
-		timing.Sleep(ctx, restartRetryDelay)
+	template := &x509.Certificate{
+		Subject:   pkix.Name{CommonName: "Meridian cannot load api.tls"},
+		NotBefore: time.Now().Add(-time.Hour),
+		NotAfter:  time.Now().AddDate(1, 0, 0),
 	}
-
-	return nil
+	der, err := x509.CreateCertificate(rand.Reader, template, template, key.Public(), key)
+	if err != nil {
+		return nil, err
+	}
+	return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}, nil
 }

@@ -3,6 +3,7 @@ package node
 import (
 	"crypto/tls"
 	"net"
+	"net/http"
 	"os"
 	"path/filepath"
 	"strings"
@@ -31,10 +32,11 @@ func TestBrokenCertificateDoesNotStopDNS(t *testing.T) {
 	}
 	servesTLS := func(addr string) bool {
 		conn, err := tls.Dial("tcp", addr, &tls.Config{InsecureSkipVerify: true})
-		if err == nil {
-			conn.Close()
+		if err != nil {
+			return false
 		}
-		return err == nil
+		defer conn.Close()
+		return !strings.Contains(conn.ConnectionState().PeerCertificates[0].Subject.CommonName, "cannot load")
 	}
 
 	refused("without a state", Options{})
@@ -53,13 +55,16 @@ func TestBrokenCertificateDoesNotStopDNS(t *testing.T) {
 		return strings.Count(strings.Join(n.Cluster(t.Context()).Critical, " "), "a file cannot be loaded")
 	}
 	nodetest.Eventually(t, "the node serves DNS, and reports both listeners", func() bool { return n.Ready() == nil && broken() == 2 })
-	nodetest.Eventually(t, "the API's port is closed", func() bool {
-		conn, err := net.Dial("tcp", cfg.API.Listen)
-		if err == nil {
-			conn.Close()
+
+	kubelet := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, DisableKeepAlives: true}}
+	for _, path := range []string{"/healthz", "/readyz"} {
+		res, err := kubelet.Get("https://" + cfg.API.Listen + path)
+		nodetest.Must(t, err)
+		res.Body.Close()
+		if res.StatusCode != http.StatusOK {
+			t.Errorf("%s: got %d, want 200", path, res.StatusCode)
 		}
-		return err != nil
-	})
+	}
 	if servesTLS(cfg.DNS.TLS.Listen[0]) {
 		t.Error("DNS over TLS is served without a certificate")
 	}

@@ -31,7 +31,7 @@ func Open(cfg nodeconfig.Config, log *slog.Logger, reg prometheus.Registerer) *F
 	f.openGeo(cfg.Geo, datadir.New(cfg.DataDir))
 
 	if t := cfg.API.TLS; t != nil {
-		f.API = f.openCertificate("api.tls", "the API over HTTPS", t.Cert, t.Key)
+		f.API = f.openCertificate("api.tls", "the API with a valid certificate", t.Cert, t.Key)
 		reg.MustRegister(ExpiryGauge("api", f.API.expires))
 	}
 	if t := cfg.DNS.TLS; len(t.Listen) > 0 && !cfg.ACMEForDNS() {
