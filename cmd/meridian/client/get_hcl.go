@@ -19,8 +19,16 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const hclHeader = `# Written by meridian get config -o hcl. The first apply imports these objects and changes nothing.
+const hclHeader = `# Written by meridian get config -o hcl. The first apply imports these objects and changes only their owner.
 # Tokens and the values of secrets and TSIG keys are not included.
+`
+
+// hclProvider is the provider block of an export.
+const hclProvider = `
+provider "meridian" {
+  # Without an owner, meridian apply --prune would delete the imported objects.
+  claim_imported = true
+}
 `
 
 // printConfigHCL prints the cluster as resource and import blocks.
@@ -42,7 +50,7 @@ func printConfigHCL(cmd *cobra.Command, g globalFlags) error {
 		e.notes = append(e.notes, fmt.Sprintf("# Left out: %s managed by %s.\n", countText(e.foreign[owner], "object"), tfconfig.Quote(owner)))
 	}
 
-	_, err = io.WriteString(unescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+tfconfig.Write(e.blocks))
+	_, err = io.WriteString(unescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+hclProvider+tfconfig.Write(e.blocks))
 	return err
 }
 

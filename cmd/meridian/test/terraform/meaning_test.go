@@ -2,6 +2,7 @@ package terraform
 
 import (
 	"net/http"
+	"regexp"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
@@ -135,7 +136,7 @@ drillPlans: [{name: d, steps: [{name: out, drain: [pool/b]}, {name: p, parallel:
 zoneTransfers: [{name: x, zones: [example.com], allow: [127.0.0.1/32], key: transfer}]
 `
 
-func TestExportImportsWithoutChanges(t *testing.T) {
+func TestExportImportsAndClaims(t *testing.T) {
 	t.Parallel()
 	c := startCluster(t, 1, nil)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))
@@ -153,14 +154,15 @@ func TestExportImportsWithoutChanges(t *testing.T) {
 	s.write(hcl)
 	s.must("fmt", "-check", "-diff")
 	before := call(c, http.MethodGet, "/config", "")
-	contains(t, s.apply(), "27 to import, 0 to add, 0 to change, 0 to destroy")
+	contains(t, s.apply(), "27 to import, 0 to add, 12 to change, 0 to destroy")
 	s.planIsEmpty()
-	if after := call(c, http.MethodGet, "/config", ""); after != before {
-		t.Errorf("the import changed the configuration from\n%s\nto\n%s", before, after)
+
+	after := call(c, http.MethodGet, "/config", "")
+	owner := regexp.MustCompile(`\s*"owner":\s*"terraform",`)
+	if owner.ReplaceAllString(after, "") != owner.ReplaceAllString(before, "") {
+		t.Errorf("the import changed more than owners, from\n%s\nto\n%s", before, after)
 	}
 
-	s.write(hcl + `provider "meridian" { claim_imported = true }`)
-	contains(t, s.apply(), "0 added, 12 changed")
 	call(c, http.MethodDelete, "/regions/theirs", "")
 	s.destroy()
 	checkEmpty(t, c)
