@@ -3,6 +3,8 @@ package notify
 import (
 	"crypto/sha256"
 	"encoding/hex"
+	"encoding/json"
+	"errors"
 	"strings"
 	"time"
 
@@ -46,6 +48,17 @@ func pagerDutyMessages(r *notification.Receiver, key string, list []notification
 		}
 	}
 	return messages, err
+}
+
+// withRoutingKey returns an encoded PagerDuty event with another routing key.
+func withRoutingKey(event []byte, key string) ([]byte, error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(event, &fields) != nil || fields == nil {
+		return nil, errors.New("the PagerDuty event is not a JSON object")
+	}
+
+	fields["routing_key"], _ = json.Marshal(key) // a string always encodes
+	return json.Marshal(fields)
 }
 
 // dedupKey returns a page's PagerDuty dedup_key. A key over 255 bytes is shortened and ends in a hash, so that it

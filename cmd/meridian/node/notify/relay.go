@@ -6,11 +6,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
-// A RelayRequest asks another node to send a message. That node takes the URL and the headers from its own state, and
-// applies its own address restrictions.
+// A RelayRequest asks another node to send a message. That node takes the URL, the headers and PagerDuty's routing key
+// from its own state, and applies its own address restrictions.
 type RelayRequest struct {
 	Receiver string `json:"receiver"`
 	ID       string `json:"id"`
@@ -32,7 +33,12 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 		return a
 	}
 
-	reply, err := n.cfg.Relay(ctx, RelayRequest{Receiver: r.Name, ID: m.id, Body: m.body})
+	req, err := n.relayRequest(r, m)
+	if err != nil {
+		return a
+	}
+
+	reply, err := n.cfg.Relay(ctx, req)
 	if err != nil {
 		return a
 	}
@@ -42,6 +48,16 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 		a.err = errors.New(reply.Error)
 	}
 	return a
+}
+
+// relayRequest returns the request that relays a message. It has no routing key, unless an older node may need that: calls
+// are compressed, so their size would reveal how much of the key the users' text repeats.
+func (n *Notifier) relayRequest(r *notification.Receiver, m message) (req RelayRequest, err error) {
+	req = RelayRequest{Receiver: r.Name, ID: m.id, Body: m.body}
+	if r.PagerDuty != nil && n.cfg.State().Feature >= feature.RelayedKeys {
+		req.Body, err = withRoutingKey(m.body, "")
+	}
+	return req, err
 }
 
 // Relay makes one attempt for the leader. It returns an error if this node cannot connect either.
@@ -61,6 +77,16 @@ func (n *Notifier) Relay(ctx context.Context, req RelayRequest) (reply RelayRepl
 	m.body = req.Body
 	if o.Spec.Webhook != nil {
 		m.header.Set("X-Meridian-Id", req.ID)
+	}
+
+	if pd := o.Spec.PagerDuty; pd != nil {
+		key, err := n.secret(&pd.RoutingKey)
+		if err != nil {
+			return reply, err
+		}
+		if m.body, err = withRoutingKey(req.Body, key); err != nil {
+			return reply, err
+		}
 	}
 
 	a := n.send(ctx, &o.Spec, m)
