@@ -178,6 +178,9 @@ func (tx *txn) applyChecked(b Body) error {
 	if err := tx.checkSecretUses(before); err != nil {
 		return err
 	}
+	if err := tx.checkProbedNames(before); err != nil {
+		return err
+	}
 	if err := tx.checkRecordOverrides(before); err != nil {
 		return err
 	}

@@ -158,16 +158,21 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 	return nil
 }
 
+// secretScopesByPool returns the scopes of the secrets that each pool sends, by the pool's ID.
+func secretScopesByPool(s *policy.State) map[string][]string {
+	scopes := map[string][]string{}
+	for _, u := range impact.Uses(s) {
+		if strings.HasPrefix(u.Object, "pool/") && u.Purpose != impact.CA && !slices.Contains(scopes[u.Object], impact.Scope(u.Secret)) {
+			scopes[u.Object] = append(scopes[u.Object], impact.Scope(u.Secret))
+		}
+	}
+	return scopes
+}
+
 // grantUsedSecrets gives each scoped editor the secrets that its pools use, and reports whether anybody got one. It
 // upgrades a state from before feature.Grants, when no scope was needed for that.
 func grantUsedSecrets(s *policy.State) (changed bool) {
-	secrets := map[string][]string{} // by pool
-	for _, u := range impact.Uses(s) {
-		if strings.HasPrefix(u.Object, "pool/") && u.Purpose != impact.CA && !slices.Contains(secrets[u.Object], impact.Scope(u.Secret)) {
-			secrets[u.Object] = append(secrets[u.Object], impact.Scope(u.Secret))
-		}
-	}
-
+	secrets := secretScopesByPool(s)
 	extend := func(role string, scopes *policy.Scopes) bool {
 		if role != policy.RoleEditor || len(*scopes) == 0 {
 			return false
