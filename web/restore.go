@@ -15,9 +15,11 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -64,6 +66,11 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 
 	if out, ok := s.proposeOrAbort(c, ch); ok {
 		r := s.awaitPublication(c, out)
+		for _, text := range movedNameservers(state, s.cfg.Node.State()) {
+			r.Warnings = append(r.Warnings, text)
+			r.WarningCodes = append(r.WarningCodes, api.WarningCode{Code: message.NameserverMoved, Message: text})
+		}
+
 		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings(c)...)
 		s.writeJSON(c, http.StatusOK, r)
 	}
@@ -74,6 +81,9 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 	next, out, err := s.dryRunForced(state, ch, forced)
 	var r planResponse
 	if err == nil {
+		for _, text := range movedNameservers(state, next) {
+			out.Warn(message.Coded(message.NameserverMoved, "%s", text))
+		}
 		r, err = s.buildPlan(c.Request.Context(), state, next, out, state.Revision)
 	}
 	if err != nil {
@@ -88,6 +98,24 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 	r.Warnings = append(warnings, r.Warnings...)
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, r)
+}
+
+// movedNameservers warns of the nameservers that a restore points at former addresses of nodes.
+func movedNameservers(before, after *policy.State) (warnings []string) {
+	known := map[[3]string]bool{}
+	key := func(s assess.StaleNameserver) [3]string { return [3]string{string(s.Zone), string(s.Name), s.Host} }
+	for _, s := range assess.NameserversOf(before).Stale {
+		known[key(s)] = true
+	}
+
+	servers := assess.NameserversOf(after)
+	servers.Stale = slices.DeleteFunc(servers.Stale, func(s assess.StaleNameserver) bool { return known[key(s)] })
+	for _, f := range servers.Findings() {
+		if f.Code == assess.NameserverMoved {
+			warnings = append(warnings, "after the restore, the "+strings.TrimPrefix(f.String(), "The "))
+		}
+	}
+	return warnings
 }
 
 // readBackup parses and validates the body as a backup. It also returns the body's SHA-256 hash.

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	format "github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -165,5 +166,28 @@ func TestRestoreReportsInvalidZones(t *testing.T) {
 
 	if text := strings.Join(got, "\n"); len(got) != 3 || !strings.Contains(text, "example.com has no NS record") || !strings.Contains(text, "short.example.com has a record that cannot be read") || !strings.Contains(text, "both.example.com has a CNAME and also A") {
 		t.Errorf("it lists %d mistakes:\n%s", len(got), text)
+	}
+}
+
+func TestRestoreWarnsOfFormerAddresses(t *testing.T) {
+	r := newLoadedRig(t)
+	move := func(address string) {
+		member := policy.Member{ID: "m9", Node: "ns9", Feature: feature.Latest, DNSAddress: address + ":53"}
+		if _, err := r.node.Apply(change.Change{Body: change.PutMember{Member: member}}); err != nil {
+			t.Fatal(err)
+		}
+		r.commit(zoneChange("example.org", 1, "@ NS ns9\nns9 A "+address+"\n"))
+	}
+
+	move("192.0.2.91")
+	backup := r.takeBackup("")
+	move("192.0.2.92")
+
+	const warning = "the nameserver ns9.example.org is at 192.0.2.91, a former address of node ns9"
+	r.restore("?dryRun=true", backup).wantStatus(200).mentions(warning, `"nameserver-moved"`)
+	r.restore("", backup).wantStatus(200).mentions(warning, `"nameserver-moved"`)
+
+	if again := r.restore("", backup).wantStatus(200); bytes.Contains(again.body, []byte(warning)) {
+		t.Errorf("a restore that moves no nameserver got %s, want no such warning", again.body)
 	}
 }

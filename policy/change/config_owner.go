@@ -82,8 +82,8 @@ func (tx *txn) warnOfKept(what string, kept map[string][]string) {
 	}
 }
 
-// warnOfOwnedEndpoints lists, by owner, the endpoints that a rollback deletes, brings back or changes.
-func (tx *txn) warnOfOwnedEndpoints(before *policy.State) {
+// warnOfOwnedEndpoints lists, by owner, the endpoints that a rollback or restore deletes, brings back or changes.
+func (tx *txn) warnOfOwnedEndpoints(before *policy.State, action, advice string) {
 	deleted, restored, changed := map[string][]string{}, map[string][]string{}, map[string][]string{}
 	for _, name := range tx.Pools.Touched(before.Pools) {
 		was, _ := before.Pools.Get(name)
@@ -111,7 +111,7 @@ func (tx *txn) warnOfOwnedEndpoints(before *policy.State) {
 
 	warn := func(verb string, byOwner map[string][]string) {
 		for _, owner := range slices.Sorted(maps.Keys(byOwner)) {
-			tx.warnCoded(message.OwnedChanged, "the rollback %s endpoints that %s manages: %s; meridian undo reverts one revision and leaves them alone", verb, owner, listNames(byOwner[owner]))
+			tx.warnCoded(message.OwnedChanged, "the %s %s endpoints that %s manages: %s; %s", action, verb, owner, listNames(byOwner[owner]), advice)
 		}
 	}
 	warn("deletes", deleted)

@@ -14,9 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// Restore replaces the configuration and zones with those of a backup, in one change. Members, the audit log and
-// current controls stay. So do tokens and users, and Access also brings back those of the backup. A cluster that was
-// never configured gets everything in the backup.
+// Restore replaces the configuration and zones with those of a backup, in one change. Members, the audit log, current
+// controls and registered endpoints stay. So do tokens and users, and Access also brings back those of the backup. A
+// cluster that was never configured gets everything in the backup.
 type Restore struct {
 	Of       string `json:"of"`                 // identifies the backup by cluster ID and revision
 	Access   bool   `json:"access,omitempty"`   // also restore tokens, users and the OIDC settings
@@ -111,8 +111,12 @@ func (b Restore) apply(tx *txn) error {
 
 	tx.restoreSecondaryZones(from)
 	tx.restoreKeys(from, fresh || b.Access)
+	kept := tx.keepRegistered(from)
 	if err := tx.restoreConfigAndZones(from, b.Force); err != nil {
-		return err
+		return explainKept(err, kept)
+	}
+	if tx.Feature >= feature.Codes { // below it, warnings are hashed
+		tx.warnOfOwnedEndpoints(before, "restore", "have their owner write them again if that is wrong")
 	}
 
 	tx.restoreFormerAddresses(from)

@@ -128,7 +128,7 @@ func (b Rollback) apply(tx *txn) error {
 	}
 
 	tx.bumpRevision()
-	tx.warnOfOwnedEndpoints(before)
+	tx.warnOfOwnedEndpoints(before, "rollback", "meridian undo reverts one revision and leaves them alone")
 	return tx.validateConfig(before, configured, b.Force)
 }
 

@@ -170,7 +170,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 
 	out := cmd.OutOrStdout()
 	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
-	if impact := r.confirmationText(plan); impact != "" && !empty {
+	if impact := r.confirmationText(plan, isTerminal(cmd.InOrStdin())); impact != "" && !empty {
 		if err := Confirm(cmd, r.yes, impact); err != nil {
 			return err
 		}
@@ -217,10 +217,14 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 	return nil
 }
 
-// confirmationText lists what the restore deletes and which controls it brings back. It returns "" if there is nothing
-// to confirm.
-func (r *restoreJob) confirmationText(plan api.ConfigResult) string {
+// confirmationText lists what the restore deletes and which controls it brings back. For a terminal, it adds the owned
+// endpoints and nameservers that it rewinds. It returns "" if there is nothing to confirm.
+func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) string {
 	var lines []string
+	if terminal {
+		lines = append(warningsWithCode(message.OwnedChanged, plan), warningsWithCode(message.NameserverMoved, plan)...)
+	}
+
 	if gone := deletionSummary(plan); gone != "" {
 		lines = append(lines, "This deletes "+gone+".")
 	}
