@@ -215,7 +215,7 @@ func (s *State) SameAddressChecks(other *State) bool {
 	}
 
 	pools := map[string]bool{}
-	if s.Zones.Sum() != other.Zones.Sum() || s.Resolutions.Sum() != other.Resolutions.Sum() {
+	if s.Feature != other.Feature || s.Zones.Sum() != other.Zones.Sum() || s.Resolutions.Sum() != other.Resolutions.Sum() {
 		for name := range s.FlatteningPools {
 			pools[name] = true
 		}

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"slices"
@@ -66,10 +67,41 @@ func (s *State) AwaitsPrimary(host dnszone.Name) bool {
 	return t.fetched
 }
 
+// The prefixes into which DNS64 resolvers map IPv4 addresses (RFC 6052, RFC 8215).
+var (
+	wellKnownNAT64 = netip.MustParsePrefix("64:ff9b::/96")
+	localNAT64     = netip.MustParsePrefix("64:ff9b:1::/48")
+)
+
+// IsNAT64 reports whether an address works only behind a NAT64 gateway. Flattening leaves those out.
+func IsNAT64(a netip.Addr) bool { return wellKnownNAT64.Contains(a) || localNAT64.Contains(a) }
+
+// ErrOnlyNAT64 is the error for a host name whose addresses are all left out by [IsNAT64].
+var ErrOnlyNAT64 = errors.New("it has only NAT64 addresses (64:ff9b:...), which are never served")
+
 // Flatten returns the A and AAAA records of a host name, indexed by AnswerKind. It follows CNAMEs through the hosted
 // zones, and uses the vantages' resolution if they lead outside. The TTL is the smallest along the chain. The error
 // explains why there are no addresses.
 func (s *State) Flatten(n dnszone.Name) (sets [2]dnszone.RRset, err error) {
+	isNAT64 := func(data []byte) bool {
+		a, _ := netip.AddrFromSlice(data)
+		return IsNAT64(a)
+	}
+
+	sets, err = s.addressSets(n)
+	if s.Feature < feature.NAT64 || !slices.ContainsFunc(sets[IPv6].Data, isNAT64) {
+		return sets, err
+	}
+
+	sets[IPv6].Data = slices.DeleteFunc(slices.Clone(sets[IPv6].Data), isNAT64)
+	if len(sets[IPv4].Data)+len(sets[IPv6].Data) == 0 {
+		return [2]dnszone.RRset{}, ErrOnlyNAT64
+	}
+	return sets, nil
+}
+
+// addressSets is like Flatten, but includes NAT64 addresses.
+func (s *State) addressSets(n dnszone.Name) (sets [2]dnszone.RRset, err error) {
 	t, err := s.followCNAMEs(n)
 	if err != nil {
 		return sets, err

@@ -129,7 +129,7 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 	p.lost, p.dangling = change.LossWarnings(state, next)
 	p.reduced = append(p.after.LossWarnings(p.before), impact.ReducedNames(state, next)...)
 	p.unsteered = p.after.NewUnsteeredWarnings(p.before)
-	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next),
+	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next), impact.PrivateAnswerWarnings(p.before.State, p.after.State),
 		suggest.CertificateWarnings(state, next), suggest.LeftoverWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
 }

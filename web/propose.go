@@ -22,6 +22,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -163,6 +164,7 @@ func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteR
 	if snap, err := s.cfg.Node.Snapshot(); err == nil && servedBefore(c) != nil {
 		r.Warnings = append(r.Warnings, snap.LossWarnings(servedBefore(c))...)
 		r.Warnings = appendNew(r.Warnings, snap.NewUnsteeredWarnings(servedBefore(c)))
+		r.Warnings = append(r.Warnings, impact.PrivateAnswerWarnings(servedBefore(c).State, snap.State)...)
 	}
 	return r
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -88,6 +89,14 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 		f := newFinding(AddressUnverified, policy.EndpointID(pool.Name, e.Name))
 		f.Text = "the address " + unverified[0].Address.String() + " of " + f.Target + " is served unchecked, because " + unverified[0].Cause
 		list = append(list, AddressFinding{f, unverified})
+	}
+	return list
+}
+
+// findPrivateAddresses is the finder of PrivateAddress.
+func findPrivateAddresses(a *Assessment) (list []Finding) {
+	for _, p := range impact.PrivateAnswers(a.state) {
+		list = append(list, Finding{Target: p.Endpoint, Services: p.Services, Cause: p.Cause()})
 	}
 	return list
 }

@@ -75,6 +75,10 @@ var examples = []example{
 	}},
 	{AddressDown, "endpoint/eu/a", func(d *deployment) { d.setVerdicts(policy.Down, d.addAddress()) }},
 	{AddressUnverified, "endpoint/eu/a", func(d *deployment) { d.frozen = map[string]bool{d.addAddress(): true} }},
+	{PrivateAddress, "endpoint/eu/a", func(d *deployment) {
+		d.setZone("vm A 10.1.0.9")
+		d.editPool("eu", "endpoints: [{name: a, hostname: vm.example.com, resolve: flatten}]")
+	}},
 	{NameserverMoved, "", func(d *deployment) {
 		d.state.Members.Set("1", policy.Member{Node: "ns1", DNSAddress: "192.0.2.54:53"})
 		d.state.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Node: "ns1", Kind: policy.FormerAdvertised})

@@ -32,6 +32,7 @@ const (
 
 	AddressDown       Code = "address-down"       // an endpoint is up, but one of its addresses is not
 	AddressUnverified Code = "address-unverified" // an address has never passed a probe, or cannot be probed
+	PrivateAddress    Code = "private-address"    // a flattened hostname puts a private or loopback address in public answers
 	NameserverMoved   Code = "nameserver-moved"   // a nameserver is at a node's former address
 	NodeUnlisted      Code = "node-unlisted"      // a zone lists other nodes, but not this one
 	StaticSecondary   Code = "static-secondary"   // a listed secondary of a zone with services does not follow health
@@ -230,6 +231,15 @@ var kinds = []Kind{
 		Command:   healthCommand,
 		Manual:    "/docs/health#several-addresses",
 		findRisks: addressFinder(AddressUnverified),
+	},
+	{
+		Code: PrivateAddress, Severity: policy.SeverityNote, State: StateUp,
+		Singular: "puts a private address in public answers", Plural: "put private addresses in public answers",
+		Cause:     "their hostnames resolve to private or loopback addresses",
+		Next:      "If clients outside your network ask, use a public hostname, or use the pool only under inside. To see the addresses",
+		Command:   healthCommand,
+		Manual:    "/docs/steering-reference#flattened-hostnames",
+		findRisks: findPrivateAddresses,
 	},
 	{
 		Code: NameserverMoved, Severity: policy.SeverityWarning, State: StateUp,

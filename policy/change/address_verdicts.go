@@ -110,7 +110,8 @@ func (tx *txn) poolsWithChangedAddresses(before *policy.State) (pools []string) 
 		return slices.Compact(pools)
 	}
 
-	if tx.Zones.Sum() != before.Zones.Sum() || tx.Resolutions.Sum() != before.Resolutions.Sum() {
+	dropsNAT64 := before.Feature < feature.NAT64 && tx.Feature >= feature.NAT64
+	if dropsNAT64 || tx.Zones.Sum() != before.Zones.Sum() || tx.Resolutions.Sum() != before.Resolutions.Sum() {
 		for name := range tx.FlatteningPools {
 			pools = append(pools, name)
 		}

@@ -1,6 +1,7 @@
 package change
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -24,6 +25,7 @@ func forEachFlattened(s *policy.State, do func(e *policy.Endpoint, id string, at
 
 // checkFlattened validates the hostnames to flatten. It rejects a name in a hosted zone that has no addresses, a
 // steered name (whose addresses differ between clients), and more external names than the vantages can resolve.
+// A name with only NAT64 addresses is skipped with a warning, because earlier levels accepted it.
 func (tx *txn) checkFlattened() error {
 	var p apierr.Problems
 	var hosts []dnszone.Name
@@ -41,7 +43,7 @@ func (tx *txn) checkFlattened() error {
 			if len(outside) == policy.MaxResolutions+1 {
 				p.Add(at(), "%s flattens %s (looks it up and answers with its addresses), but the cluster would exceed its limit of %d hostnames to resolve; give some endpoints addresses instead, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, policy.MaxResolutions)
 			}
-		} else if _, err := tx.Flatten(e.Hostname); err != nil && !tx.AwaitsPrimary(e.Hostname) {
+		} else if _, err := tx.Flatten(e.Hostname); err != nil && !tx.AwaitsPrimary(e.Hostname) && !errors.Is(err, policy.ErrOnlyNAT64) {
 			p.Add(at(), "%s flattens %s (answers with its addresses), but %v; give the endpoint addresses instead of a hostname, or remove resolve: flatten to answer with a CNAME", id, e.Hostname, err)
 		}
 	})

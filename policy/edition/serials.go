@@ -155,6 +155,7 @@ func (u *updater) updateFlats() {
 		c.all = c.all || u.oldState.Feature < feature.Secondaries
 		c.all = c.all || (u.oldState.Feature < feature.IPv6Answers && u.newState.Feature >= feature.IPv6Answers)
 		c.all = c.all || (u.oldState.Feature < feature.ServerRates && u.newState.Feature >= feature.ServerRates)
+		c.all = c.all || (u.oldState.Feature < feature.NAT64 && u.newState.Feature >= feature.NAT64)
 		for _, key := range u.newState.Signings.Touched(u.oldState.Signings) {
 			if u.oldState.Signings.Has(key) != u.newState.Signings.Has(key) {
 				c.zones[dnszone.NameOfKey(key)] = true

@@ -80,6 +80,7 @@ const (
 	ProbedNames     = 16 // a change to the name that a pool's probes ask for needs the scopes of the pool and its secrets
 	KeptEntries     = 16 // each writer's newest audit entries outlast a flood of others
 	RelayedKeys     = 16 // a node that relays a PagerDuty event adds the routing key
+	NAT64           = 16 // flattening leaves out NAT64 addresses, also those in the cluster's own zones
 	LiveEndpoints   = 16 // a restore leaves registered endpoints as they are
 	WallClocks      = 16 // the state records a wall clock's reading, from which downtime is measured
 )

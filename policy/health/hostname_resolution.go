@@ -45,6 +45,8 @@ func holdTime(quick int) time.Duration {
 // prev. Changing the addresses takes answers from more than half of the vantages. If more than half report but at most
 // half get an answer, the name is marked as failing and keeps its last addresses. now is the state clock.
 //
+// NAT64 addresses are left out here, whichever version reported them, and stored ones are removed at once.
+//
 // A name whose answers keep changing is updated with exponential backoff, down to once in five minutes. Each change
 // goes through the log, and such addresses stay valid for longer than they are advertised.
 func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next policy.Resolution, changed bool) {
@@ -55,9 +57,27 @@ func Resolve(prev policy.Resolution, lookups []VantageLookup, now int64) (next p
 // not held back. If the vantages each get other addresses, it tries those of the next, but only once in minHoldTime when
 // that keeps happening.
 func ResolveFailing(prev policy.Resolution, lookups []VantageLookup, failing []netip.Addr, now int64) (next policy.Resolution, changed bool) {
+	stored := len(prev.Addresses)
+	prev.Addresses = withoutNAT64(prev.Addresses)
+
+	next, changed = combineLookups(prev, lookups, failing, now)
+	return next, changed || len(prev.Addresses) < stored
+}
+
+// withoutNAT64 returns a copy of a list without the addresses that a DNS64 resolver has made up.
+func withoutNAT64(list []netip.Addr) []netip.Addr {
+	return slices.DeleteFunc(slices.Clone(list), policy.IsNAT64)
+}
+
+// combineLookups implements ResolveFailing for a resolution without NAT64 addresses.
+func combineLookups(prev policy.Resolution, lookups []VantageLookup, failing []netip.Addr, now int64) (next policy.Resolution, changed bool) {
 	var answers []Lookup
 	failed, why := 0, ""
 	for _, v := range lookups {
+		if len(v.Addresses) > 0 {
+			v.Addresses, v.Error = withoutNAT64(v.Addresses), policy.ErrOnlyNAT64.Error() // the error counts if none is left
+		}
+
 		switch {
 		case len(v.Addresses) > 0:
 			answers = append(answers, v.Lookup)
