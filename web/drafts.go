@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/rollover"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -212,6 +213,7 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	resp.Others = p.Others
 	resp.Effects = append(resp.Effects, p.Effects...)
 	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.reduced, p.dangling, p.unsteered, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
+	resp.Warnings = append(resp.Warnings, impact.EmptyAnswerWarnings(state, next)...)
 	resp.Health = compareHealth(p.before, p.after)
 	return nil
 }

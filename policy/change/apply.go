@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -194,6 +195,7 @@ func (tx *txn) applyChecked(b Body) error {
 		for _, text := range ProbeNameWarnings(before, tx.State) {
 			tx.warnLimited(text)
 		}
+		tx.outcome.Warnings = append(tx.outcome.Warnings, impact.EmptyAnswerWarnings(before, tx.State)...)
 	}
 
 	tx.refreshAwaitingCatalogs(before)

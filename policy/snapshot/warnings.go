@@ -148,7 +148,7 @@ func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
 const unmatchableReason = "these clients are located by their embedded IPv4 address (6to4, Teredo, NAT64), and this prefix does not end inside it; use the IPv4 prefix"
 
-// orderWarnings warns of branches that no client reaches, or that give some clients no answer.
+// orderWarnings warns of branches that no client reaches.
 func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string) {
 	add := func(format string, args ...any) {
 		list = append(list, fmt.Sprintf("service "+svc.ID+": "+format, args...))
@@ -173,13 +173,8 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 	return list
 }
 
-// geoWarnings warns of a geo branch that leaves clients without an answer, or has matches that the loaded data cannot
-// satisfy.
+// geoWarnings warns of a geo branch that has matches that the loaded data cannot satisfy.
 func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...any)) {
-	if n.Fence && !n.Default {
-		add(`%s has "fence: true" and no default, so clients that match no branch get an empty answer; add a "default" branch for them`, n.Path)
-	}
-
 	for _, c := range n.Children {
 		if c.Match == nil {
 			continue
