@@ -6,7 +6,6 @@ package auditscan
 import (
 	"bytes"
 	"encoding/json"
-	"fmt"
 	"iter"
 	"slices"
 
@@ -26,23 +25,65 @@ func WithoutEdits(record auditlog.Record) auditlog.Entry {
 	return e
 }
 
-// Objects yields the IDs of the objects that a record edited.
-func Objects(record auditlog.Record) iter.Seq[string] {
-	return func(yield func(string) bool) {
-		_, rest, found := bytes.Cut(record.Entry, []byte(editStart))
-		for found {
-			object, _, _ := bytes.Cut(rest, []byte(`"`))
-			if !yield(string(object)) {
+// edits yields the JSON of each edit's ID, with its quotes, and the record's text from the start of that edit.
+func edits(record auditlog.Record) iter.Seq2[[]byte, []byte] {
+	return func(yield func(id, text []byte) bool) {
+		for rest := record.Entry; ; {
+			at := bytes.Index(rest, []byte(editStart))
+			if at < 0 {
 				return
 			}
-			_, rest, found = bytes.Cut(rest, []byte(editStart))
+
+			end := at + len(editStart)
+			for ; end < len(rest) && rest[end] != '"'; end++ {
+				if rest[end] == '\\' {
+					end++
+				}
+			}
+			if end >= len(rest) {
+				return
+			}
+
+			// Labels and headers may have the key "object" too, but they follow a colon.
+			isEdit := at == 0 || rest[at-1] != ':'
+			if isEdit && !yield(rest[at+len(editStart)-1:end+1], rest[at:]) {
+				return
+			}
+			rest = rest[end:]
 		}
 	}
 }
 
-// Count returns how many of a record's edits are to objects whose IDs have a prefix.
-func Count(record auditlog.Record, prefix string) int {
-	return bytes.Count(record.Entry, []byte(editStart+prefix))
+// Objects yields the IDs of the objects that a record edited.
+func Objects(record auditlog.Record) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for id := range edits(record) {
+			if !yield(unquote(id)) {
+				return
+			}
+		}
+	}
+}
+
+// unquote decodes a JSON string. An unreadable one gives "".
+func unquote(quoted []byte) string {
+	if bytes.IndexByte(quoted, '\\') < 0 {
+		return string(quoted[1 : len(quoted)-1])
+	}
+
+	var text string
+	_ = json.Unmarshal(quoted, &text)
+	return text
+}
+
+// Count returns how many of a record's edits are to objects whose IDs have a prefix, which must need no escaping.
+func Count(record auditlog.Record, prefix string) (n int) {
+	for id := range edits(record) {
+		if bytes.HasPrefix(id[1:], []byte(prefix)) {
+			n++
+		}
+	}
+	return n
 }
 
 // Replaces reports whether a record changed or deleted an existing object.
@@ -52,31 +93,25 @@ func Replaces(record auditlog.Record) bool {
 
 // CreatesRRset reports whether a record created the RRset with an ID in a zone.
 func CreatesRRset(record auditlog.Record, zone, id string) bool {
-	return bytes.Contains(record.Entry, fmt.Appendf(nil, `%s%s","zone":"%s","after"`, editStart, id, zone))
+	start, _ := json.Marshal(auditlog.Edit{Object: id, Zone: zone}) // strings always encode
+	return bytes.Contains(record.Entry, append(bytes.TrimSuffix(start, []byte("}")), `,"after"`...))
 }
 
 // EarlierValues returns, by object, the values that a record's edits replaced, and nil for each RRset that they created.
 // It skips other new objects without decoding them, because every status may read a first import of thousands.
 func EarlierValues(record auditlog.Record) map[string]json.RawMessage {
 	values := map[string]json.RawMessage{}
-	for rest := record.Entry; ; {
-		at := bytes.Index(rest, []byte(editStart))
-		if at < 0 {
-			return values
-		}
-
+	for id, text := range edits(record) {
 		// An RRset has its zone here, and so is decoded.
-		if _, after, _ := bytes.Cut(rest[at+len(editStart):], []byte(`"`)); bytes.HasPrefix(after, []byte(`,"after":`)) {
-			rest = after
+		if bytes.HasPrefix(text[len(editStart)-1+len(id):], []byte(`,"after":`)) {
 			continue
 		}
 
 		var edit auditlog.Edit
-		d := json.NewDecoder(bytes.NewReader(rest[at:]))
-		if d.Decode(&edit) != nil {
-			return values
+		if json.NewDecoder(bytes.NewReader(text)).Decode(&edit) != nil {
+			break
 		}
 		values[edit.Object] = edit.Before
-		rest = rest[at+int(d.InputOffset()):]
 	}
+	return values
 }
