@@ -13,8 +13,13 @@ import (
 // callClock is the RPC that requests another member's estimate of the State clock.
 const callClock = "raft.clock"
 
-// clockFile is the name of the file in Raft's directory that holds a [ClockCheckpoint].
-const clockFile = "clock"
+// These files in Raft's directory each hold a [ClockCheckpoint].
+const (
+	clockFile = "clock"
+	// In wallFile, Clock is how far the wall clock was ahead of the State clock. Earlier releases refuse anything more in
+	// clockFile.
+	wallFile = "clock-offset"
+)
 
 // startTermClock sets the State clock of a new leader term. It queries the other members only if this process is not in
 // sync, as after a start.
@@ -85,16 +90,60 @@ func (s *Store) SyncClock(ctx context.Context) error {
 		}
 	}
 
-	mark, ok := keeper.Checkpoint(s.holder.clocks())
+	now := s.holder.clocks()
+	mark, ok := keeper.Checkpoint(now)
 	if !ok {
 		return nil
 	}
 
-	path := filepath.Join(s.cfg.Dir, clockFile)
-	if err := os.WriteFile(path+".new", []byte(mark.String()), 0o600); err != nil {
+	return errors.Join(saveCheckpoint(s.cfg.Dir, clockFile, mark, false), s.saveWall(now))
+}
+
+// saveWall saves how far the wall clock is ahead of the State clock, if that has changed. It is read after a reboot,
+// which may be a loss of power, so it must reach the disk.
+func (s *Store) saveWall(now ClockReading) error {
+	ahead, ok := s.holder.timekeeper.measureWall(now)
+	saved, err := readCheckpoint(s.cfg.Dir, wallFile)
+	if !ok || (err == nil && (ahead-time.Duration(saved.Clock)).Abs() < time.Second) {
+		return nil
+	}
+	return saveCheckpoint(s.cfg.Dir, wallFile, ClockCheckpoint{Clock: int64(ahead)}, true)
+}
+
+// CopyClockOffset copies what a machine knows of its wall clock from one of Raft's directories to another, so that a
+// recovered cluster counts its downtime as the old one would.
+func CopyClockOffset(from, to string) error {
+	mark, err := readCheckpoint(from, wallFile)
+	if err != nil {
+		return nil // a damaged disk must not prevent a recovery
+	}
+	return saveCheckpoint(to, wallFile, mark, true)
+}
+
+// saveCheckpoint replaces a file in Raft's directory. If durable is set, it syncs the content first.
+func saveCheckpoint(dir, name string, mark ClockCheckpoint, durable bool) error {
+	path := filepath.Join(dir, name)
+	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
+	if err != nil {
+		return err
+	}
+
+	if _, err = f.WriteString(mark.String()); err == nil && durable {
+		err = f.Sync()
+	}
+	if err = errors.Join(err, f.Close()); err != nil {
 		return err
 	}
 	return os.Rename(path+".new", path)
+}
+
+// readCheckpoint reads a file in Raft's directory.
+func readCheckpoint(dir, name string) (ClockCheckpoint, error) {
+	text, err := os.ReadFile(filepath.Join(dir, name))
+	if err != nil {
+		return ClockCheckpoint{}, err
+	}
+	return ParseClockCheckpoint(string(text))
 }
 
 // catchUpClock adds the machine's uncounted downtime to the term's clock, once the wall clock is synchronized.
@@ -116,17 +165,20 @@ func (s *Store) catchUpClock(lt *leaderTerm) {
 // resumeClock loads the previous process's checkpoint. Without one, the newest state gives only a lower bound on the
 // State clock.
 func (s *Store) resumeClock() {
-	text, err := os.ReadFile(filepath.Join(s.cfg.Dir, clockFile))
-	if errors.Is(err, os.ErrNotExist) {
-		return
+	load := func(name string) (ClockCheckpoint, bool) {
+		mark, err := readCheckpoint(s.cfg.Dir, name)
+		if err != nil && !errors.Is(err, os.ErrNotExist) {
+			s.log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", name, "error", err)
+		}
+		return mark, err == nil
 	}
 
-	mark, damage := ParseClockCheckpoint(string(text))
-	if err = errors.Join(err, damage); err != nil {
-		s.log.Warn("cannot read the saved cluster clock; using other members or the wall clock", "file", clockFile, "error", err)
-		return
+	if mark, ok := load(clockFile); ok {
+		s.holder.timekeeper.Resume(mark, s.holder.clocks())
 	}
-	s.holder.timekeeper.Resume(mark, s.holder.clocks())
+	if mark, ok := load(wallFile); ok {
+		s.holder.timekeeper.resumeWall(time.Duration(mark.Clock))
+	}
 }
 
 // WallClockAhead returns how far this machine's wall clock is ahead of the State clock, or 0 if that is not known.

@@ -210,3 +210,43 @@ func TestSingleNodeDowntime(t *testing.T) {
 		})
 	}
 }
+
+// The wall clock of a new cluster is corrected by two hours. Later reboots count only the time that the machine was off.
+func TestCorrectionIsNoDowntime(t *testing.T) {
+	const off = 10 * time.Hour
+	list, clocks := newFakeClocks(1)
+	m := list[0]
+	m.wallError.Store(int64(-2 * time.Hour))
+	nd := newCluster(t, 1, clocks).nodes[0]
+	m.wallError.Store(0)
+
+	save := func() {
+		t.Helper()
+		if err := nd.store.SyncClock(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	reboot := func(unsynced bool) {
+		save()
+		nd.stop()
+		m.elapsed.Add(int64(off))
+		m.boots.Add(1)
+		m.unsynced.Store(unsynced)
+		nd.start()
+		nd.write(fmt.Sprint("boot", m.boots.Load()))
+	}
+
+	if got := nd.clockAdvance("once", func() { reboot(false) }); !roughlyEqual(got+time.Second, off) {
+		t.Errorf("counted %v, want %v", got, off)
+	}
+
+	got := nd.clockAdvance("twice", func() {
+		reboot(true)
+		reboot(true)
+		m.unsynced.Store(false)
+		save()
+	})
+	if !roughlyEqual(got+time.Second, 2*off) {
+		t.Errorf("counted %v once the clock was synchronised, want %v", got, 2*off)
+	}
+}

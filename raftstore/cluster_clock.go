@@ -3,6 +3,7 @@ package raftstore
 import (
 	"fmt"
 	"hash/crc32"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -41,6 +42,11 @@ type Timekeeper struct {
 	at                time.Duration
 	inSync            bool // clock was exact, and not only a lower bound
 	downtimeUncounted bool // the State clock does not include this machine's downtime
+
+	// wallAhead is how far the wall clock was ahead of the State clock before this process started, if measured is set.
+	// That much of their difference now is no downtime.
+	wallAhead time.Duration
+	measured  bool
 }
 
 // ClockReport is a member's estimate of the State clock, as reported to a new leader. The zero value means that the member did
@@ -49,6 +55,9 @@ type ClockReport struct {
 	Clock  int64 `json:"clock"`            // a lower bound on the State clock
 	InStep bool  `json:"inStep,omitempty"` // Clock is exact
 	Wall   int64 `json:"wall"`             // the estimate from the member's wall clock
+
+	// Measured reports that Wall counts no more than has passed on that clock since the member was last in sync.
+	Measured bool `json:"measured,omitempty"`
 }
 
 // ClockCheckpoint records the State clock at a given uptime of one boot, for the next process on the machine.
@@ -115,6 +124,21 @@ func (k *Timekeeper) Resume(m ClockCheckpoint, now ClockReading) {
 	k.Observe(m.Clock, now)
 }
 
+// resumeWall restores the result of the previous process's measureWall.
+func (k *Timekeeper) resumeWall(ahead time.Duration) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.wallAhead, k.measured = max(0, ahead), true
+}
+
+// measureWall returns how far the wall clock is ahead of the State clock, for resumeWall in the next process. ok is
+// false if the difference may include downtime that is yet to be counted.
+func (k *Timekeeper) measureWall(now ClockReading) (ahead time.Duration, ok bool) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return time.Duration(now.Wall - k.estimate(now)), k.inSync && !k.downtimeUncounted
+}
+
 // estimate returns the recorded State clock, advanced by the monotonic time since. The caller must hold k.mu.
 func (k *Timekeeper) estimate(now ClockReading) int64 { return k.clock + int64(now.Mono-k.at) }
 
@@ -125,19 +149,23 @@ func (k *Timekeeper) Report(now ClockReading) ClockReport {
 	return k.reportLocked(now)
 }
 
-// reportLocked returns the estimate for a new leader. If the wall clock was stepped since the process started, it uses
-// the earlier of the stepped and unstepped times: either may be right, and nothing must expire early. The caller must
-// hold k.mu.
+// reportLocked is like Report. The caller must hold k.mu.
 func (k *Timekeeper) reportLocked(now ClockReading) ClockReport {
-	unstepped := k.started.Wall + int64(now.Mono-k.started.Mono)
-	return ClockReport{Clock: k.estimate(now), InStep: k.inSync, Wall: min(now.Wall, unstepped)}
+	return ClockReport{Clock: k.estimate(now), InStep: k.inSync, Wall: k.wall(now) - int64(k.wallAhead), Measured: k.measured}
+}
+
+// wall returns the wall clock's time. If it was stepped since the process started, that is the earlier of the stepped
+// and unstepped times: either may be right, and nothing must expire early.
+func (k *Timekeeper) wall(now ClockReading) int64 {
+	return min(now.Wall, k.started.Wall+int64(now.Mono-k.started.Mono))
 }
 
 // StartTerm returns the State clock at which a new leader's term starts, given the other members' reports, and marks this
 // process as in sync.
 //
 // If any member is in sync, its clock is used. Otherwise the states seen give a lower bound, and wall clocks give the
-// downtime: the earlier of this machine's and the median of all, so that no single machine ends drains early. A
+// downtime: the earlier of this machine's and the median of all, so that no single machine ends drains early. Each
+// member that can counts only what has passed on its own wall clock, because the State clock may be behind them all. A
 // single-node cluster trusts its wall clock, unless the kernel reports it as unsynchronized; then the downtime is not
 // counted.
 func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
@@ -146,26 +174,38 @@ func (k *Timekeeper) StartTerm(now ClockReading, others ...ClockReport) int64 {
 
 	own := k.reportLocked(now)
 	clock := own.Clock
-	known := own.InStep
-	walls := []int64{own.Wall}
+	known := false
+	var walls, measured []int64
 
-	for _, o := range others {
-		clock, known = max(clock, o.Clock), known || o.InStep
-		if o.Wall != 0 {
-			walls = append(walls, o.Wall)
+	for _, r := range append([]ClockReport{own}, others...) {
+		clock, known = max(clock, r.Clock), known || r.InStep
+		if r.Wall != 0 {
+			walls = append(walls, r.Wall)
+		}
+		if r.Measured {
+			measured = append(measured, r.Wall)
 		}
 	}
 
 	k.downtimeUncounted = !known && len(others) == 0 && now.Unsynced && k.clock != 0 // the clock is 0 in a new cluster
 	if !known && !k.downtimeUncounted {
-		slices.Sort(walls)
-		clock = max(clock, min(own.Wall, walls[(len(walls)-1)/2]))
+		clock = max(clock, min(k.wall(now), lowMedian(walls), lowMedian(measured)))
 	}
 
 	k.clock = clock
 	k.at = now.Mono
 	k.inSync = true
 	return clock
+}
+
+// lowMedian sorts times and returns the middle one, or the earlier of two. Without any, it returns the latest possible.
+func lowMedian(times []int64) int64 {
+	if len(times) == 0 {
+		return math.MaxInt64
+	}
+
+	slices.Sort(times)
+	return times[(len(times)-1)/2]
 }
 
 // DowntimeUncounted reports whether the State clock omits the time that this machine was off, because its wall clock was
@@ -189,7 +229,7 @@ func (k *Timekeeper) CatchUp(now ClockReading, changed bool) time.Duration {
 	}
 
 	k.downtimeUncounted = false
-	late := max(0, now.Wall-k.estimate(now))
+	late := max(0, now.Wall-int64(k.wallAhead)-k.estimate(now))
 	k.clock += late
 	return time.Duration(late)
 }

@@ -182,3 +182,50 @@ func TestWallClockStepsDoNotMoveStateClock(t *testing.T) {
 		})
 	}
 }
+
+// The State clock is two hours behind the time, and all machines are off for ten hours.
+func TestDowntimeOfSlowCluster(t *testing.T) {
+	const stopped, h = int64(1_700_000_000e9), time.Hour // on the State clock
+	type member struct {
+		before, after time.Duration // the errors of its wall clock
+		old           bool          // it has saved no reading
+	}
+
+	for name, c := range map[string]struct {
+		members []member // the leader first
+		want    time.Duration
+	}{
+		"all right":                         {[]member{{}, {}, {}}, 10 * h},
+		"alone":                             {[]member{{}}, 10 * h},
+		"the leader is now fast":            {[]member{{after: 3 * h}, {}, {}}, 10 * h},
+		"the leader was fast":               {[]member{{before: 30 * h}, {}, {}}, 10 * h},
+		"the leader was slow":               {[]member{{before: -30 * h}, {}, {}}, 10 * h},
+		"another was fast":                  {[]member{{}, {before: 30 * h}, {}}, 10 * h},
+		"all stay fast":                     {[]member{{5 * h, 5 * h, false}, {3 * h, 3 * h, false}, {h, h, false}}, 10 * h},
+		"all were slow, and are corrected":  {[]member{{before: -9 * h}, {before: -9 * h}}, 12 * h},
+		"only a follower has a reading":     {[]member{{old: true}, {}, {old: true}}, 10 * h},
+		"the only reading is now very fast": {[]member{{old: true}, {after: 30 * h}, {old: true}}, 12 * h},
+		"nobody has a reading":              {[]member{{old: true}, {old: true}, {old: true}}, 12 * h},
+	} {
+		start := func(m member) (*Timekeeper, ClockReading) {
+			now := ClockReading{Wall: stopped + int64(12*h+m.after)}
+			k := NewTimekeeper(now)
+			k.Observe(stopped, now)
+			if !m.old {
+				k.resumeWall(2*h + m.before)
+			}
+			return k, now
+		}
+
+		var reports []ClockReport
+		for _, m := range c.members[1:] {
+			k, now := start(m)
+			reports = append(reports, k.Report(now))
+		}
+
+		leader, now := start(c.members[0])
+		if got := time.Duration(leader.StartTerm(now, reports...) - stopped); got != c.want {
+			t.Errorf("%s: counted %v, want %v", name, got, c.want)
+		}
+	}
+}

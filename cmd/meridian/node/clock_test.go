@@ -24,4 +24,10 @@ func TestShortRunSavesTheClock(t *testing.T) {
 	if _, err := raftstore.ParseClockCheckpoint(string(text)); err != nil {
 		t.Error(err)
 	}
+
+	// Without the wall clock's offset, a recovered cluster would take any error of its own clock for downtime.
+	recoverCluster(t, cfg)
+	if _, err := os.Stat(filepath.Join(cfg.DataDir, datadir.RecoveredDir, datadir.RaftDir, "clock-offset")); err != nil {
+		t.Errorf("after a recovery: %v", err)
+	}
 }

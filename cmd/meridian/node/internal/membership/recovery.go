@@ -294,6 +294,9 @@ func (r *Recovery) Run() (err error) {
 	if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
 		return err
 	}
+	if err := raftstore.CopyClockOffset(r.dir.Path(datadir.RaftDir), staging.Path(datadir.RaftDir)); err != nil {
+		return err
+	}
 	if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {
 		return err
 	}
