@@ -49,9 +49,12 @@ func newTestIdentity(t *testing.T, a *Authority, node string, names ...string) *
 }
 
 // backdated returns a copy of a whose certificate starts two node lifetimes earlier.
-func backdated(a *Authority) *Authority {
+func backdated(a *Authority) *Authority { return redated(a, -2*NodeLifetime) }
+
+// redated returns a copy of a whose certificate starts later by d.
+func redated(a *Authority, d time.Duration) *Authority {
 	cert, key := must(x509.ParseCertificate(a.Certificate)), must(parseKey(a.Key))
-	cert.NotBefore = cert.NotBefore.Add(-2 * NodeLifetime)
+	cert.NotBefore = cert.NotBefore.Add(d)
 	old := *a
 	old.Certificate = must(x509.CreateCertificate(rand.Reader, cert, cert, key.Public(), key))
 	return &old
@@ -176,6 +179,24 @@ func TestCallAfterRestartOfOtherNode(t *testing.T) {
 
 		cancel()
 		<-done
+	}
+}
+
+// The cluster was created by a clock that was fast, and has since been corrected.
+func TestAuthorityFromTheFuture(t *testing.T) {
+	for _, fast := range []time.Duration{2 * time.Hour, 2 * NodeLifetime} {
+		a := redated(must(NewAuthority("c1")), fast)
+		start := func(id string) *Port {
+			key := must(NewKey())
+			cert := must(a.Issue(must(NewRequest(key, id)), id))
+			return startPort(t, must(NewIdentity(id, "c1", a.Certificate, cert, key)))
+		}
+
+		first := start("n1")
+		first.Handle("echo", echo)
+		if _, err := start("n2").Call(t.Context(), first.Addr().String(), "echo", nil); err != nil {
+			t.Errorf("%v fast: got %v, want a reply", fast, err)
+		}
 	}
 }
 

@@ -56,6 +56,9 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 		NodeID: nodeID, ClusterID: clusterID, CA: x509.NewCertPool(),
 		Certificate: tls.Certificate{Certificate: [][]byte{cert}, PrivateKey: k, Leaf: leaf},
 	}
+
+	// The clock that dated the authority may have been fast, and unlike a member's certificate it is never renewed.
+	caCert.NotBefore = time.Time{}
 	id.CA.AddCert(caCert)
 
 	got, agent, err := memberOf(leaf, clusterID)

@@ -117,9 +117,17 @@ func createJoinToken(ctx context.Context, cfg *node.Config) (joinToken, error) {
 		return joinToken{}, err
 	}
 
-	name := "join-" + strings.ToLower(rand.Text()[:6]) // an earlier run's token may still be valid
-	request := api.TokenWrite{Name: name, Role: policy.RoleNode, ExpiresIn: "1h"}
-	made, err := decode[api.TokenMade](conn.CreateToken(ctx, nil, request))
+	create := func(lifetime time.Duration) (api.TokenMade, error) {
+		name := "join-" + strings.ToLower(rand.Text()[:6]) // an earlier run's token may still be valid
+		request := api.TokenWrite{Name: name, Role: policy.RoleNode, ExpiresIn: lifetime.String()}
+		return decode[api.TokenMade](conn.CreateToken(ctx, nil, request))
+	}
+
+	// A token is dated by the cluster's clock, but also expires by the machines'. Make up for a cluster that is behind.
+	made, err := create(time.Hour)
+	if short := time.Hour - time.Until(made.ExpiresAt); err == nil && short > time.Minute {
+		made, err = create(time.Hour + short.Round(time.Second))
+	}
 	if err != nil {
 		return joinToken{}, err
 	}

@@ -86,7 +86,7 @@ func (a *Agent) applyAssignment(addr string, next assignment, err error) {
 	case err != nil:
 		if time.Since(a.lastContact) > warnNoAssignmentAfter {
 			a.lastContact = time.Now()
-			a.logIfExpired()
+			a.logIfInvalid()
 			a.log.Warn("no probe assignment received recently; check whether this agent was removed (meridian cluster status)", "last asked", addr, "error", err)
 		}
 		return

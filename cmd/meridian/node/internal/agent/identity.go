@@ -96,13 +96,19 @@ func (a *Agent) loadIdentity(id string) error {
 
 	a.id.Store(&id)
 	a.port.SetIdentity(identity)
-	a.logIfExpired()
+	a.logIfInvalid()
 	return nil
 }
 
-// logIfExpired logs the remedy if the agent's certificate has expired. Renewing it takes a valid one.
-func (a *Agent) logIfExpired() {
-	if id := a.port.Identity(); id != nil && time.Now().After(id.Expires()) {
+// logIfInvalid logs the remedy if the agent's certificate has expired, or is from a clock that was far ahead. Renewing
+// it takes a valid one.
+func (a *Agent) logIfInvalid() {
+	switch id := a.port.Identity(); {
+	case id == nil:
+	case time.Until(id.Certificate.Leaf.NotBefore) > 24*time.Hour:
+		a.log.Error("this agent's certificate is dated more than a day ahead, so the nodes reject it. "+
+			"If the clock is right, start the agent with an empty data directory and MERIDIAN_TOKEN", "from", id.Certificate.Leaf.NotBefore, "dataDir", a.cfg.DataDir)
+	case time.Now().After(id.Expires()):
 		a.log.Error("this agent's certificate has expired, and the nodes reject it from a day later. "+
 			"If the clock is right, start the agent with an empty data directory and MERIDIAN_TOKEN", "expired", id.Expires(), "dataDir", a.cfg.DataDir)
 	}
