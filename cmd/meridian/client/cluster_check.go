@@ -36,7 +36,9 @@ clock skew, the members' expiring certificates and mixed versions. Also shows ho
 members the cluster can lose before changes or health verdicts stop.
 
 A region that is down while others serve its clients is no problem of the cluster. It gets
-a note, and meridian status has the details.
+a note, and meridian status has the details. There is also a note if the cluster's own
+clock is over a minute from the median of the nodes' clocks.
+Notes change no exit code.
 
 Exit codes follow the monitoring plugin convention: 0 OK, 1 warning, 2 critical, 3 the
 cluster could not be queried.`,

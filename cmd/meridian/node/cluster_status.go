@@ -74,6 +74,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 
 	replies := rpc.Broadcast(ctx, n.peers, find.Vantages(s), statusTimeout, "status", req, localStatus)
 	for _, r := range replies {
+
 		st := r.Value.MemberStatus
 		if !r.Value.At.IsZero() {
 			st.Clock = rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At)
@@ -140,6 +141,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 	}
 
 	alarms.AddUnresolvedHostnames(s, &c.Amiss)
+	alarms.AddClusterClock(c.Members, n.members.ClockAhead(), &c.Amiss)
 	for _, alarm := range c.Coded {
 		if alarm.Severity == policy.SeverityNote {
 			c.Notes = append(slices.Clip(c.Notes), alarm.Text)
