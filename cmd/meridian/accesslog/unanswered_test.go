@@ -6,6 +6,7 @@ import (
 	"os"
 	"strings"
 	"testing"
+	"unicode/utf8"
 )
 
 // outcome names the way in which a line counts.
@@ -50,4 +51,33 @@ func TestOutcomesOfRequests(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A line's outcome is a possible one, and is the same in a container's log.
+func FuzzOutcome(f *testing.F) {
+	text, err := os.ReadFile("testdata/outcomes.txt")
+	if err != nil {
+		f.Fatal(err)
+	}
+
+	for row := range strings.SplitSeq(string(text), "\n") {
+		if _, line, ok := strings.Cut(row, "\t"); ok {
+			f.Add(line)
+		}
+	}
+
+	f.Fuzz(func(t *testing.T, line string) {
+		r, err := Parse(line)
+		if err != nil {
+			return
+		}
+		if r.Status != 0 && (r.Status < 100 || r.Status > 999) {
+			t.Errorf("%q has the status %d", line, r.Status)
+		}
+
+		quoted, _ := json.Marshal(line + "\n")
+		if got, want := outcome(`{"log":`+string(quoted)+`}`), outcome(line); got != want && utf8.ValidString(line) {
+			t.Errorf("%q counts as %s in a container's log, want %s", line, got, want)
+		}
+	})
 }

@@ -94,3 +94,21 @@ func TestCommandsAreWholeOrAbsent(t *testing.T) {
 		}
 	}
 }
+
+// A shortened text fits, is valid UTF-8, and begins as the original does.
+func FuzzShorten(f *testing.F) {
+	f.Add("pool é is down (to use them: meridian undrain pool/a). It has 3 servers; see more. If that is the cause: meridian undo 205", uint8(70))
+	f.Add("meridian status", uint8(3))
+
+	f.Fuzz(func(t *testing.T, text string, n uint8) {
+		if !utf8.ValidString(text) {
+			return
+		}
+
+		got := shorten(text, int(n))
+		start, _, _ := strings.Cut(got, "…")
+		if len(got) > int(n)+len("…") || !utf8.ValidString(got) || !strings.HasPrefix(text, start) {
+			t.Errorf("got %q, want at most %d bytes of %q", got, n, text)
+		}
+	})
+}

@@ -1,0 +1,83 @@
+package incidents
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/json"
+	"slices"
+	"testing"
+)
+
+// checkPage checks that a page survives being stored, and that its incidents can be told.
+func checkPage(t *testing.T, p *page) {
+	stored := (&page{Name: p.Name, Node: p.Node, Version: p.Version, Periods: p.Periods, Head: p.Head}).seal()
+	again, err := decodePage(stored.data)
+	if err != nil {
+		t.Fatalf("the stored page cannot be read: %v", err)
+	}
+
+	got, _ := json.Marshal(again)
+	want, _ := json.Marshal(p)
+	if !bytes.Equal(got, want) {
+		t.Errorf("got %s after storing, want %s", got, want)
+	}
+
+	for _, v := range told(merge([]*page{again}, nil)) {
+		if !v.Ended.IsZero() && v.Ended.Before(v.Began) {
+			t.Errorf("%s ends at %v, before it begins at %v", v.Id, v.Ended, v.Began)
+		}
+	}
+}
+
+// The input is a page's JSON, because no mutation of its compressed form would pass the checksum.
+func FuzzPage(f *testing.F) {
+	f.Add([]byte(`{"name":"a","node":"ns1","version":3,"head":{"watches":[{"from":1000000000,"to":90000000000}],"until":90000000000,"changed":2},"periods":[
+{"kind":"failure","from":9000000000,"to":50000000000,"code":"down","why":"timeout","first":5000000000,"since":9000000000,"whole":true,"targets":["endpoint/a/x"],"services":["www.example.com"]},
+{"kind":"effect","from":9000000000,"to":50000000000,"state":"fallback","moves":"sa\teu\tBR\nus\teu","services":["www.example.com"],"changes":[{"number":4,"text":"alice changed pool a"}]},
+{"kind":"cached","from":9000000000,"to":19000000000,"onset":true,"reason":"verdict","index":7,"decided":9000000000,"ttl":10,"targets":["endpoint/a/x"],"services":["www.example.com"]}]}`))
+	f.Add([]byte(`{"name":"b","periods":[{"kind":"effect","from":1,"to":2,"behind":true,"state":"down","incident":"i1","lasted":1,"services":["s"]},
+{"kind":"served","from":1,"to":9,"targets":["pool/a","region/eu"]}]}`))
+	f.Add([]byte(`{"name":"c","periods":[null]}`))
+
+	w, _ := gzip.NewWriterLevel(nil, gzip.NoCompression)
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var data bytes.Buffer
+		w.Reset(&data)
+		_, _ = w.Write(text) // a buffer takes everything
+		_ = w.Close()
+
+		p, err := decodePage(data.Bytes())
+		if err != nil {
+			return
+		}
+		checkPage(t, p)
+
+		for _, one := range p.Periods {
+			once := encodeMoves(one.Moves.decode())
+			if twice := encodeMoves(once.decode()); twice != once {
+				t.Errorf("got the moves %q, want %q", twice, once)
+			}
+		}
+	})
+}
+
+func FuzzLegacyRecord(f *testing.F) {
+	f.Add([]byte(`{"id":"i1","began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z","changes":["alice changed pool a"],
+"causes":[{"code":"down","why":"timeout","targets":["pool/a"],"began":"2026-12-01T03:00:00Z"}],"effects":[
+{"state":"fallback","moves":[{"from":"sa","to":"eu","countries":["BR"]}],"services":["www.example.com"],"began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z","lasted":89000000000},
+{"state":"down","services":["www.example.com"],"began":"2026-12-01T03:00:10Z","until":"2026-12-01T03:00:41Z","lasted":31000000000}]}`))
+	f.Add([]byte(`{"id":"i2","open":true,"alone":true,"causes":[{}],"effects":[{}]}`))
+
+	f.Fuzz(func(t *testing.T, text []byte) {
+		var old record
+		if json.Unmarshal(text, &old) != nil {
+			return
+		}
+
+		p := old.page("ns1")
+		if slices.ContainsFunc(p.Periods, func(one *period) bool { return one.Incident != old.ID }) {
+			t.Errorf("a period lacks the ID %q", old.ID)
+		}
+		checkPage(t, p)
+	})
+}
