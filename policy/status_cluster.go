@@ -28,6 +28,8 @@ type ClusterStatus struct {
 
 	// Expiring lists servers' certificates that the other members' probes found about to expire.
 	Expiring []SeenCertificate `json:"-"`
+	// NoBackups is set if every node has said that it schedules no backups.
+	NoBackups bool `json:"-"`
 }
 
 // MemberStatus is a member as seen from the responding node.

@@ -22,5 +22,5 @@ func main() {
 // rootCommand returns the whole command tree: the client's commands plus those that run a node.
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
-	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), serveCommand(), recoverCommand(), demoCommand())
+	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(), serveCommand(), recoverCommand(), demoCommand())
 }

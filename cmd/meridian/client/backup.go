@@ -79,7 +79,9 @@ A backup needs no leader, so you can take one from any surviving node.
 By default, secrets are encrypted with the cluster's key and only this cluster can read
 them. Set a passphrase to restore them anywhere.
 
-FILE appears only once the backup is complete. Use - for standard output.`,
+FILE appears only once the backup is complete. Use - for standard output.
+
+To have a node take a backup every day, run meridian schedule-backups on it.`,
 		Example: `  meridian backup meridian.backup --passphrase-file passphrase
   meridian backup "meridian-$(date +%F).backup" --history
   meridian backup - | ssh backup.example.net 'cat > meridian.backup'`,

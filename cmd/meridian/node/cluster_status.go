@@ -73,7 +73,9 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 	}
 
 	replies := rpc.Broadcast(ctx, n.peers, find.Vantages(s), statusTimeout, "status", req, localStatus)
+	c.NoBackups = len(replies) > 0
 	for _, r := range replies {
+		c.NoBackups = c.NoBackups && (r.Agent || r.Value.NoBackups)
 
 		st := r.Value.MemberStatus
 		if !r.Value.At.IsZero() {
@@ -154,7 +156,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 func (n *Node) statusReply(req rpc.StatusRequest) rpc.StatusReply {
 	reply := rpc.StatusReply{
 		MemberStatus: n.ownStatus(), At: n.wall(), Sum: n.members.StateHashAt(req.Sum), Able: feature.Latest, RaisedIn: n.upgradeTimer.RaisedIn(n.State(), time.Now()),
-		DNSChecks: n.dnsReach.Results(),
+		DNSChecks: n.dnsReach.Results(), NoBackups: n.cfg.Backup.Dir == "",
 	}
 	if req.Expiring && n.stalls().Prober == nil {
 		reply.Expiring = alarms.ExpiringForPeers(n.Certificates(), time.Now())

@@ -112,6 +112,19 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	return list
 }
 
+// backupAdvice advises backups, if the cluster has zones and no node takes any.
+func backupAdvice(c policy.ClusterStatus, s *policy.State) []problem {
+	if !c.NoBackups || s.Zones.Len() == 0 {
+		return nil
+	}
+
+	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+		Kind: "set-up", Tone: toneUnknown, Summary: "No node takes scheduled backups",
+		Next: "Unless you run meridian backup regularly, run this on a node", Command: "sudo meridian schedule-backups",
+		Manual: "/docs/backup#schedule-backups",
+	}}}
+}
+
 // memberProblems returns the lines about a missing leader, and missing nodes and agents.
 func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	add := func(r rank, tone api.EndpointState, summary, cause, next string) {

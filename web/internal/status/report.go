@@ -140,6 +140,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		problems = append(problems, awaitReceivers()...)
 	}
 	problems = slices.Concat(problems, nameserverProblems(from.State), tokenAdvice(from), auditAdvice(from), keepNamesAdvice(from.State))
+	problems = append(problems, backupAdvice(cluster, from.State)...)
 
 	sortProblems(problems)
 	report.Ok = len(problems) == 0 || problems[0].rank >= rankDepleted

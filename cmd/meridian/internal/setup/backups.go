@@ -17,7 +17,7 @@ func (s settings) PassphraseFile() string { return filepath.Join(s.DataDir, node
 func (m *machine) describeBackups() {
 	switch b := m.cfg.Backup; {
 	case b.Dir == "":
-		m.say("note: this node takes no backups. If no other does, add a backup section to %s.", m.file)
+		m.say("note: this node takes no backups. If no other does, run meridian schedule-backups once it has started.")
 	case m.settings.Backups:
 		when := "daily"
 		if time.Duration(b.Every) != 24*time.Hour { // in an edited file

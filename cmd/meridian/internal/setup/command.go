@@ -35,20 +35,7 @@ var apiFlags = []string{"addr", "ca", "context", "output", "request-id"}
 func newCommand(c *cobra.Command, run func(*machine) error) *cobra.Command {
 	m := &machine{cmd: c}
 	c.Long += sharedHelp
-	c.SetHelpFunc(func(c *cobra.Command, args []string) {
-		for _, name := range append(apiFlags, "token", "verbose") {
-			c.Flag(name).Hidden = true
-		}
-		c.Root().HelpFunc()(c, args)
-	})
-
-	c.RunE = func(*cobra.Command, []string) error {
-		for _, name := range apiFlags {
-			if c.Flags().Changed(name) {
-				return fmt.Errorf("%s sets up this machine, and takes no --%s; see its --help", c.CommandPath(), name)
-			}
-		}
-
+	runLocally(c, func() error {
 		err := m.inspect()
 		if err == nil {
 			err = run(m)
@@ -57,7 +44,7 @@ func newCommand(c *cobra.Command, run func(*machine) error) *cobra.Command {
 			return fmt.Errorf("%w\nUse sudo. To run a node as yourself, pass --config, --data-dir and --dns-port", err)
 		}
 		return err
-	}
+	})
 
 	flags := c.Flags()
 	flags.SortFlags = false
@@ -76,6 +63,25 @@ func newCommand(c *cobra.Command, run func(*machine) error) *cobra.Command {
 	flags.BoolVar(&m.dryRun, "dry-run", false, "print what would be written, and change nothing")
 	flags.BoolVarP(&m.yes, "yes", "y", false, "skip the confirmation prompt")
 	return c
+}
+
+// runLocally makes c call run, and hide and refuse the flags for calling the API.
+func runLocally(c *cobra.Command, run func() error) {
+	c.SetHelpFunc(func(c *cobra.Command, args []string) {
+		for _, name := range append(apiFlags, "token", "verbose") {
+			c.Flag(name).Hidden = true
+		}
+		c.Root().HelpFunc()(c, args)
+	})
+
+	c.RunE = func(*cobra.Command, []string) error {
+		for _, name := range apiFlags {
+			if c.Flags().Changed(name) {
+				return fmt.Errorf("%s sets up this machine, and takes no --%s; see its --help", c.CommandPath(), name)
+			}
+		}
+		return run()
+	}
 }
 
 // say prints a line for the user. Standard output is kept for the join token and for dry runs.

@@ -69,7 +69,7 @@ func checkWritable(path string) error {
 
 // writeConfig replaces a configuration file, keeping its owner and mode. A new one is readable by everybody, because it
 // holds no secret and the node may run as another user.
-func writeConfig(path, body string) error {
+func writeConfig(path, text string) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
@@ -78,7 +78,7 @@ func writeConfig(path, body string) error {
 	}
 
 	return atomicfile.Write(path, atomicfile.Options{Temp: ".node-*", Unique: true, Durable: true}, func(f *os.File) error {
-		if _, err := f.WriteString(withHeader(body)); err != nil {
+		if _, err := f.WriteString(text); err != nil {
 			return err
 		}
 
@@ -87,7 +87,7 @@ func writeConfig(path, body string) error {
 			return f.Chmod(0o644)
 		}
 
-		if owner, ok := old.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 {
+		if owner, ok := old.Sys().(*syscall.Stat_t); ok {
 			err = f.Chown(int(owner.Uid), int(owner.Gid))
 		}
 		return errors.Join(err, f.Chmod(old.Mode()))

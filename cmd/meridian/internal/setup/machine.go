@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
-// machine is the state of one run of init or join.
+// machine is the state of one run of a command.
 type machine struct {
 	cmd         *cobra.Command
 	file        string // node.yaml
@@ -257,7 +257,7 @@ func (m *machine) saveConfig() error {
 	if !m.rewrite {
 		return nil
 	}
-	if err := writeConfig(m.file, m.text); err != nil {
+	if err := writeConfig(m.file, withHeader(m.text)); err != nil {
 		return err
 	}
 

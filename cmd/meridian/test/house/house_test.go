@@ -174,7 +174,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/internal/typed":      {"policy"},
 	"cmd/meridian/internal/resolver":   {},
 	"cmd/meridian/internal/localadmin": {},
-	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
+	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 
 	"docs":                                {},

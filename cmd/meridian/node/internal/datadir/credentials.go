@@ -5,7 +5,11 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"os"
 	"regexp"
+	"syscall"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 )
 
 var localTokenPattern = regexp.MustCompile(`^(merlocal_[0-9a-f]{64})\n$`)
@@ -27,6 +31,8 @@ func (d *Dir) LocalToken() (string, error) {
 
 // WritePassphrase generates PassphraseFile. It is derived from the cluster key, so one copy of it opens the backups of
 // every node, including later ones, and it never travels in a join token. It does not reveal that key.
+//
+// The caller may be root, so the file gets the directory's owner, and no link is followed to write it.
 func (d *Dir) WritePassphrase() error {
 	if err := d.LoadKey(); err != nil {
 		return err
@@ -39,5 +45,17 @@ func (d *Dir) WritePassphrase() error {
 	if err != nil {
 		return err
 	}
-	return d.Write(PassphraseFile, []byte(hex.EncodeToString(passphrase)+"\n"))
+
+	dir, err := os.Stat(d.Root())
+	if err != nil {
+		return err
+	}
+
+	return atomicfile.Write(d.Path(PassphraseFile), atomicfile.Options{Unique: true, Durable: true}, func(f *os.File) error {
+		_, err := f.WriteString(hex.EncodeToString(passphrase) + "\n")
+		if owner, ok := dir.Sys().(*syscall.Stat_t); ok && err == nil && os.Geteuid() == 0 {
+			err = f.Chown(int(owner.Uid), int(owner.Gid))
+		}
+		return err
+	})
 }

@@ -26,7 +26,7 @@ const (
 	ClusterKeyFile = "cluster.key"
 	TokenFile      = "admin.token"
 	LocalTokenFile = localadmin.TokenFile
-	PassphraseFile = "backup.passphrase" // generated for a new node whose backups name it
+	PassphraseFile = "backup.passphrase" // generated for a node whose backups name it
 
 	RemovedFile          = "removed-id"   // exists if this node was removed from its cluster; holds its ID
 	HistoryDir           = "history"      // the health history
