@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
@@ -148,7 +149,7 @@ func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
 const unmatchableReason = "these clients are located by their embedded IPv4 address (6to4, Teredo, NAT64), and this prefix does not end inside it; use the IPv4 prefix"
 
-// orderWarnings warns of branches that no client reaches.
+// orderWarnings warns of branches that no client reaches, or that give some clients no answer.
 func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string) {
 	add := func(format string, args ...any) {
 		list = append(list, fmt.Sprintf("service "+svc.ID+": "+format, args...))
@@ -173,8 +174,16 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 	return list
 }
 
-// geoWarnings warns of a geo branch that has matches that the loaded data cannot satisfy.
+// fenceWarning ends the warning of a fence without a default.
+const fenceWarning = `has "fence: true" and no default, so clients that match no branch get an empty answer; add a "default" branch for them`
+
+// geoWarnings warns of a geo branch that leaves clients without an answer, or has matches that the loaded data cannot
+// satisfy.
 func (s *Snapshot) geoWarnings(n *steer.Node, add func(format string, args ...any)) {
+	if n.Fence && !n.Default {
+		add("%s %s", n.Path, fenceWarning)
+	}
+
 	for _, c := range n.Children {
 		if c.Match == nil {
 			continue
@@ -387,9 +396,13 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 }
 
 // WithoutTTLWarnings removes from the warnings of a later snapshot those about TTLs that s has too. Whoever chose those
-// TTLs has been warned.
+// TTLs has been warned. It also removes those about fences, if the change that adds a fence has a warning of its own.
 func (s *Snapshot) WithoutTTLWarnings(warnings []string) []string {
 	return slices.DeleteFunc(warnings, func(text string) bool {
+		if strings.HasSuffix(text, fenceWarning) {
+			return s.State.Feature >= feature.Codes
+		}
+
 		subject, _, _ := strings.Cut(text, ": ")
 		i, ok := s.serviceIndex(strings.TrimPrefix(subject, "service "))
 		return ok && slices.Contains(s.ttlWarnings(s.Services.Last(i)), text)
