@@ -47,6 +47,9 @@ type Config struct {
 	MetricsNeedToken bool             // require a token for /metrics even from this machine
 	SigningTime      func() time.Time // the clock that DNS answers are signed by; nil: Now
 
+	// ClockAhead returns how far Now is ahead of the state's clock, or 0 if that is not known. It may be nil.
+	ClockAhead func() time.Duration
+
 	Validated *change.ValidationCache // speeds up dry runs if the Raft store shares it; may be nil
 	Yield     func(context.Context)   // waits until more urgent work is done; may be nil
 	Behind    func() time.Duration    // returns for how long the node has been behind the cluster, or 0; may be nil

@@ -38,9 +38,15 @@ func (s *server) renderToken(t policy.Token) api.Token {
 	return token
 }
 
-// stateClock returns the state's clock, or this node's if that is later, because the state's clock stops while nothing
-// is written.
-func (s *server) stateClock() int64 { return max(s.cfg.Node.State().Clock, s.cfg.Now().UnixNano()) }
+// stateClock returns the time by the cluster's clock, which dates tokens and sessions. The state's own reading is not
+// enough, because it stops while nothing is written.
+func (s *server) stateClock() int64 {
+	now := s.cfg.Now()
+	if s.cfg.ClockAhead != nil {
+		now = now.Add(-s.cfg.ClockAhead())
+	}
+	return max(s.cfg.Node.State().Clock, now.UnixNano())
+}
 
 // CreateToken creates a token. Its response is the only time that the secret is shown.
 func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
@@ -91,7 +97,7 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 		written := s.awaitPublication(c, out)
 		made, applied := s.cfg.Node.State().Tokens.Get(body.ID)
 		if !applied && in.ExpiresIn > 0 { // this node is behind
-			made.ExpiresAt = s.cfg.Now().UnixNano() + int64(in.ExpiresIn)
+			made.ExpiresAt = s.stateClock() + int64(in.ExpiresIn)
 		}
 		s.writeJSON(c, http.StatusCreated, api.TokenMade{Token: secret, Id: body.ID, ExpiresAt: s.renderToken(made).ExpiresAt, Written: written})
 	}

@@ -20,7 +20,8 @@ type AuditFlood struct {
 	Actor string        // who makes most of the changes, if anybody does
 }
 
-// FindAuditFlood reports whether the audit log is being flooded. It does so before the log is full.
+// FindAuditFlood reports whether the audit log is being flooded. It does so before the log is full. now is by the
+// cluster's clock, as the entries are.
 func FindAuditFlood(s *policy.State, now time.Time) (flood AuditFlood, found bool) {
 	count, size := 0, 0
 	var first auditlog.Record

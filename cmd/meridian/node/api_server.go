@@ -50,7 +50,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies, Version: n.opts.Version,
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
 		Validated: &n.validated, Manual: n.opts.Manual, Yield: n.yield, Behind: n.freshness.Behind,
-		Incidents: n.incidents, Tracer: &n.incidents.Tracer, LocalToken: n.localToken,
+		Incidents: n.incidents, Tracer: &n.incidents.Tracer, LocalToken: n.localToken, ClockAhead: n.members.ClockAhead,
 	})
 
 	server := web.NewServer(handler)

@@ -10,7 +10,7 @@ const manualRetention = "/docs/history#retention"
 
 // auditAdvice returns a line if changes are so frequent that the history will be short.
 func auditAdvice(from Sources) []problem {
-	flood, found := assess.FindAuditFlood(from.State, from.Now)
+	flood, found := assess.FindAuditFlood(from.State, from.Clock)
 	if !found {
 		return nil
 	}

@@ -63,6 +63,7 @@ type Sources struct {
 	State    *policy.State
 	Snapshot *snapshot.Snapshot // nil if the node serves nothing yet
 	Now      time.Time
+	Clock    time.Time // Now by the cluster's clock
 	Logs     assess.Logs
 
 	// Cluster returns the cluster's status, without the alarms that the report derives by itself: those about missing

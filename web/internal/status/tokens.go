@@ -14,7 +14,7 @@ const manualTokens = "/docs/access#tokens"
 // tokenAdvice returns a line about the tokens that are in use and about to expire. It names only those that the reader
 // may see.
 func tokenAdvice(from Sources) []problem {
-	tokens := assess.ExpiringTokens(from.State, from.Now)
+	tokens := assess.ExpiringTokens(from.State, from.Clock)
 	if len(tokens) == 0 {
 		return nil
 	}

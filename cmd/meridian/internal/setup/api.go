@@ -117,24 +117,20 @@ func createJoinToken(ctx context.Context, cfg *node.Config) (joinToken, error) {
 		return joinToken{}, err
 	}
 
-	create := func(lifetime time.Duration) (api.TokenMade, error) {
-		name := "join-" + strings.ToLower(rand.Text()[:6]) // an earlier run's token may still be valid
-		request := api.TokenWrite{Name: name, Role: policy.RoleNode, ExpiresIn: lifetime.String()}
-		return decode[api.TokenMade](conn.CreateToken(ctx, nil, request))
-	}
+	// The joining machine compares the expiry with its wall clock, from which the cluster's clock may differ.
+	const lifetime = time.Hour
+	expires := time.Now().Add(lifetime)
 
-	// A token is dated by the cluster's clock, but also expires by the machines'. Make up for a cluster that is behind.
-	made, err := create(time.Hour)
-	if short := time.Hour - time.Until(made.ExpiresAt); err == nil && short > time.Minute {
-		made, err = create(time.Hour + short.Round(time.Second))
-	}
+	name := "join-" + strings.ToLower(rand.Text()[:6]) // an earlier run's token may still be valid
+	request := api.TokenWrite{Name: name, Role: policy.RoleNode, ExpiresIn: lifetime.String()}
+	made, err := decode[api.TokenMade](conn.CreateToken(ctx, nil, request))
 	if err != nil {
 		return joinToken{}, err
 	}
 
 	cluster, err := node.ClusterID(cfg.DataDir)
 	return joinToken{
-		Secret: made.Token, Address: cfg.Cluster.Advertise, Cluster: cluster, Expires: made.ExpiresAt.Unix(),
+		Secret: made.Token, Address: cfg.Cluster.Advertise, Cluster: cluster, Expires: expires.Unix(),
 		Allow: cfg.Probing.Allow, Reference: cfg.Probing.Reference,
 	}, err
 }

@@ -39,7 +39,7 @@ func AddClusterClock(members []policy.MemberStatus, ownAhead time.Duration, a *p
 	switch {
 	case low > maxClusterClockError:
 		a.RaiseNote("cluster-clock", text, units.Duration(low.Round(time.Second)).Brief(), "behind",
-			"too early, freezes and schedules run late, and new tokens and logins expire early")
+			"too early, and freezes and schedules run late")
 	case high < -maxClusterClockError:
 		a.RaiseNote("cluster-clock", text, units.Duration(-high.Round(time.Second)).Brief(), "ahead of",
 			"too late, freezes and schedules run early, and a shutdown of all nodes can prolong a drain")

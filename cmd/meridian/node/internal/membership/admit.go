@@ -16,7 +16,7 @@ import (
 func (m *Manager) joinKeys() [][]byte {
 	var keys [][]byte
 	s := m.State()
-	now := max(s.Clock, time.Now().UnixNano())
+	now := max(s.Clock, time.Now().Add(-m.ClockAhead()).UnixNano())
 	for id, sealed := range s.Cluster.JoinKeys {
 		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.AllowsJoin() {
 			continue
