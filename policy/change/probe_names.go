@@ -46,11 +46,16 @@ func (tx *txn) checkProbedNames(before *policy.State) error {
 		}
 
 		if needed == nil {
-			needed = secretScopesByPool(tx.State)
+			needed = secretScopesByObject(tx.State)
 		}
 
 		missing := append([]string{"pool/" + pool}, needed["pool/"+pool]...)
-		missing = slices.DeleteFunc(missing, func(scope string) bool { return scopes.Allow(before, scope) })
+		for _, name := range poolMonitors(&tx.Pools.Ref(pool).Spec) { // an empty pool sends nothing yet
+			missing = append(missing, needed["monitor/"+name]...)
+		}
+
+		slices.Sort(missing)
+		missing = slices.DeleteFunc(slices.Compact(missing), func(scope string) bool { return scopes.Allow(before, scope) })
 		if len(missing) > 0 {
 			return apierr.Errorf(apierr.Forbidden, `this would make pool %s be probed as %s, because "{service}" in monitor %s is the pool's first service by name, `+
 				`and for that %s also needs %s in its scopes; ask an admin to grant that, to make the change, or to put a literal name in the monitor`,
@@ -119,20 +124,29 @@ func poolsOfChangedServices(before, after *policy.State) []string {
 	return slices.Collect(maps.Keys(pools))
 }
 
-// namingMonitors returns those of a pool's monitors whose probes ask for "{service}".
-func namingMonitors(s *policy.State, pool *policy.Pool) (list []string) {
-	var seen []string
-	for i := range pool.Endpoints {
-		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
+// poolMonitors returns the monitors of a pool's endpoints, and the pool's own, which an endpoint may get at any time.
+func poolMonitors(pool *policy.Pool) (list []string) {
+	add := func(e *policy.Endpoint) {
+		names, _ := pool.MonitorsOf(e).Names()
 		for _, name := range names {
-			if slices.Contains(seen, name) {
-				continue
-			}
-
-			seen = append(seen, name)
-			if o := s.Monitors.Ref(name); o != nil && o.Spec.NamesService() {
+			if !slices.Contains(list, name) {
 				list = append(list, name)
 			}
+		}
+	}
+
+	for i := range pool.Endpoints {
+		add(&pool.Endpoints[i])
+	}
+	add(new(policy.Endpoint))
+	return list
+}
+
+// namingMonitors returns those of a pool's monitors whose probes ask for "{service}".
+func namingMonitors(s *policy.State, pool *policy.Pool) (list []string) {
+	for _, name := range poolMonitors(pool) {
+		if o := s.Monitors.Ref(name); o != nil && o.Spec.NamesService() {
+			list = append(list, name)
 		}
 	}
 	return list

@@ -99,3 +99,18 @@ func TestRollbackToProbedNameNeedsScopes(t *testing.T) {
 
 	cl.rejectChange(apierr.Forbidden, "probed as blog.example.com", scopedChange(Rollback{Revision: created.Revision}, "service/blog.example.com"))
 }
+
+// The next server to register would be probed under the name that was chosen while the pool was empty.
+func TestProbedNameOfEmptyPoolNeedsScopes(t *testing.T) {
+	for _, monitors := range []string{"monitor: named", "monitors: {all: [sni, named]}"} {
+		cl := withIngress(t, feature.Latest)
+		cl.accept(PutSecret{secrets.Secret{Name: "roots", Sealed: []byte{1}}})
+		cl.accept(mergeYAML(t, `
+monitors: [{name: sni, tls: {sni: "{service}", ca: {secret: roots}}}]
+pools: [{name: empty, owner: scaler, `+monitors+`}]`))
+
+		blog := mergeYAML(t, "services: [{name: blog.example.com, steer: {failover: [{pool: empty}, {pool: us}]}}]")
+		cl.rejectChange(apierr.Forbidden, "also needs pool/empty, secret/key in", scopedChange(blog, "service/blog.example.com"))
+		cl.acceptChange(scopedChange(blog, "service/blog.example.com", "pool/empty", "secret/key"))
+	}
+}

@@ -158,11 +158,11 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 	return nil
 }
 
-// secretScopesByPool returns the scopes of the secrets that each pool sends, by the pool's ID.
-func secretScopesByPool(s *policy.State) map[string][]string {
+// secretScopesByObject returns the scopes of the secrets that each object sends, by the object's ID.
+func secretScopesByObject(s *policy.State) map[string][]string {
 	scopes := map[string][]string{}
 	for _, u := range impact.Uses(s) {
-		if strings.HasPrefix(u.Object, "pool/") && u.Purpose != impact.CA && !slices.Contains(scopes[u.Object], impact.Scope(u.Secret)) {
+		if u.Purpose != impact.CA && !slices.Contains(scopes[u.Object], impact.Scope(u.Secret)) {
 			scopes[u.Object] = append(scopes[u.Object], impact.Scope(u.Secret))
 		}
 	}
@@ -172,15 +172,15 @@ func secretScopesByPool(s *policy.State) map[string][]string {
 // grantUsedSecrets gives each scoped editor the secrets that its pools use, and reports whether anybody got one. It
 // upgrades a state from before feature.Grants, when no scope was needed for that.
 func grantUsedSecrets(s *policy.State) (changed bool) {
-	secrets := secretScopesByPool(s)
+	secrets := secretScopesByObject(s)
 	extend := func(role string, scopes *policy.Scopes) bool {
 		if role != policy.RoleEditor || len(*scopes) == 0 {
 			return false
 		}
 
 		var more []string
-		for pool, used := range secrets {
-			if scopes.Allow(s, pool) {
+		for object, used := range secrets {
+			if strings.HasPrefix(object, "pool/") && scopes.Allow(s, object) {
 				more = append(more, used...)
 			}
 		}
