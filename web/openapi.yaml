@@ -3247,6 +3247,7 @@ paths:
 
         In a running cluster, this restores the configuration document, zones and secrets.
         Members, the audit log, tokens and users are not affected.
+        Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
         Active controls stay, and the backup's controls are added.
         A cluster that has never had a zone or object takes everything from the backup.
       parameters:
@@ -3629,7 +3630,7 @@ components:
       description: A warning that programs can act on.
       required: [code, message]
       properties:
-        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records` or `nameservers-replaced`.'}
+        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records`, `nameservers-replaced`, `nameserver-moved`, `move-unchecked`, `endpoint-drained` or `control-stays`.'}
         message: {type: string, description: 'The text, as in `warnings`.'}
       examples: [{"code": "control-back", "message": "the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}]
     Publication:
@@ -6673,9 +6674,9 @@ components:
       properties:
         items: {type: array, description: The entries., items: {$ref: '#/components/schemas/AuditEntry'}}
         head: {$ref: '#/components/schemas/AuditHead'}
-        first: {type: integer, format: uint64, description: The oldest entry that is kept.}
-        beginsAt: {type: string, format: date-time, description: 'The time of the oldest entry that is kept. Present only if the search reached back beyond it, to entries that have been dropped.'}
-        base: {type: string, description: The hash of the entry before the first; absent when there was none.}
+        first: {type: integer, format: uint64, description: 'The entry from which the log is complete. `items` may have older ones, with gaps between them.'}
+        beginsAt: {type: string, format: date-time, description: 'The time of the entry `first`. Present only if the search reached back beyond it, to where entries may be missing.'}
+        base: {type: string, description: The hash of the entry before `first`; absent when there was none.}
         next: {type: integer, format: uint64, description: 'Pass this as `before` to get the next page. Absent on the last page.'}
     AuditHead:
       type: object
@@ -7818,7 +7819,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}

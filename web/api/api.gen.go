@@ -860,13 +860,13 @@ type AuditHead struct {
 //
 // Examples: {"first":1,"head":{"hash":"5b1f","seq":42},"items":[{"actor":"0a1b2c3d","actorName":"ci","at":"2026-11-26T10:00:00Z","edits":[{"field":"ttl","new":"20","object":"service/www.example.com","old":"30","op":"change"}],"from":"192.0.2.7","hash":"5b1f","index":90,"kind":"config.put","revision":17,"seq":42}]}
 type AuditPage struct {
-	// Base The hash of the entry before the first; absent when there was none.
+	// Base The hash of the entry before `first`; absent when there was none.
 	Base string `json:"base,omitempty,omitzero"`
 
-	// BeginsAt The time of the oldest entry that is kept. Present only if the search reached back beyond it, to entries that have been dropped.
+	// BeginsAt The time of the entry `first`. Present only if the search reached back beyond it, to where entries may be missing.
 	BeginsAt time.Time `json:"beginsAt,omitempty,omitzero"`
 
-	// First The oldest entry that is kept.
+	// First The entry from which the log is complete. `items` may have older ones, with gaps between them.
 	First uint64 `json:"first"`
 
 	// Head The head of the audit log. Store it elsewhere to detect truncation later.
@@ -8638,7 +8638,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -9892,7 +9892,7 @@ type VerdictEdgeWaits string
 //
 // Examples: {"code":"control-back","message":"the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}
 type WarningCode struct {
-	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records` or `nameservers-replaced`.
+	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records`, `nameservers-replaced`, `nameserver-moved`, `move-unchecked`, `endpoint-drained` or `control-stays`.
 	Code string `json:"code"`
 
 	// Message The text, as in `warnings`.
@@ -13778,6 +13778,7 @@ type ClientInterface interface {
 	//
 	// In a running cluster, this restores the configuration document, zones and secrets.
 	// Members, the audit log, tokens and users are not affected.
+	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 	// Active controls stay, and the backup's controls are added.
 	// A cluster that has never had a zone or object takes everything from the backup.
 	//
@@ -17605,6 +17606,7 @@ func (c *Client) GetResidual(ctx context.Context, params *GetResidualParams, req
 //
 // In a running cluster, this restores the configuration document, zones and secrets.
 // Members, the audit log, tokens and users are not affected.
+// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 // Active controls stay, and the backup's controls are added.
 // A cluster that has never had a zone or object takes everything from the backup.
 //

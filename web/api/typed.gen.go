@@ -2600,6 +2600,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// In a running cluster, this restores the configuration document, zones and secrets.
 	// Members, the audit log, tokens and users are not affected.
+	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 	// Active controls stay, and the backup's controls are added.
 	// A cluster that has never had a zone or object takes everything from the backup.
 	//
@@ -17929,6 +17930,7 @@ func (c *ClientWithResponses) GetResidualWithResponse(ctx context.Context, param
 //
 // In a running cluster, this restores the configuration document, zones and secrets.
 // Members, the audit log, tokens and users are not affected.
+// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 // Active controls stay, and the backup's controls are added.
 // A cluster that has never had a zone or object takes everything from the backup.
 //
