@@ -20,6 +20,9 @@ type revokedTokens struct {
 	seq   uint64 // of the newest audit entry that was read
 	hash  string // of that entry
 	byID  map[string]revokedToken
+
+	kept    map[string]revokedToken // from the entries that were kept after their eviction
+	keptSum uint64                  // of those entries
 }
 
 // revokedToken is the name of a revoked token, and the audit entry that records it.
@@ -35,7 +38,17 @@ func (r *revokedTokens) name(state *policy.State, id string) string {
 	if head := state.AuditHead; head != nil && state.Index > r.index && head.Hash != r.hash {
 		r.catchUp(state)
 	}
-	return r.byID[id].name
+	if t, ok := r.byID[id]; ok {
+		return t.name
+	}
+
+	if sum := state.AuditKept.Sum(); sum != r.keptSum {
+		r.kept, r.keptSum = map[string]revokedToken{}, sum
+		for _, record := range state.AuditKept.All {
+			addRevoked(r.kept, record)
+		}
+	}
+	return r.kept[id].name
 }
 
 // catchUp reads the new audit entries, or all of them if a restore has replaced the log.
@@ -45,9 +58,7 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 	}
 
 	state.Audit.Ascend(auditlog.Key(r.seq+1), func(_ string, record auditlog.Record) bool {
-		if bytes.Contains(record.Entry, []byte(`"token/`)) {
-			r.addRecord(record)
-		}
+		addRevoked(r.byID, record)
 		return true
 	})
 
@@ -58,8 +69,12 @@ func (r *revokedTokens) catchUp(state *policy.State) {
 	r.hash = head.Hash
 }
 
-// addRecord indexes the tokens that an audit record deletes.
-func (r *revokedTokens) addRecord(record auditlog.Record) {
+// addRevoked indexes the tokens that an audit record deletes.
+func addRevoked(byID map[string]revokedToken, record auditlog.Record) {
+	if !bytes.Contains(record.Entry, []byte(`"token/`)) {
+		return
+	}
+
 	entry, err := record.Decode()
 	if err != nil {
 		return // GET /audit reports damaged entries
@@ -68,7 +83,7 @@ func (r *revokedTokens) addRecord(record auditlog.Record) {
 	for _, edit := range entry.Edits {
 		var token policy.Token
 		if id, ok := strings.CutPrefix(edit.Object, "token/"); ok && json.Unmarshal(edit.Before, &token) == nil {
-			r.byID[id] = revokedToken{token.Name, record.Seq}
+			byID[id] = revokedToken{token.Name, record.Seq}
 		}
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -54,6 +55,21 @@ func TestTokenNamesOutliveTheToken(t *testing.T) {
 		r.call("GET", "/audit?refused=true", "", "Accept", "application/x-ndjson").mentions(token.Id + " wrote draft")
 		r.call("DELETE", "/controls/"+control.Id, "").wantStatus(200)
 	}
+}
+
+func TestTokenNamesInKeptEntries(t *testing.T) {
+	r := newLoadedRig(t)
+	token := decode[api.TokenMade](r.send("POST", "/tokens", `{"name":"deploy","role":"editor"}`).wantStatus(201))
+	r.drain(drainUSEast, "Authorization", "Bearer "+token.Token, "Content-Type", mediaJSON).wantStatus(201)
+	r.call("DELETE", "/tokens/"+token.Id, "").wantStatus(200)
+
+	state := r.node.State().Clone()
+	for range auditlog.MaxEntries {
+		state.AppendAudit(auditlog.Entry{Actor: "key/dhcp", Kind: "zone.update"})
+	}
+	r.node.SetState(state)
+
+	r.call("GET", "/audit?actor="+token.Id, "").wantStatus(200).mentions(`"actorName": "deploy"`)
 }
 
 func TestLoginMethodsNeedNoCredentials(t *testing.T) {

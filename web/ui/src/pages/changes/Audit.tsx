@@ -31,6 +31,12 @@ function Action({ entry }: { entry: Entry }) {
   return entry.refused ? `attempted ${entry.kind} ${objectName ?? entry.object ?? ''}` : changeText({ ...entry, objectName })
 }
 
+/** An entry's revision. The history has it only from the entry `first`, where the complete log begins. */
+function Revision({ entry, first, className }: { entry: Entry; first: number; className: string }) {
+  if (entry.seq < first) return <span className="num">{entry.revision}</span>
+  return <Go to="/changes/history/$revision" params={{ revision: String(entry.revision) }} className={className}>{entry.revision}</Go>
+}
+
 /** A moment that somebody typed, by UTC where nothing else is said; undefined when it is none. */
 export function moment(text: string | undefined): string | undefined {
   if (!text) return undefined
@@ -49,15 +55,16 @@ export default function Audit() {
     refused: search.refused === undefined ? undefined : search.refused === 'true', before: search.before ? Number(search.before) : undefined,
   }), [search])
   const page = useQuery({ ...get('/audit', { params: { query } }), placeholderData: (old) => old })
+  const first = page.data?.body.first ?? 0
   const columns = useMemo<Column<Entry>[]>(() => [
     { key: 'seq', title: 'Entry', width: '72px', cell: (e) => <Anchor component="button" size="sm" fw={600} miw={28} ta="left" className="num" onClick={() => setShown(e)}>{e.seq}</Anchor> },
     { key: 'kind', title: 'Action', long: true, width: 'minmax(250px, 2fr)', cell: (e) => <span title={`${e.kind} ${e.object ?? ''}`}><Action entry={e} />{e.practice && <> <Practice /></>}</span> },
-    { key: 'state', title: 'Outcome', width: '116px', cell: (e) => e.refused ? <StatusBadge state="down" word="refused" /> : <Text span size="sm">{e.revision ? <>revision <Go to="/changes/history/$revision" params={{ revision: String(e.revision) }} className="num underlined">{e.revision}</Go></> : 'done'}</Text> },
+    { key: 'state', title: 'Outcome', width: '116px', cell: (e) => e.refused ? <StatusBadge state="down" word="refused" /> : <Text span size="sm">{e.revision ? <>revision <Revision entry={e} first={first} className="num underlined" /></> : 'done'}</Text> },
     { key: 'reason', title: 'Reason', long: true, width: 'minmax(140px, 2fr)', cell: (e) => (e.refused || e.reason) && <span title={e.refused ?? e.reason}>{e.refused ? <Text span size="sm" c="var(--m-down-text)">{e.refused}</Text> : e.reason}</span> },
     { key: 'who', title: 'By', width: 'minmax(90px, .8fr)', cell: (e) => <Actor id={e.actor} name={e.actorName} /> },
     { key: 'from', title: 'From', width: '120px', cell: (e) => e.from && <span className="mono">{e.from}</span> },
     { key: 'at', title: 'When', width: '128px', align: 'right', cell: (e) => <Time at={e.at} /> },
-  ], [])
+  ], [first])
   const asked = Object.entries(query).filter(([k, v]) => v !== undefined && k !== 'limit').map(([k, v]) => `${k}=${encodeURIComponent(String(v))}`).join('&')
   return (
     <Page title="Changes" lead="Who did what, when and why. Each entry includes a hash of the previous entry, so you can detect tampering." actions={<CopyAs curl={{ path: `/audit${asked ? `?${asked}` : ''}` }} cli="audit" json={page.data?.body} />}>
@@ -84,7 +91,7 @@ export default function Audit() {
         )}
       </Loaded>
       <Modal opened={!!shown} onClose={() => setShown(undefined)} title={shown ? <>Entry {shown.seq}: <Action entry={shown} /></> : ''} size="xl" closeButtonProps={{ 'aria-label': 'Close' }}>
-        {shown && <One entry={shown} />}
+        {shown && <One entry={shown} first={first} />}
       </Modal>
     </Page>
   )
@@ -98,7 +105,7 @@ function Field({ label, placeholder, value, set, wrong }: { label: string; place
   return <TextInput size="xs" label={label} placeholder={placeholder} value={text} error={wrong} onChange={(e) => { setText(e.currentTarget.value); later(e.currentTarget.value) }} />
 }
 
-function One({ entry }: { entry: Entry }) {
+function One({ entry, first }: { entry: Entry; first: number }) {
   return (
     <Stack gap="sm">
       {entry.refused && <Alert color="red" variant="light" title="Refused"><Text size="sm">{entry.refused}</Text></Alert>}
@@ -110,7 +117,7 @@ function One({ entry }: { entry: Entry }) {
         {entry.object && <div><dt>Object</dt><dd className="mono">{entry.object}</dd></div>}
         <div><dt>From</dt><dd className="mono">{entry.from ?? 'unknown'}</dd></div>
         <div><dt>Reason</dt><dd>{entry.reason || 'none given'}</dd></div>
-        {entry.revision && <div><dt>Revision</dt><dd><Go to="/changes/history/$revision" params={{ revision: String(entry.revision) }} className="num">{entry.revision}</Go></dd></div>}
+        {entry.revision && <div><dt>Revision</dt><dd><Revision entry={entry} first={first} className="num" /></dd></div>}
         {entry.override?.length ? <div><dt>Safety rules overridden</dt><dd className="mono">{entry.override.join(', ')}</dd></div> : null}
         {entry.request && <div><dt>Idempotency-Key</dt><dd className="mono">{entry.request}</dd></div>}
         <div><dt>Raft index</dt><dd className="num">{entry.index}</dd></div>
