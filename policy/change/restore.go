@@ -113,7 +113,7 @@ func (b Restore) apply(tx *txn) error {
 	tx.restoreKeys(from, fresh || b.Access)
 	kept := tx.keepRegistered(from)
 	if err := tx.restoreConfigAndZones(from, b.Force); err != nil {
-		return explainKept(err, kept)
+		return explainKept(err, tx.State, kept)
 	}
 	if tx.Feature >= feature.Codes { // below it, warnings are hashed
 		tx.warnOfOwnedEndpoints(before, "restore", "have their owner write them again if that is wrong")

@@ -2,6 +2,7 @@ package change
 
 import (
 	"errors"
+	"fmt"
 	"net/netip"
 	"slices"
 	"strings"
@@ -172,12 +173,37 @@ func dropOrphanControls(original, from *policy.State) {
 	}
 }
 
-// explainKept adds to the refusal of a restore that the registered endpoints in some pools may be its cause.
-func explainKept(err error, pools []string) error {
+// explainKept adds to the refusal of a restore that registered endpoints are its cause, if it has problems in the pools
+// that keep some. s is the state that was refused.
+func explainKept(err error, s *policy.State, pools []string) error {
 	refusal, ok := errors.AsType[*apierr.Error](err)
 	if !ok || pools == nil || refusal.Kind != apierr.Invalid {
 		return err
 	}
-	return refusal.WithSummary(message.Sprintf("the backup does not fit the endpoints with removeAfter that a restore keeps (in %s); change or delete those, then restore again: %s",
-		listNames(pools), refusal.Summary()))
+
+	var unfit []string
+	advice := "register as many as the backup's minAvailable needs"
+	for i, pool := range s.Config().Pools {
+		if !slices.Contains(pools, pool.Name) {
+			continue
+		}
+
+		for _, p := range refusal.Problems {
+			field, inPool := strings.CutPrefix(p.Pointer+"/", fmt.Sprintf("/pools/%d/", i))
+			if !inPool {
+				continue
+			}
+
+			unfit = append(unfit, pool.Name)
+			if field != "minAvailable/" {
+				advice = "change or delete those"
+			}
+		}
+	}
+
+	if unfit == nil {
+		return err
+	}
+	return refusal.WithSummary(message.Sprintf("the backup does not fit the endpoints with removeAfter that a restore keeps (in %s); %s, then restore again: %s",
+		listNames(slices.Compact(unfit)), advice, refusal.Summary()))
 }

@@ -2,6 +2,7 @@ package change
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 
@@ -113,7 +114,22 @@ func TestRestoreExplainsUnfitRegistrations(t *testing.T) {
 	r := restoreOf(t, cl.s, Backup{})
 
 	cl.accept(fleetOf(t, "*c=3"))
-	cl.reject(apierr.Invalid, "does not fit the endpoints with removeAfter that a restore keeps (in fleet)", r)
+	cl.reject(apierr.Invalid, "does not fit the endpoints with removeAfter that a restore keeps (in fleet); register as many as", r)
+}
+
+func TestRestoreBlamesOnlyKeptPools(t *testing.T) {
+	cl, _ := changedFleet(t, feature.Latest, "*old=1", "*new=2")
+	fleet := slices.IndexFunc(cl.s.Config().Pools, func(p policy.Pool) bool { return p.Name == "fleet" })
+
+	for pointer, want := range map[string]bool{
+		fmt.Sprintf("/pools/%d/endpoints/0", fleet):   true,
+		fmt.Sprintf("/pools/%d/endpoints/0", fleet+1): false,
+		"/services/0/name":                            false,
+	} {
+		refusal := &apierr.Error{Kind: apierr.Invalid, Message: "not valid", Problems: []apierr.Problem{{Pointer: pointer}}}
+		got := explainKept(refusal, cl.s, []string{"fleet"}).Error()
+		mustEqual(t, "blame for "+pointer, strings.Contains(got, "(in fleet); change or delete those"), want)
+	}
 }
 
 // The backup's controls and verdicts on former servers must not catch their successors.
