@@ -67,8 +67,8 @@ func checkWritable(path string) error {
 	return nil
 }
 
-// writeConfig replaces a configuration file, keeping its owner and mode. A new one is readable by everybody, because it
-// holds no secret and the node may run as another user.
+// writeConfig replaces a configuration file, keeping its mode, and its owner as far as this user may. A new one is
+// readable by everybody, because it holds no secret and the node may run as another user.
 func writeConfig(path, text string) error {
 	if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
@@ -87,8 +87,10 @@ func writeConfig(path, text string) error {
 			return f.Chmod(0o644)
 		}
 
-		if owner, ok := old.Sys().(*syscall.Stat_t); ok {
+		if owner, ok := old.Sys().(*syscall.Stat_t); ok && os.Geteuid() == 0 {
 			err = f.Chown(int(owner.Uid), int(owner.Gid))
+		} else if ok {
+			_ = f.Chown(-1, int(owner.Gid)) // allowed only to the group's members
 		}
 		return errors.Join(err, f.Chmod(old.Mode()))
 	})
