@@ -82,7 +82,7 @@ func loadExample(e example) error {
 	if strings.HasPrefix(e.text, "apiVersion:") || strings.HasPrefix(e.text, "# external-dns-values.yaml") { // for Kubernetes
 		return nil
 	}
-	if strings.HasPrefix(e.text, "# octodns.yaml") {
+	if strings.HasPrefix(e.text, "# octodns.yaml") || strings.HasPrefix(e.text, "# meridian-values.yaml") {
 		return nil
 	}
 	if e.kind == "dns" {
