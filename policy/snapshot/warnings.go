@@ -395,18 +395,23 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	return nil
 }
 
-// WithoutTTLWarnings removes from the warnings of a later snapshot those about TTLs that s has too. Whoever chose those
-// TTLs has been warned. It also removes those about fences, if the change that adds a fence has a warning of its own.
+// WithoutTTLWarnings removes from the warnings of a later snapshot those that a writer has had already. Despite its
+// name, these are of two kinds: warnings about TTLs that s has too, and warnings about fences.
 func (s *Snapshot) WithoutTTLWarnings(warnings []string) []string {
-	return slices.DeleteFunc(warnings, func(text string) bool {
-		if strings.HasSuffix(text, fenceWarning) {
-			return s.State.Feature >= feature.Codes
-		}
+	return slices.DeleteFunc(warnings, func(text string) bool { return s.repeatsTTLWarning(text) || s.repeatsFenceWarning(text) })
+}
 
-		subject, _, _ := strings.Cut(text, ": ")
-		i, ok := s.serviceIndex(strings.TrimPrefix(subject, "service "))
-		return ok && slices.Contains(s.ttlWarnings(s.Services.Last(i)), text)
-	})
+// repeatsTTLWarning reports whether text is a warning about a TTL that s has too. Whoever chose it has been warned.
+func (s *Snapshot) repeatsTTLWarning(text string) bool {
+	subject, _, _ := strings.Cut(text, ": ")
+	i, ok := s.serviceIndex(strings.TrimPrefix(subject, "service "))
+	return ok && slices.Contains(s.ttlWarnings(s.Services.Last(i)), text)
+}
+
+// repeatsFenceWarning reports whether text is a warning about a fence, at a feature level at which the change that adds
+// a fence has a warning of its own.
+func (s *Snapshot) repeatsFenceWarning(text string) bool {
+	return s.State.Feature >= feature.Codes && strings.HasSuffix(text, fenceWarning)
 }
 
 // fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
