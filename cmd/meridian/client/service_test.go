@@ -3,10 +3,12 @@ package client
 import (
 	"log/slog"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestCreateCommands(t *testing.T) {
@@ -94,4 +96,37 @@ pools: [{name: p, monitor: short, endpoints: [{name: a, address: 192.0.2.1}]}]
 			}
 		}
 	}
+}
+
+// Every address becomes a server with a region, every place is used, and the result can be written out and read again.
+func FuzzParseServers(f *testing.F) {
+	f.Add("us-east=192.0.2.10,192.0.2.11\neu=192.0.2.12+2001:db8::1", "EU=FRA")
+	f.Add(" a = b=c,,d=", "a=x\nd=y=z")
+	f.Add("192.0.2.10", "")
+	f.Add("a=b", "a=x\nA=y")
+
+	f.Fuzz(func(t *testing.T, lists, placeLines string) {
+		texts := strings.Split(lists, "\n") // the callers pass at least one
+		places := strings.FieldsFunc(placeLines, func(r rune) bool { return r == '\n' })
+		servers, err := parseServers("--server", texts, places)
+		if err != nil {
+			return
+		}
+
+		var written, placed []string
+		for _, s := range servers {
+			written = append(written, s.Region+"="+s.Address)
+			if s.Place != "" {
+				placed = append(placed, s.Region+"="+s.Place)
+			}
+		}
+
+		noRegion := slices.ContainsFunc(servers, func(s api.ServerOutline) bool { return s.Region == "" })
+		if want := len(texts) + strings.Count(lists, ","); len(servers) != want || len(placed) != len(places) || noRegion {
+			t.Fatalf("got %+v, want %d servers with regions, and %d places", servers, want, len(places))
+		}
+		if again, err := parseServers("--server", written, placed); err != nil || !slices.Equal(again, servers) {
+			t.Errorf("%q, %q: got %+v and %v, want %+v", written, placed, again, err, servers)
+		}
+	})
 }

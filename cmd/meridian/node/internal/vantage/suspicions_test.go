@@ -1,6 +1,7 @@
 package vantage
 
 import (
+	"bytes"
 	"slices"
 	"testing"
 	"testing/synctest"
@@ -50,6 +51,20 @@ func TestSuspicionReachesAgents(t *testing.T) {
 		send("m2", 2)
 		if got := send("a1", 1); got != nil {
 			t.Errorf("after the second failure and its own the agent got %v", got)
+		}
+	})
+}
+
+// The keys in a reply encode to that reply again, without any incomplete key at its end.
+func FuzzDecodeSuspicions(f *testing.F) {
+	f.Add([]byte{})
+	f.Add([]byte("1234567"))
+	f.Add([]byte("12345678abcdefgh!"))
+
+	f.Fuzz(func(t *testing.T, reply []byte) {
+		relay := suspicionRelay{waiting: map[string]*agentQueue{"a1": {keys: decodeSuspicions(reply)}}}
+		if got, want := relay.take("a1"), reply[:len(reply)/8*8]; !bytes.Equal(got, want) {
+			t.Errorf("got %x, want %x", got, want)
 		}
 	})
 }
