@@ -27,28 +27,97 @@ const (
 // Encode returns a configuration in canonical form, ending in a line feed: keys in struct order, lists in their given
 // order, and a branch's child inline with its other keys. The same configuration gives the same bytes, and Decode reads
 // them back. A nil configuration is an empty one.
-func Encode(c *policy.Config, f Format) ([]byte, error) { return EncodeValue(canonical(c), f) }
+func Encode(c *policy.Config, f Format) ([]byte, error) {
+	if f == JSON {
+		return EncodeValue(canonical(c), f)
+	}
+
+	data, err := encodeJSON(canonical(c), "")
+	if err != nil {
+		return nil, err
+	}
+	return configYAML(data)
+}
 
 // EncodeValue is like Encode for any value with json tags, such as one object of a configuration or a list of them. It
 // fails when encoding/json does.
 func EncodeValue(v any, f Format) ([]byte, error) {
+	if f == JSON {
+		return encodeJSON(v, "  ")
+	}
+
+	data, err := encodeJSON(v, "")
+	if err != nil {
+		return nil, err
+	}
+	return toYAML(data)
+}
+
+// encodeJSON returns v as JSON, on one line if indent is empty.
+func encodeJSON(v any, indent string) ([]byte, error) {
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
-	if f == JSON {
-		enc.SetIndent("", "  ")
-	}
+	enc.SetIndent("", indent)
+
 	if err := enc.Encode(v); err != nil {
 		return nil, fmt.Errorf("writing the document: %w", err)
 	}
-	if f == JSON {
-		return b.Bytes(), nil
+	return b.Bytes(), nil
+}
+
+// configYAML is toYAML for a configuration. It converts a few objects at a time, because the YAML encoder keeps about a
+// hundred times the size of its text in memory until it is closed.
+func configYAML(data []byte) ([]byte, error) {
+	dec := json.NewDecoder(bytes.NewReader(data))
+	_, _ = dec.Token() // the opening brace; data comes from encodeJSON, so it decodes
+	if !dec.More() {
+		return toYAML(data)
 	}
 
-	root := parseJSON(b.Bytes())
+	var out []byte
+	for dec.More() {
+		key, _ := dec.Token()
+		var value json.RawMessage
+		_ = dec.Decode(&value)
+
+		for i, part := range splitList(value) {
+			text, err := toYAML(fmt.Appendf(nil, `{%q:%s}`, key, part))
+			if err != nil {
+				return nil, err
+			}
+
+			if i > 0 {
+				_, text, _ = bytes.Cut(text, []byte("\n")) // the line with the key
+			}
+			out = append(out, text...)
+		}
+	}
+	return out, nil
+}
+
+// splitList splits a JSON list of objects into shorter lists. It returns any other valid JSON as it is.
+func splitList(value []byte) (parts [][]byte) {
+	if !bytes.HasPrefix(value, []byte("[{")) {
+		return [][]byte{value}
+	}
+
+	var objects []json.RawMessage
+	_ = json.Unmarshal(value, &objects)
+	for some := range slices.Chunk(objects, 100) {
+		part, _ := encodeJSON(some, "")
+		parts = append(parts, part)
+	}
+	return parts
+}
+
+// toYAML converts valid JSON to YAML.
+func toYAML(data []byte) ([]byte, error) {
+	root := parseJSON(data)
 	chooseStyle(root, 0, 0)
 	root.Style &^= yaml.FlowStyle
-	b.Reset()
+
+	var b bytes.Buffer
 	y := yaml.NewEncoder(&b)
 	y.SetIndent(2)
 
