@@ -88,12 +88,14 @@ func gcPercent(live int64) int {
 // percentage, the limit also covers the overhead: heap fragmentation, stacks and bookkeeping.
 //
 // The target is half of the memory, because a graceful restart runs two processes. The limit rises quickly for a heap
-// that does not fit into that half, and always leaves space for garbage, so that collections never run back to back.
+// that does not fit into that half, and leaves a quarter of the heap's size for garbage while it can, so that
+// collections do not run back to back during a burst of requests.
 func softLimit(memory, live, overhead int64) int64 {
 	usable := memory - memory/16 // the program and Raft's mapped log take the rest
 	half := usable / 2
 	full := half * 4 / 5
-	return max(min(half+3*max(0, live-full), usable), live+overhead+min(minHeapGrowth/2, memory/16))
+	wanted := max(half+3*max(0, live-full), live+overhead+live/4)
+	return max(min(wanted, usable), live+overhead+min(minHeapGrowth/2, memory/16))
 }
 
 // burstDetector detects the end of an allocation burst. Its fields hold the total of allocated bytes at the last calm

@@ -31,6 +31,8 @@ func TestSoftLimitFollowsTheMemory(t *testing.T) {
 			switch limit := softLimit(memory, live, overhead); {
 			case live < memory/3 && limit >= memory/2:
 				t.Fatalf("%d of %d MiB: a limit of %d MiB leaves no room for a restart", live>>20, memory>>20, limit>>20)
+			case live < memory*2/3 && limit < live+overhead+live/4:
+				t.Fatalf("%d of %d MiB: a limit of %d MiB leaves little room for garbage", live>>20, memory>>20, limit>>20)
 			case live < memory*3/4 && limit >= memory, limit <= live+overhead:
 				t.Fatalf("%d of %d MiB: the limit is %d MiB", live>>20, memory>>20, limit>>20)
 			}
