@@ -2,6 +2,7 @@ package events
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -58,7 +59,7 @@ func (log *Log) Since(seq uint64) ([]notification.Event, <-chan struct{}) {
 	for i > first && log.ring[i-1].Seq > seq {
 		i--
 	}
-	return append([]notification.Event(nil), log.ring[i:]...), log.added
+	return slices.Clip(log.ring[i:]), log.added // not a copy, because thousands of streams may start at once
 }
 
 // Subscribe returns a channel of the events after seq, followed by new ones, until ctx is done.
