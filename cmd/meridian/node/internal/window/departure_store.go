@@ -1,25 +1,19 @@
 package window
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"fmt"
-	"hash/crc32"
 	"io/fs"
 	"log/slog"
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
@@ -44,53 +38,6 @@ const (
 // restart when the process does, which is never too short.
 type bootClock func() (boot string, now time.Duration)
 
-// fileContents is the JSON content of the file, which follows the checksum line.
-type fileContents struct {
-	Boot      string        `json:"boot,omitempty"`
-	Clock     time.Duration `json:"clock"` // time since boot, in nanoseconds
-	Wall      time.Time     `json:"wall"`
-	Epoch     uint64        `json:"epoch"`
-	Index     uint64        `json:"index"` // of the published state
-	Departed  []fileEntry   `json:"departed"`
-	Hosts     []hostEntry   `json:"hosts"` // nil in the files of releases up to 0.6.0
-	DroppedTo time.Duration `json:"droppedToGo,omitempty"`
-	Dropped   uint32        `json:"droppedTTL,omitempty"`
-}
-
-// fileEntry is one departure in the file.
-type fileEntry struct {
-	Service  string        `json:"service"`
-	Endpoint string        `json:"endpoint"`
-	Cause    string        `json:"cause,omitempty"`
-	By       string        `json:"by,omitempty"`
-	Index    uint64        `json:"index"`
-	Decided  int64         `json:"decided,omitempty"`
-	Applied  time.Duration `json:"applied,omitempty"` // like the next three, an age in nanoseconds; 0 if unknown
-	Left     time.Duration `json:"left"`
-	Last     time.Duration `json:"last,omitempty"`
-	Returned time.Duration `json:"returned,omitempty"`
-	TTL      uint32        `json:"ttl"`
-	ToGo     time.Duration `json:"toGo"` // negative if the window has closed
-	Stays    bool          `json:"stays,omitempty"`
-
-	WindowTTL uint32        `json:"windowTTL,omitempty"` // if other answers with its addresses last longer
-	Longer    time.Duration `json:"longer,omitempty"`    // by how much
-}
-
-// hostEntry is one entry of the hostLog in the file.
-type hostEntry struct {
-	Host      string        `json:"host,omitempty"`
-	Endpoint  string        `json:"endpoint,omitempty"`
-	Record    dnszone.Name  `json:"record,omitempty"`
-	Zone      dnszone.Name  `json:"zone,omitempty"`
-	Secondary bool          `json:"secondary,omitempty"`
-	TTL       uint32        `json:"ttl"`
-	ToGo      time.Duration `json:"toGo,omitempty"`
-	Awaits    dnszone.Name  `json:"awaits,omitempty"` // the zone whose secondaries have yet to reach Serial
-	Serial    uint32        `json:"serial,omitempty"`
-	Index     uint64        `json:"index,omitempty"` // as in withdrawal
-}
-
 // Store saves a tracker's departures to disk, and restores them at startup.
 type Store struct {
 	tracker *tracker
@@ -107,7 +54,6 @@ type Store struct {
 	// Reused by each save, which would otherwise leave megabytes of garbage.
 	departed []fileEntry
 	hosts    []hostEntry
-	text     bytes.Buffer
 }
 
 // NewStore loads the file in dir into t. It sets a damaged file aside.
@@ -229,20 +175,19 @@ func (st *Store) Run(ctx context.Context) error {
 
 // save writes the file and returns its size. It syncs only if there are new departures: losing a newer position merely
 // makes the next start more cautious.
-func (st *Store) save() int {
+func (st *Store) save() int64 {
 	r, entries := st.contents()
-	data := st.encode(r)
-	err := atomicfile.WriteBytes(st.path, atomicfile.Options{Durable: entries != st.saved}, data)
+	size, err := writeFile(st.path, atomicfile.Options{Durable: entries != st.saved}, r)
 	if err == nil {
 		st.saved, st.failed = entries, false
-		return len(data)
+		return size
 	}
 	if !st.failed {
 		st.log.Error("cannot save the TTL windows; they will start over after a restart", "file", st.path, "error", err)
 	}
 
 	st.failed = true
-	return len(data)
+	return size
 }
 
 // contents returns the file's content and the tracker's change count.
@@ -306,32 +251,6 @@ func (l *hostLog) appendEntries(list []hostEntry, now time.Time) []hostEntry {
 		}
 	}
 	return list
-}
-
-// checksumLineLength is the length of the checksum line.
-const checksumLineLength = 9
-
-// encode returns the file's content, which is valid until the next call.
-func (st *Store) encode(r fileContents) []byte {
-	st.text.Reset()
-	st.text.Write(make([]byte, checksumLineLength))
-	_ = json.NewEncoder(&st.text).Encode(r) // numbers and strings always encode
-	data := st.text.Bytes()
-	copy(data, fmt.Sprintf("%08x\n", crc32.ChecksumIEEE(data[checksumLineLength:len(data)-1])))
-	return data
-}
-
-// decodeFile verifies the file's checksum and decodes it.
-func decodeFile(data []byte) (r fileContents, err error) {
-	if len(data) < checksumLineLength+1 {
-		return r, errors.New("it is truncated")
-	}
-	sum, err := strconv.ParseUint(string(data[:checksumLineLength-1]), 16, 32)
-	body := data[checksumLineLength : len(data)-1]
-	if err != nil || crc32.ChecksumIEEE(body) != uint32(sum) {
-		return r, errors.New("the file fails its checksum, so it is damaged")
-	}
-	return r, json.Unmarshal(body, &r)
 }
 
 // MachineClock returns the machine's boot ID and uptime, which continue from one process to the next.

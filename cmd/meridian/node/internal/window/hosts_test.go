@@ -3,13 +3,13 @@ package window
 import (
 	"fmt"
 	"net/netip"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/policy"
@@ -217,7 +217,7 @@ func TestFileOfEarlierReleaseKeepsItsWindows(t *testing.T) {
 	for i := range contents.Departed {
 		contents.Departed[i].WindowTTL, contents.Departed[i].Longer = 0, 0
 	}
-	if err := os.WriteFile(filepath.Join(dir, datadir.WindowFile), store.encode(contents), 0o600); err != nil {
+	if _, err := writeFile(filepath.Join(dir, datadir.WindowFile), atomicfile.Options{}, contents); err != nil {
 		t.Fatal(err)
 	}
 

@@ -2,11 +2,11 @@ package window
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 )
 
@@ -77,7 +77,7 @@ func TestLostFileShortensNoWindowOfSecondaries(t *testing.T) {
 			store := w.newStore(dir, "boot")
 			contents, _ := store.contents()
 			contents.Hosts = nil
-			if err := os.WriteFile(filepath.Join(dir, datadir.WindowFile), store.encode(contents), 0o600); err != nil {
+			if _, err := writeFile(filepath.Join(dir, datadir.WindowFile), atomicfile.Options{}, contents); err != nil {
 				t.Fatal(err)
 			}
 		},
