@@ -114,6 +114,16 @@ func (n *Notifier) recentlyResolved() (list []notification.Notice) {
 	return list
 }
 
+// firstLabels holds the labels with which an alert opened.
+type firstLabels struct {
+	Firing   bool     `json:"firing"`
+	Cause    string   `json:"cause,omitempty"`
+	Regions  []string `json:"regions,omitempty"`
+	Services []string `json:"services,omitempty"`
+
+	resolved time.Time
+}
+
 // keepLabelsLocked remembers the regions and services with which alerts open, and their causes if withCause is true. It
 // adds them to the recoveries in list, so that those reach the same receivers. The lock must be held.
 func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) {
@@ -128,7 +138,7 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) 
 		v := &list[i]
 		switch first := n.opened[v.Key]; {
 		case v.Firing && !first.Firing:
-			first = notification.Notice{Firing: true, Regions: v.Regions, Services: v.Services}
+			first = firstLabels{Firing: true, Regions: v.Regions, Services: v.Services}
 			if withCause {
 				first.Cause = v.Cause
 			}
@@ -137,7 +147,7 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) 
 		case v.Resolves && first.Firing:
 			v.Regions, v.Services = merge(v.Regions, first.Regions), merge(v.Services, first.Services)
 			v.Cause = cmp.Or(first.Cause, v.Cause)
-			first.Firing, first.At = false, v.At
+			first.Firing, first.resolved = false, v.At
 			n.opened[v.Key] = first
 			n.labelEdits++
 		}
@@ -145,7 +155,7 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) 
 
 	if n.condsState != nil {
 		oldest := time.Unix(0, n.condsState.Clock).Add(-resendResolvedFor)
-		maps.DeleteFunc(n.opened, func(_ string, v notification.Notice) bool { return !v.Firing && v.At.Before(oldest) })
+		maps.DeleteFunc(n.opened, func(_ string, v firstLabels) bool { return !v.Firing && v.resolved.Before(oldest) })
 	}
 }
 

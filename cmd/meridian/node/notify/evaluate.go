@@ -30,6 +30,9 @@ func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	ev.addNames(a.NameOutages())
 	addPrimaries(ev.state, ev.services, ev.conds)
 	addSignings(ev.state, ev.conds)
+
+	// The result is kept until the next one is complete, and a lost region has megabytes of these.
+	ev.services, ev.failing, ev.calm, ev.probes = nil, nil, nil, nil
 	return ev
 }
 

@@ -53,15 +53,15 @@ type Notifier struct {
 	more       chan struct{}         // closed when notices are added
 	conds      conditions            // of the newest state; nil while there is no receiver
 	condsState *policy.State
-	observedAt time.Time                      // when condsState arrived
-	evaluated  *evaluation                    // that conds come from
-	downKeys   []string                       // of conds
-	due        int64                          // conds.nextDue
-	watched    map[string]*watched            // problems that must last to fire or resolve, by key
-	opened     map[string]notification.Notice // by key: the labels of each open or recently resolved alert
-	labelEdits int                            // counts the changes of the open ones
-	deliveries []notification.Delivery        // newest last
-	delivered  map[string]uint64              // by receiver: the last index delivered, to be replicated
+	observedAt time.Time               // when condsState arrived
+	evaluated  *evaluation             // that conds come from
+	downKeys   []string                // of conds
+	due        int64                   // conds.nextDue
+	watched    map[string]*watched     // problems that must last to fire or resolve, by key
+	opened     map[string]firstLabels  // by key: the labels of each open or recently resolved alert
+	labelEdits int                     // counts the changes of the open ones
+	deliveries []notification.Delivery // newest last
+	delivered  map[string]uint64       // by receiver: the last index delivered, to be replicated
 	receivers  map[string]notification.ReceiverStatus
 }
 
@@ -69,7 +69,7 @@ type Notifier struct {
 func New(cfg Config) *Notifier {
 	return &Notifier{
 		cfg: cfg, more: make(chan struct{}),
-		watched: map[string]*watched{}, opened: map[string]notification.Notice{},
+		watched: map[string]*watched{}, opened: map[string]firstLabels{},
 		delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{},
 	}
 }

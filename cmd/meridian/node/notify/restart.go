@@ -6,14 +6,12 @@ import (
 	"reflect"
 	"slices"
 	"time"
-
-	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 // savedAlerts holds what a node cannot derive from the state again after a restart.
 type savedAlerts struct {
-	Problems []OpenProblem                  `json:"problems,omitempty"`
-	Labels   map[string]notification.Notice `json:"labels,omitempty"` // with which the alerts opened
+	Problems []OpenProblem          `json:"problems,omitempty"`
+	Labels   map[string]firstLabels `json:"labels,omitempty"`
 }
 
 // A save is a result of Save, with what it was made from.
@@ -26,7 +24,7 @@ type save struct {
 // Save returns the data for [Notifier.Restore]. It is the same for as long as the open alerts are. The caller must not
 // modify it.
 func (n *Notifier) Save() []byte {
-	saved := savedAlerts{Problems: n.OpenProblems(), Labels: map[string]notification.Notice{}}
+	saved := savedAlerts{Problems: n.OpenProblems(), Labels: map[string]firstLabels{}}
 
 	n.mu.Lock()
 	edits := n.labelEdits
@@ -65,6 +63,6 @@ func (n *Notifier) Restore(data []byte, now time.Time) error {
 
 // dropEndedLabelsLocked forgets the labels of the alerts that ended before this node's first state. The lock must be held.
 func (n *Notifier) dropEndedLabelsLocked() {
-	maps.DeleteFunc(n.opened, func(key string, _ notification.Notice) bool { return !n.conds[key].down && n.watched[key] == nil })
+	maps.DeleteFunc(n.opened, func(key string, _ firstLabels) bool { return !n.conds[key].down && n.watched[key] == nil })
 	n.labelEdits++
 }
