@@ -73,7 +73,7 @@ type Node interface {
 	Stats(ctx context.Context) querystats.Summary
 
 	// Health returns the health of the endpoints that take selects, ordered by pool. The values passed to take lack the
-	// vantages' reports. Health asks no other node.
+	// vantages' reports, and are valid only during the call. Health asks no other node.
 	Health(take func(*policy.EndpointHealth) bool) []policy.EndpointHealth
 
 	// Certificates returns the certificates that endpoints presented to this node's probes.

@@ -140,7 +140,9 @@ type frameWriter struct {
 	err error
 	crc uint32
 
-	record []byte // reused for audit records
+	// Reused for each frame, because a large state has hundreds of thousands.
+	header, record []byte
+	value          bytes.Buffer
 }
 
 // bytes writes b unchanged, unless an earlier write has failed.
@@ -153,10 +155,11 @@ func (w *frameWriter) bytes(b []byte) {
 // frame writes a tag and a length-prefixed key and value, and adds them to the checksum.
 func (w *frameWriter) frame(tag byte, key string, value []byte) {
 	w.crc = checksum(w.crc, tag, key, value)
-	h := append(make([]byte, 0, 32+len(key)), tag)
+	h := append(w.header[:0], tag)
 	h = binary.AppendUvarint(h, uint64(len(key)))
 	h = append(h, key...)
-	w.bytes(binary.AppendUvarint(h, uint64(len(value))))
+	w.header = binary.AppendUvarint(h, uint64(len(value)))
+	w.bytes(w.header)
 	w.bytes(value)
 }
 
@@ -168,11 +171,11 @@ func (w *frameWriter) json(tag byte, key string, v any) {
 		return
 	}
 
-	b, err := json.Marshal(v)
-	if err != nil && w.err == nil {
+	w.value.Reset()
+	if err := json.NewEncoder(&w.value).Encode(v); err != nil && w.err == nil {
 		w.err = err
 	}
-	w.frame(tag, key, b)
+	w.frame(tag, key, bytes.TrimSuffix(w.value.Bytes(), []byte("\n")))
 }
 
 // ReadState decodes the output of WriteState, up to its last frame, and verifies the state hash.

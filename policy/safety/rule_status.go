@@ -95,7 +95,7 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 	}
 
 	var all []string
-	for id, o := range s.Services.All {
+	for id, o := range s.Services.Refs {
 		if !rule.CoversService(&o.Spec) {
 			continue
 		}

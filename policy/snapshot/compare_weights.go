@@ -58,6 +58,7 @@ func (c *Comparison) samplesOf(o origin) sampleList {
 		return l
 	}
 
+	l.list = make([]sample, 0, len(counts))
 	for _, n := range counts {
 		addr := n.Network.Addr()
 		place, _ := c.after.geo.Lookup(addr)

@@ -27,13 +27,13 @@ func CoverageOf(s *policy.State, pools []string, in func(*policy.Pool, *policy.E
 		in     bool
 	}
 
-	var parts []part
+	parts := make([]part, 0, 8)                                    // on the stack for most services
 	ofPool, ofRegion := map[string]float64{}, map[string]float64{} // total weights, for dividing capacity
 	seen := map[string]bool{}
 	r := Coverage{Declared: true}
 	for _, name := range pools {
-		o, ok := s.Pools.Get(name)
-		if !ok || seen[name] {
+		o := s.Pools.Ref(name)
+		if o == nil || seen[name] {
 			continue
 		}
 

@@ -223,7 +223,10 @@ func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, serve
 
 	for _, services := range s.serving {
 		key := servedKey{failure.target, services[0], len(services), s.Whole}
-		served[key] = cmp.Or(t.served[key], open(kindServed, o.now, services))
+		served[key] = t.served[key]
+		if served[key] == nil {
+			served[key] = open(kindServed, o.now, services)
+		}
 	}
 
 	for _, r := range s.removals {

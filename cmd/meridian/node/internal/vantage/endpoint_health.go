@@ -42,9 +42,10 @@ const evidenceTimeout = time.Second
 func (svc *Inspector) Health(match func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
 	v := svc.view()
 	var list []policy.EndpointHealth
-	for _, o := range v.state.Pools.All {
+	var h policy.EndpointHealth // one for all, because it escapes
+	for _, o := range v.state.Pools.Refs {
 		for i := range o.Spec.Endpoints {
-			if h := v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i]); match(&h) {
+			if h = v.endpointHealth(&o.Spec, &o.Spec.Endpoints[i]); match(&h) {
 				v.addReports(&h)
 				list = append(list, h)
 			}

@@ -33,15 +33,29 @@ func withoutLatency(o policy.Opinion) policy.Opinion {
 
 // digestOf returns the digest of a report.
 func digestOf(r policy.Report) (digest, error) {
-	r.Seq = 0
-	r.Opinions = slices.Clone(r.Opinions)
-	for i, o := range r.Opinions {
-		r.Opinions[i] = withoutLatency(o)
+	buf := digestBuffers.Get().(*digestBuffer)
+	defer digestBuffers.Put(buf)
+
+	buf.opinions = buf.opinions[:0]
+	for _, o := range r.Opinions {
+		buf.opinions = append(buf.opinions, withoutLatency(o))
 	}
 
-	body, err := r.MarshalBinary()
-	return sha256.Sum256(body), err
+	r.Seq = 0
+	r.Opinions = buf.opinions
+
+	var err error
+	buf.body, err = r.AppendBinary(buf.body[:0])
+	return sha256.Sum256(buf.body), err
 }
+
+// A digestBuffer holds the copies of a report that digestOf makes, several times a second for each vantage.
+type digestBuffer struct {
+	opinions []policy.Opinion
+	body     []byte
+}
+
+var digestBuffers = sync.Pool{New: func() any { return new(digestBuffer) }}
 
 // outgoingReport is a report that is ready to be sent.
 type outgoingReport struct {
