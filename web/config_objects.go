@@ -62,7 +62,14 @@ func (o objectRoutes) list(c *gin.Context) {
 		v, _, _ := o.kind.Get(state, name)
 		items = append(items, v)
 	}
-	o.respond(c, state, state.ConfigRevision, map[string]any{"items": items})
+
+	setVersionHeaders(c, state, state.ConfigRevision)
+	o.s.writeJSON(c, http.StatusOK, objectList{items})
+}
+
+// objectList is the response that lists the objects of one kind.
+type objectList struct {
+	Items []any `json:"items"`
 }
 
 // get responds with the object that the path names.

@@ -15,6 +15,10 @@ import (
 // writeJSON responds with v as JSON, after replacing the token IDs in its warnings with names.
 func (s *server) writeJSON(c *gin.Context, status int, v any) {
 	s.displayWarnings(v)
+	if items := itemsOf(v); items.IsValid() && items.Len() > longList {
+		streamList(c, status, v, items)
+		return
+	}
 	c.Data(status, mediaJSON, encodeJSON(v))
 }
 
