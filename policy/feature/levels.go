@@ -82,7 +82,6 @@ const (
 	RelayedKeys     = 16 // a node that relays a PagerDuty event adds the routing key
 	NAT64           = 16 // flattening leaves out NAT64 addresses, also those in the cluster's own zones
 	LiveEndpoints   = 16 // a restore leaves registered endpoints as they are
-	WallClocks      = 16 // the state records a wall clock's reading, from which downtime is measured
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
