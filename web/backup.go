@@ -48,6 +48,10 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 			s.writeError(c, err)
 			return
 		}
+		if !s.admit(c, keyClass) {
+			return
+		}
+
 		b.Salt = make([]byte, backup.SaltSize)
 		rand.Read(b.Salt) // never fails (crypto/rand, Go 1.24)
 	}

@@ -10,11 +10,6 @@ import (
 
 // PlanChanges previews a batch of changes without applying it.
 func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
-	if !s.acquirePlanSlot(c) {
-		return
-	}
-	defer func() { <-s.planSlots }()
-
 	state := s.cfg.Node.State()
 	in, ch, err := s.readChanges(c, params.IfMatch, "")
 	if err == nil {

@@ -45,11 +45,6 @@ func (s *server) compare(state, next *policy.State, demand *capacity.Demand) (*s
 
 // GetCapacity responds with the predicted loads after the loss of each region and provider.
 func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
-	if !s.acquirePlanSlot(c) {
-		return
-	}
-	defer func() { <-s.planSlots }()
-
 	state := s.cfg.Node.State()
 	next := state
 	var err error
@@ -73,11 +68,6 @@ func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
 
 // PlanCapacity is like GetCapacity, but as if the document in the body were merged into the configuration.
 func (s *server) PlanCapacity(c *gin.Context, params api.PlanCapacityParams) {
-	if !s.acquirePlanSlot(c) {
-		return
-	}
-	defer func() { <-s.planSlots }()
-
 	state := s.cfg.Node.State()
 	next, err := s.mergeRequestDocument(c)
 	if err != nil {

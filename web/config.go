@@ -41,11 +41,8 @@ func (s *server) writeConfig(c *gin.Context, state *policy.State) {
 
 // PutConfig replaces the configuration, merges a document into it, or previews either.
 func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
-	if params.DryRun {
-		if !s.acquirePlanSlot(c) {
-			return
-		}
-		defer func() { <-s.planSlots }()
+	if params.DryRun && !s.admit(c, planClass) {
+		return
 	}
 
 	doc, data, err := s.readDocument(c)

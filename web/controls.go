@@ -79,12 +79,23 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	ch.Body = in.body()
 	if params.DryRun {
 		ch.Clock = s.cfg.Now().UnixNano()
-		s.previewControl(c, ch, in)
+		if s.admit(c, assessClass) {
+			s.previewControl(c, ch, in)
+		}
 		return
 	}
 
+	defer s.memory.controls.begin()()
+
 	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {
+		return
+	}
+
+	// The next control can be committed while this one is assessed. The wait fails only if the client is gone, or the
+	// node is stopping.
+	if err := budgetOf(c).move(c.Request.Context(), assessClass); err != nil {
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "the control %s was created, but the request was interrupted; see meridian get controls", out.Made))
 		return
 	}
 

@@ -11,8 +11,6 @@ import (
 	"time"
 
 	"github.com/gin-gonic/gin"
-
-	"github.com/meridian-gtm/meridian/policy/budget"
 )
 
 // A request that others may have to wait for must keep moving: paceBytes for every stallTimeout that the node waits for
@@ -31,7 +29,7 @@ const (
 
 // A pace is the rolling deadline of one direction of a request. Only time spent on the client counts.
 type pace struct {
-	lease       *budget.Lease
+	budget      *requestBudget
 	setDeadline func(time.Time) error // fails only for a test's ResponseRecorder
 	end         time.Time
 	moved       int
@@ -48,7 +46,7 @@ func (p *pace) move(transfer func([]byte) (int, error), b []byte) (int, error) {
 	}
 
 	p.moved, p.waited = p.moved+n, p.waited+time.Since(start)
-	if p.moved >= blockingPaceBytes || (p.moved >= paceBytes && !p.lease.Blocking()) {
+	if p.moved >= blockingPaceBytes || (p.moved >= paceBytes && !p.budget.blocking()) {
 		p.moved, p.waited = 0, 0
 	}
 	return n, err
@@ -80,7 +78,7 @@ type pacedWriter struct {
 
 // Write writes in pieces under the rolling deadline, unless the request holds little memory.
 func (w *pacedWriter) Write(p []byte) (written int, err error) {
-	if w.lease.Size() <= budget.Small {
+	if !w.budget.holdsMemory() {
 		return w.ResponseWriter.Write(p)
 	}
 	for written < len(p) && err == nil {
@@ -93,26 +91,39 @@ func (w *pacedWriter) Write(p []byte) (written int, err error) {
 
 func (w *pacedWriter) WriteString(s string) (int, error) { return w.Write([]byte(s)) }
 
-// Unwrap is for http.ResponseController.
-func (w *pacedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
-
-// paceRequest applies rolling deadlines to an authenticated request, so that a stalled client cannot keep the memory
-// budget or a plan slot from others.
-func paceRequest(c *gin.Context, lease *budget.Lease) {
-	if c.GetString(actorKey) == "" {
+// finish sends what the compressor has buffered. Otherwise a stalled client would keep that memory after the request
+// has given up its share.
+func (w *pacedWriter) finish() {
+	if w.Size() < minCompressed || !w.budget.holdsMemory() {
 		return
 	}
 
-	rc, now := http.NewResponseController(c.Writer), time.Now()
-	if c.Request.ContentLength != 0 {
-		c.Request = c.Request.WithContext(c.Request.Context()) // the server inspects the body of its own copy
-		c.Request.Body = &pacedBody{ReadCloser: c.Request.Body, pace: pace{lease: lease, setDeadline: rc.SetReadDeadline, end: now.Add(maxUploadTime)}}
-		_ = rc.SetWriteDeadline(now.Add(maxDownloadTime)) // the upload must not use up the time for the response
+	flush := func([]byte) (int, error) {
+		w.Flush()
+		return 0, nil
 	}
-	c.Writer = &pacedWriter{c.Writer, pace{lease: lease, setDeadline: rc.SetWriteDeadline, end: now.Add(maxDownloadTime)}}
+	_, _ = w.move(flush, nil) // flush never fails
 }
 
-// waitingRequests holds the requests that wait for memory or a plan slot.
+// Unwrap is for http.ResponseController.
+func (w *pacedWriter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+// paceRequest applies rolling deadlines to a request, so that a stalled client cannot keep the memory budget from others.
+// An anonymous request's body is small, and keeps the server's timeout. It returns the new c.Writer.
+func paceRequest(c *gin.Context, b *requestBudget) *pacedWriter {
+	rc, now := http.NewResponseController(c.Writer), time.Now()
+	if c.Request.ContentLength != 0 && c.GetString(actorKey) != "" {
+		c.Request = c.Request.WithContext(c.Request.Context()) // the server inspects the body of its own copy
+		c.Request.Body = &pacedBody{ReadCloser: c.Request.Body, pace: pace{budget: b, setDeadline: rc.SetReadDeadline, end: now.Add(maxUploadTime)}}
+		_ = rc.SetWriteDeadline(now.Add(maxDownloadTime)) // the upload must not use up the time for the response
+	}
+
+	w := &pacedWriter{c.Writer, pace{budget: b, setDeadline: rc.SetWriteDeadline, end: now.Add(maxDownloadTime)}}
+	c.Writer = w
+	return w
+}
+
+// waitingRequests holds the plans and the large bodies that wait for memory.
 type waitingRequests struct {
 	mu  sync.Mutex
 	all map[*waitingRequest]bool

@@ -28,10 +28,17 @@ type pipeServer struct {
 }
 
 func newPipeServer(t *testing.T, node web.Node) *pipeServer {
+	return newLimitedPipeServer(t, node, 1<<40)
+}
+
+func newLimitedPipeServer(t *testing.T, node web.Node, memory int64) *pipeServer {
 	p := &pipeServer{t, make(chan net.Conn), make(chan struct{})}
-	s := web.NewServer(web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler), Memory: 1 << 40, Now: func() time.Time { return webtest.Start }}))
+	s := web.NewServer(web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler), Memory: memory, Now: func() time.Time { return webtest.Start }}))
 	go s.Serve(p)
-	t.Cleanup(func() { s.Close() })
+	t.Cleanup(func() {
+		s.Close()
+		time.Sleep(time.Minute) // of the bubble's clock, in which the server closes its connections
+	})
 	return p
 }
 
@@ -98,7 +105,7 @@ func TestStalledClientsGiveUpTheirTurn(t *testing.T) {
 				var stalled sync.WaitGroup
 				defer stalled.Wait()
 
-				for range 2 { // all plan slots
+				for range 2 { // as many as run at once
 					stalled.Go(func() { stall(p) })
 				}
 

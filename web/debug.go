@@ -69,6 +69,13 @@ func (s *server) GetDebugArchive(c *gin.Context, params api.GetDebugArchiveParam
 // None holds a value from the process's memory. The profiles have only the names of functions, and the goroutines are in
 // the format that leaves out arguments.
 func (s *server) debugFiles(ctx context.Context, length time.Duration) ([]archiveFile, error) {
+	select {
+	case profiler <- struct{}{}:
+		defer func() { <-profiler }()
+	case <-time.After(profilerWait):
+		return nil, profilerBusy()
+	}
+
 	var cpu, heap, goroutines bytes.Buffer
 	if err := profileCPU(ctx, &cpu, length); err != nil {
 		return nil, err
@@ -90,21 +97,17 @@ func (s *server) debugFiles(ctx context.Context, length time.Duration) ([]archiv
 	}, nil
 }
 
-// profiler is held while the CPU is profiled, which a process can do only once at a time.
+// profiler is held while profiles are taken. A process can profile its CPU only once at a time.
 var profiler = make(chan struct{}, 1)
 
-// profileCPU writes a CPU profile of the given length to w, after those of earlier requests.
-func profileCPU(ctx context.Context, w io.Writer, length time.Duration) error {
-	busy := apierr.Errorf(apierr.Conflict, "this node is already being profiled; try again in %d seconds", maxProfileSeconds)
-	select {
-	case profiler <- struct{}{}:
-		defer func() { <-profiler }()
-	case <-time.After(profilerWait):
-		return busy
-	}
+func profilerBusy() error {
+	return apierr.Errorf(apierr.Conflict, "this node is already being profiled; try again in %d seconds", maxProfileSeconds)
+}
 
+// profileCPU writes a CPU profile of the given length to w.
+func profileCPU(ctx context.Context, w io.Writer, length time.Duration) error {
 	if err := pprof.StartCPUProfile(w); err != nil {
-		return busy
+		return profilerBusy()
 	}
 	defer pprof.StopCPUProfile()
 

@@ -28,10 +28,6 @@ func (s *server) GetSignedZone(c *gin.Context, _ string) {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "zone %[1]s is not signed; sign it with meridian zone sign %[1]s", z.Name))
 		return
 	}
-	if !s.acquirePlanSlot(c) { // signing a large zone keeps a core busy, as a plan does
-		return
-	}
-	defer func() { <-s.planSlots }()
 
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
 	s.streamZone(c, mediaZone, z, func(w io.Writer, z *dnszone.Zone) error {

@@ -174,6 +174,12 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 
 	resp := draftResponse{DraftShown: api.DraftShown{Draft: s.renderDraft(v), Changes: []api.Edit{}, Warnings: []string{}}, Effects: []snapshot.Effect{}}
 	if v.Closed == "" {
+		b := budgetOf(c)
+		if err := b.grow(b.lease.Share, int64(len(v.Body))*draftCost); err != nil {
+			s.writeError(c, err)
+			return
+		}
+
 		resp.Conditions = s.canaryConditions(state, v)
 		next, _, err := s.dryRunOn(state, change.Change{Actor: v.Author, Person: v.Person, Body: change.PublishDraft{ID: id}})
 		if err == nil {

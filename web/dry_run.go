@@ -20,28 +20,6 @@ import (
 	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
-// maxPlans limits the plans (dry runs) that are computed at once.
-const maxPlans = 2
-
-// acquirePlanSlot waits up to budgetWait for a slot in s.planSlots and reports whether it got one. If it did, the
-// caller must release the slot; if not, it has responded with 429.
-func (s *server) acquirePlanSlot(c *gin.Context) bool {
-	s.yield(c)
-	acquired := budgetOf(c).await(func(ctx context.Context) error {
-		select {
-		case s.planSlots <- struct{}{}:
-			return nil
-		case <-ctx.Done():
-			return ctx.Err()
-		}
-	})
-	if !acquired {
-		s.writeError(c, apierr.Errorf(apierr.TooMany, "this node is already running %d costly requests, such as dry runs or restores, which is its limit; retry or use another node", maxPlans))
-	}
-
-	return acquired
-}
-
 // planResponse is the result of a dry run: an api.ConfigResult that encodes empty changes and effects instead of
 // omitting them.
 type planResponse struct {

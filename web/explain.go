@@ -42,10 +42,6 @@ func (s *server) ExplainDraft(c *gin.Context, params api.ExplainDraftParams) {
 	if !ok {
 		return
 	}
-	if !s.acquirePlanSlot(c) {
-		return
-	}
-	defer func() { <-s.planSlots }()
 
 	next, err := s.mergeRequestDocument(c)
 	if err != nil {

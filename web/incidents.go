@@ -141,7 +141,6 @@ func (s *server) GetAvailability(c *gin.Context, name string, params api.GetAvai
 		return
 	}
 
-	s.yield(c)
 	v, err := s.availability(c.Request.Context(), service, params)
 	if err != nil {
 		s.writeError(c, err)

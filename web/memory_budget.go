@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,39 +11,63 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/web/internal/queue"
 )
 
 const (
 	budgetKey  = "budget" // gin context key of the requestBudget
 	budgetWait = 20 * time.Second
 
-	bodyCopies = 6       // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
-	objectCost = 1 << 10 // bytes needed to list or compare one configuration object
-	draftCost  = 32      // bytes needed to dry-run one byte of a draft
+	assumedMemory = 4 << 30 // if the system does not report its memory
+
+	bodyCopies = 6  // copies of each byte of JSON or YAML: read, converted, decoded, encoded, staged and logged
+	draftCost  = 32 // bytes needed to dry-run one byte of a draft
 
 	maxAnonymousBody = 16 << 10
-	// Requests that are too small for the memory budget are limited by their number.
-	maxUploads          = 1024 // with a body, per token or session
-	maxAnonymous        = 512
-	maxAnonymousPerPeer = 128
 )
 
-// configCopyingRoutes lists the routes that use memory in proportion to the configuration and do not take a plan slot.
-var configCopyingRoutes = map[string]bool{
-	"GET /config": true, "GET /revisions/:revision": true, "GET /revisions/:revision/config": true,
-	"POST /revisions/:revision/rollback": true, "GET /drafts/:id": true, "POST /backup": true,
+// memoryBudget is the memory that requests may use. Each class of routes has a queue for what its requests need to visit
+// the configuration. Bodies, whose cost shows only as they are read, are charged to a pool.
+type memoryBudget struct {
+	size         int64
+	queues       sync.Map // a *queue.Queue by *routeClass
+	bodies       *budget.Pool
+	urgentBodies *budget.Pool
+	objects      objectCounter
+	controls     controlsInProgress
+	waiting      waitingRequests
+}
+
+// newMemoryBudget returns the budget of a process that may use memory bytes. Zero means unknown.
+func newMemoryBudget(memory int64) *memoryBudget {
+	return &memoryBudget{size: cmp.Or(memory, assumedMemory), bodies: budget.New(memory), urgentBodies: budget.New(memory)}
+}
+
+// queueOf returns the queue of a class.
+func (m *memoryBudget) queueOf(class *routeClass) *queue.Queue {
+	q, ok := m.queues.Load(class)
+	if !ok {
+		q, _ = m.queues.LoadOrStore(class, queue.New(m.size/class.part))
+	}
+	return q.(*queue.Queue)
 }
 
 // requestBudget is one request's share of the node's memory budget.
 type requestBudget struct {
 	ctx     context.Context
-	lease   *budget.Lease
-	waiting *waitingRequests
+	memory  *memoryBudget
+	lease   *budget.Lease // for the body
 	arrived time.Time
 	waited  time.Duration
 	err     error // the first refusal; reported instead of any parse error it causes
+
+	state         func() *policy.State
+	caller, route string
+	class         *routeClass // in whose queue it holds a share, or nil
+	leave         func()      // gives up that share
 }
 
 // budgetOf returns the request's memory budget.
@@ -59,11 +84,78 @@ func budgetError(c *gin.Context) error {
 // await calls wait with a context that ends when the request has waited too long, and reports whether wait succeeded.
 func (b *requestBudget) await(wait func(context.Context) error) bool {
 	start := time.Now()
-	ctx, leave := b.waiting.join(b.ctx, b.arrived)
+	ctx, leave := b.memory.waiting.join(b.ctx, b.arrived)
 	defer leave()
 	err := wait(ctx)
 	b.waited += time.Since(start)
 	return err == nil
+}
+
+// enter waits until ctx is done for a share in the queue of a class. Unless it fails, the caller must call leave.
+func (b *requestBudget) enter(ctx context.Context, class *routeClass) (leave func(), err error) {
+	q := b.memory.queueOf(class)
+	cost := q.MaxCost() / class.atOnce
+	if class.objectCost > 0 {
+		cost = max(cost, class.objectCost*b.memory.objects.count(b.state()))
+	}
+
+	leave, err = q.Enter(ctx, b.caller, b.route, cost)
+	if err != nil {
+		return nil, apierr.Errorf(apierr.TooMany, "this node is busy with other %s; retry or use another node", class.what)
+	}
+
+	if !class.urgent && q.Waiting() > 0 { // a burst would leave a drain little of the CPU
+		b.memory.controls.yield(ctx)
+	}
+	return leave, nil
+}
+
+// move exchanges the request's share for one in another class, for which it waits until ctx is done.
+func (b *requestBudget) move(ctx context.Context, class *routeClass) (err error) {
+	b.release()
+	if class.part == 0 {
+		return nil
+	}
+
+	if b.leave, err = b.enter(ctx, class); err == nil {
+		b.class = class
+	}
+	return err
+}
+
+// admit is like move, but waits up to budgetWait.
+func (b *requestBudget) admit(class *routeClass) (err error) {
+	if class == planClass { // only plans are shed, as large bodies are
+		b.await(func(ctx context.Context) error {
+			err = b.move(ctx, class)
+			return err
+		})
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(b.ctx, budgetWait)
+	defer cancel()
+
+	start := time.Now()
+	err = b.move(ctx, class)
+	b.waited += time.Since(start)
+	return err
+}
+
+// release gives up the request's share in its queue, if it holds one.
+func (b *requestBudget) release() {
+	if b.class != nil {
+		b.leave()
+		b.class = nil
+	}
+}
+
+// holdsMemory reports whether others might have to wait for the request.
+func (b *requestBudget) holdsMemory() bool { return b.class != nil || b.lease.Size() > budget.Small }
+
+// blocking reports whether others are waiting for the request.
+func (b *requestBudget) blocking() bool {
+	return b.lease.Blocking() || (b.class != nil && b.memory.queueOf(b.class).Waiting() > 0)
 }
 
 // noteRefusal tells the waiting requests if a large one is refused for its content.
@@ -71,7 +163,7 @@ func noteRefusal(c *gin.Context, status int) {
 	v, _ := c.Get(budgetKey)
 	b, ok := v.(*requestBudget)
 	if ok && b.lease.Size() > budget.Small && (status == http.StatusRequestEntityTooLarge || status == http.StatusUnprocessableEntity) {
-		b.waiting.shed(time.Since(b.arrived) - b.waited)
+		b.memory.waiting.shed(time.Since(b.arrived) - b.waited)
 	}
 }
 
@@ -117,81 +209,37 @@ func (b chargedBody) Read(p []byte) (int, error) {
 
 // limitMemory is middleware that gives a request its budget, and holds it until the response has been written.
 func (s *server) limitMemory(c *gin.Context) {
-	b := &requestBudget{ctx: c.Request.Context(), lease: s.memory.Lease(), waiting: &s.waiting, arrived: time.Now()}
+	class, bodies := classOf(c), s.memory.bodies
+	if class.urgent {
+		bodies = s.memory.urgentBodies
+	}
+
+	b := &requestBudget{
+		ctx: c.Request.Context(), memory: s.memory, lease: bodies.Lease(), arrived: time.Now(),
+		state: s.cfg.Node.State, caller: cmp.Or(c.GetString(actorKey), "peer/"+rateLimitKey(c.Request)), route: routeOf(c),
+	}
 	defer b.lease.Release()
+	defer b.release()
 
 	c.Set(budgetKey, b)
-	paceRequest(c, b.lease)
-	if route := routeOf(c); configCopyingRoutes[route] {
-		state := s.cfg.Node.State()
-		cost := state.IDs.Len() * objectCost
-		if draft, ok := state.Drafts.Get(c.Param("id")); ok {
-			cost += len(draft.Body) * draftCost
-		}
-		if err := b.grow(b.lease.Share, int64(cost)); err != nil {
-			s.writeError(c, err)
-		}
+	w := paceRequest(c, b)
+	if s.admit(c, class) {
+		c.Next()
+		w.finish()
 	}
-	c.Next()
 }
 
-// limitConcurrency bounds the requests in progress that are anonymous or have a body. HTTP/2 multiplies what the limit
-// on connections allows by a hundred.
-func (s *server) limitConcurrency(c *gin.Context) {
-	admit := func(key string, limit int) bool {
-		if s.inProgress.acquire(key, limit) {
-			return true
-		}
-		s.writeError(c, apierr.Errorf(apierr.TooMany, "too many concurrent requests (the limit is %d); retry when some have finished", limit))
-		return false
+// admit moves a request to a class, and reports whether there was room for it in time. If not, it has responded with 429.
+func (s *server) admit(c *gin.Context, class *routeClass) bool {
+	b := budgetOf(c)
+	if class == planClass {
+		b.release()
+		s.yield(c)
 	}
 
-	switch actor := c.GetString(actorKey); {
-	case actor != "":
-		markAuthenticated(c.Request.Context())
-		if c.Request.ContentLength == 0 || !admit(actor, maxUploads) {
-			return
-		}
-		defer s.inProgress.release(actor)
-	case c.FullPath() == "/healthz", c.FullPath() == "/readyz", c.FullPath() == "/metrics":
-		return
-	default:
-		from := "peer/" + rateLimitKey(c.Request)
-		if !admit(from, maxAnonymousPerPeer) {
-			return
-		}
-		defer s.inProgress.release(from)
-		if !admit("", maxAnonymous) {
-			return
-		}
-		defer s.inProgress.release("")
+	err := b.admit(class)
+	if err != nil {
+		s.writeError(c, err)
 	}
-	c.Next()
-}
-
-// requestCounter counts the requests in progress by key.
-type requestCounter struct {
-	mu    sync.Mutex
-	count map[string]int
-}
-
-// acquire counts one more request for key, unless there are limit already. It reports whether it did.
-func (p *requestCounter) acquire(key string, limit int) bool {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.count[key] >= limit {
-		return false
-	}
-	p.count[key]++
-	return true
-}
-
-// release records that one of key's requests has finished.
-func (p *requestCounter) release(key string) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.count[key]--
-	if p.count[key] == 0 {
-		delete(p.count, key)
-	}
+	return err == nil
 }

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"net/http"
 
 	"github.com/gin-gonic/gin"
@@ -11,7 +12,7 @@ import (
 
 // ListNotifications responds with the delivery status of each notification receiver.
 func (s *server) ListNotifications(c *gin.Context) {
-	n, err := s.cfg.Node.Notifications(c.Request.Context())
+	n, err := s.notifications(c.Request.Context())
 	if err != nil {
 		s.writeError(c, err)
 		return
@@ -39,7 +40,7 @@ func (s *server) ListDeliveries(c *gin.Context) {
 		return
 	}
 
-	n, err := s.cfg.Node.Notifications(c.Request.Context())
+	n, err := s.notifications(c.Request.Context())
 	if err != nil {
 		s.writeError(c, err)
 		return
@@ -62,4 +63,11 @@ func (s *server) TestNotification(c *gin.Context, _ string) {
 		return
 	}
 	s.writeJSON(c, http.StatusOK, d)
+}
+
+// notifications asks the leader for the receivers' status and the deliveries.
+func (s *server) notifications(ctx context.Context) (notification.Notifications, error) {
+	ctx, cancel := context.WithTimeout(ctx, notificationsTimeout)
+	defer cancel()
+	return s.cfg.Node.Notifications(ctx)
 }

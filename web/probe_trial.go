@@ -46,10 +46,6 @@ type trialCheck struct {
 
 // ProbeChanges tries the new and changed checks of a batch without applying it.
 func (s *server) ProbeChanges(c *gin.Context, params api.ProbeChangesParams) {
-	if !s.acquirePlanSlot(c) {
-		return
-	}
-
 	t, err := s.authorizeTrial(c, params.IfMatch)
 	if err == nil {
 		err = t.run(c.Request.Context(), s.cfg.Node)
@@ -62,9 +58,9 @@ func (s *server) ProbeChanges(c *gin.Context, params api.ProbeChangesParams) {
 }
 
 // authorizeTrial returns the trial of the request's change if the caller could make that change now, and audits it. It
-// releases the caller's plan slot, so that slow probes hold up no preview.
+// releases the request's share of memory, so that slow probes hold up no preview.
 func (s *server) authorizeTrial(c *gin.Context, ifMatch string) (*trial, error) {
-	defer func() { <-s.planSlots }()
+	defer budgetOf(c).release()
 
 	in, ch, err := s.readChanges(c, ifMatch, "")
 	if err != nil {

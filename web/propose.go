@@ -127,10 +127,8 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 		}
 	}
 
-	if len(ch.Scopes) > 0 { // reject an out-of-scope change here, to keep it out of the log
-		if _, _, err := s.dryRun(ch); apierr.KindOf(err) == forbidden {
-			return policy.Outcome{}, err
-		}
+	if err := s.checkScopes(c, ch); err != nil {
+		return policy.Outcome{}, err
 	}
 
 	if snap, err := s.cfg.Node.Snapshot(); err == nil {
@@ -147,6 +145,28 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 		c.Header("X-Index", strconv.FormatUint(out.Index, 10))
 	}
 	return out, err
+}
+
+// checkScopes rejects a change that exceeds its scopes, to keep it out of the log. The dry run takes a further share of
+// memory, because a registration's own share does not cover it.
+func (s *server) checkScopes(c *gin.Context, ch change.Change) error {
+	if len(ch.Scopes) == 0 {
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(c.Request.Context(), budgetWait)
+	defer cancel()
+
+	leave, err := budgetOf(c).enter(ctx, scopeClass)
+	if err != nil {
+		return err
+	}
+	defer leave()
+
+	if _, _, err := s.dryRun(ch); apierr.KindOf(err) == forbidden {
+		return err
+	}
+	return nil
 }
 
 // proposeOrAbort calls propose and reports whether the change was applied. If not, it has responded with the error.

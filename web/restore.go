@@ -26,11 +26,6 @@ import (
 
 // Restore replaces the cluster's state with that of a backup, or previews doing so.
 func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
-	if !s.acquirePlanSlot(c) { // a real restore needs as much memory as a dry run
-		return
-	}
-	defer func() { <-s.planSlots }()
-
 	state := s.cfg.Node.State()
 	from, h, sum, err := readBackup(c, state)
 	access := params.Access || change.NeverConfigured(state)

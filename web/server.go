@@ -18,7 +18,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/internal/status"
@@ -75,10 +74,8 @@ type server struct {
 	endpointNames   endpointCache
 	endpointHosts   endpointCache
 	largestTTLs     largestTTLCache
-	planSlots       chan struct{} // semaphore for dry runs, each of which uses memory in proportion to its document
-	memory          *budget.Pool
+	memory          *memoryBudget
 	inProgress      requestCounter
-	waiting         waitingRequests
 	acknowledged    acknowledgedWrites
 	reporter        status.Reporter
 }
@@ -114,8 +111,7 @@ func newServer(cfg Config) *server {
 		refusals: newRefusalLog(cfg.Log, cfg.Now, cfg.Local),
 		logins:   newLoginState(cfg.Registry, cfg.Now), sessions: &sessionActivity{seen: map[string]int64{}},
 		breakGlassReads: newRateLimiter(1./60, 1, cfg.Now),
-		planSlots:       make(chan struct{}, maxPlans),
-		memory:          budget.New(cfg.Memory),
+		memory:          newMemoryBudget(cfg.Memory),
 		reporter:        status.Reporter{Shared: cfg.Tracer},
 		inProgress:      requestCounter{count: map[string]int{}},
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
-// notificationsTimeout is how long the status waits for the receivers' status from the leader. It allows for a few
+// notificationsTimeout is how long a request waits for the receivers' status from the leader. It allows for a few
 // lost packets between continents.
 const notificationsTimeout = 3 * time.Second
 
@@ -41,11 +41,7 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 		Health: func(endpoints []string) []policy.EndpointHealth {
 			return node.Health(func(h *policy.EndpointHealth) bool { return slices.Contains(endpoints, h.Endpoint) })
 		},
-		Notifications: func() (notification.Notifications, error) {
-			ctx, cancel := context.WithTimeout(ctx, notificationsTimeout)
-			defer cancel()
-			return node.Notifications(ctx)
-		},
+		Notifications: func() (notification.Notifications, error) { return s.notifications(ctx) },
 	}
 	if snap, err := node.Snapshot(); err == nil { // otherwise the report says that the node serves nothing
 		from.Snapshot = snap

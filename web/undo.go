@@ -59,10 +59,9 @@ func (s *server) proposeUndo(c *gin.Context, ch change.Change, rev uint64, force
 
 // planUndo responds to a dry run. If the undo needs force, that is only a warning.
 func (s *server) planUndo(c *gin.Context, ch change.Change, rev uint64, force bool) {
-	if !s.acquirePlanSlot(c) {
+	if !s.admit(c, planClass) {
 		return
 	}
-	defer func() { <-s.planSlots }()
 
 	state := s.cfg.Node.State()
 	attempt := func(force bool) (next *policy.State, out policy.Outcome, err error) {

@@ -1,9 +1,18 @@
 package web
 
-import "github.com/gin-gonic/gin"
+import (
+	"context"
+	"sync"
+	"time"
+
+	"github.com/gin-gonic/gin"
+)
 
 // wideReads lists the routes that visit every service or endpoint, and that an open UI reads again after each verdict.
-var wideReads = map[string]bool{"GET /health": true, "GET /pool-health": true, "GET /servers": true, "GET /answers": true, "GET /safety": true}
+var wideReads = map[string]bool{
+	"GET /health": true, "GET /pool-health": true, "GET /servers": true, "GET /answers": true, "GET /safety": true,
+	"GET /services/:name/availability": true,
+}
 
 // yieldToVerdicts is middleware that lets a mass failover go before the routes in wideReads, and before the status of
 // every service.
@@ -18,5 +27,53 @@ func (s *server) yieldToVerdicts(c *gin.Context) {
 func (s *server) yield(c *gin.Context) {
 	if s.cfg.Yield != nil {
 		s.cfg.Yield(c.Request.Context())
+	}
+}
+
+// maxControlYield is how long a request lets new controls go first.
+const maxControlYield = 10 * time.Second
+
+// controlsInProgress counts the requests that are creating a control.
+type controlsInProgress struct {
+	mu    sync.Mutex
+	count int
+	none  chan struct{} // closed when count falls to 0
+}
+
+// begin counts a request until end is called.
+func (p *controlsInProgress) begin() (end func()) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.count == 0 {
+		p.none = make(chan struct{})
+	}
+	p.count++
+
+	return func() {
+		p.mu.Lock()
+		defer p.mu.Unlock()
+
+		p.count--
+		if p.count == 0 {
+			close(p.none)
+		}
+	}
+}
+
+// yield waits until no control is being created, for maxControlYield at most.
+func (p *controlsInProgress) yield(ctx context.Context) {
+	p.mu.Lock()
+	count, none := p.count, p.none
+	p.mu.Unlock()
+
+	if count == 0 {
+		return
+	}
+
+	select {
+	case <-none:
+	case <-ctx.Done():
+	case <-time.After(maxControlYield):
 	}
 }

@@ -18,11 +18,6 @@ import (
 
 // SuggestNameservers responds with the changes that bring the zones' nameservers in line with the nodes.
 func (s *server) SuggestNameservers(c *gin.Context) {
-	if !s.acquirePlanSlot(c) {
-		return
-	}
-	defer func() { <-s.planSlots }()
-
 	writeSuggestion(s, c, func(from suggest.Cluster, in api.NameserverOutline) (*api.NameserverSuggestion, error) {
 		return nameservers.Plan(from.State, in)
 	})

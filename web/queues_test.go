@@ -1,0 +1,217 @@
+package web_test
+
+import (
+	"bufio"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"regexp"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// burstSize is more than the reads or writes that one caller may run at once.
+const burstSize = 70
+
+// stallReads fills the caller's part of the queue of reads.
+func (p *pipeServer) stallReads() { p.stallUploads("POST", "/suggestions/edit") }
+
+// stallUploads starts a burst of requests whose bodies never arrive.
+func (p *pipeServer) stallUploads(method, path string) {
+	for range burstSize {
+		p.open(method, path, asJSON, 1000)
+	}
+	synctest.Wait()
+}
+
+// start sends a request, and returns where its status will be once the response begins.
+func (p *pipeServer) start(method, path, media, body string) *atomic.Int32 {
+	return awaitStatus(p.open(method, path, media, len(body)), body)
+}
+
+func awaitStatus(c net.Conn, body string) *atomic.Int32 {
+	status := new(atomic.Int32)
+	if body != "" {
+		go io.WriteString(c, body)
+	}
+
+	go func() {
+		if res, err := http.ReadResponse(bufio.NewReader(c), nil); err == nil {
+			status.Store(int32(res.StatusCode))
+			_, _ = io.Copy(io.Discard, res.Body)
+		}
+	}()
+	return status
+}
+
+// neverBehindReads matches the routes that queue behind neither large reads, writes nor plans.
+var neverBehindReads = regexp.MustCompile(`^(` + strings.Join([]string{
+	`\w+ /(session|auth|controls|switches|docs).*`,
+	`\w+ /pools/{name}/endpoints/{endpoint}`,
+	`GET /(events|openapi.json|ended-drains|residual|drained|probe-traits|drills/{id}|zones/{zone}(/delegation)?)`,
+	`GET /(cluster|status|stats|queries|transfers|notifications(/deliveries)?|incidents.*|health/.*|.*/availability)`,
+	`GET /(drafts/{id}|.*preflight|revisions/.*)`,
+	`PUT /(observations|load|latency|signals/{name})`,
+	`POST /(beacons|cluster/step-down|drills.*|health/.*|notifications/{name}/test|zones/{zone}/dnssec/export)`,
+	`DELETE /(signals/{name}|cluster/members/{node})`,
+}, "|") + `)$`)
+
+func TestEveryRouteQueuesUnlessItIsUrgent(t *testing.T) {
+	doc, err := loadContract()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	synctest.Test(t, func(t *testing.T) {
+		p := newPipeServer(t, webtest.New())
+		p.stallReads()
+		p.stallUploads("PUT", "/regions/a")
+		p.stallUploads("POST", "/changes/plan")
+
+		for path, item := range doc.Paths.Map() {
+			for method, op := range item.Operations() {
+				if op.OperationID == "getDebugArchive" { // a profile needs the real clock
+					continue
+				}
+
+				ex := examples[op.OperationID]
+				c := p.open(method, ex.path, asJSON, len(ex.body))
+				status := awaitStatus(c, ex.body)
+				synctest.Wait()
+
+				route := method + " " + path
+				if waits, want := status.Load() == 0, !neverBehindReads.MatchString(route); waits != want {
+					t.Errorf("%s: waiting is %v (status %d), want %v", route, waits, status.Load(), want)
+				}
+				c.Close()
+			}
+		}
+	})
+}
+
+func TestBurstLeavesRoomForOtherCallers(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		node := webtest.New()
+		node.AddToken("deadbeef", "another", policy.RoleViewer)
+		p := newPipeServer(t, node)
+		p.stallReads()
+
+		client, server := net.Pipe()
+		defer client.Close()
+
+		p.conns <- server
+		fmt.Fprint(client, "GET /api/v1/zones HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer another\r\n\r\n")
+		status := awaitStatus(client, "")
+		synctest.Wait()
+
+		if status.Load() != http.StatusOK {
+			t.Errorf("another caller's read has status %d, want 200 at once", status.Load())
+		}
+	})
+}
+
+func TestBurstWaitsBehindOtherRoutes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPipeServer(t, webtest.New())
+		p.stallReads()
+		time.Sleep(time.Second)
+
+		same := p.start("POST", "/suggestions/edit", asJSON, "{}")
+		other := p.start("GET", "/zones", asJSON, "")
+		time.Sleep(10 * time.Second) // the first of the stalled reads are cut off
+		if same.Load() != 0 || other.Load() != http.StatusOK {
+			t.Errorf("the burst's route has status %d and another has %d, want none and 200", same.Load(), other.Load())
+		}
+	})
+}
+
+func TestReadThatWaitsTooLongIsRefused(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPipeServer(t, webtest.New())
+		p.stallReads() // twelve at a time, for ten seconds each
+
+		if status := p.send("POST", "/suggestions/edit", asJSON, "{}"); status != http.StatusTooManyRequests {
+			t.Errorf("got status %d, want 429", status)
+		}
+	})
+}
+
+func TestWaitingRequestsHoldNoShare(t *testing.T) {
+	for name, wait := range map[string]func(*pipeServer){
+		"streams":    func(p *pipeServer) { p.start("GET", "/events", asJSON, "") },
+		"long polls": func(p *pipeServer) { p.start("GET", "/config?wait=1m&index=99", asJSON, "") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				p := newPipeServer(t, webtest.New())
+				for range burstSize {
+					wait(p)
+				}
+				synctest.Wait()
+
+				read := p.start("GET", "/config", asJSON, "")
+				synctest.Wait()
+				if read.Load() != http.StatusOK {
+					t.Errorf("a read has status %d, want 200 at once", read.Load())
+				}
+			})
+		})
+	}
+}
+
+// Each pool and each endpoint counts, so that a larger configuration leaves room for fewer reads.
+func TestReadsAreChargedByTheConfiguration(t *testing.T) {
+	for endpoints, want := range map[int]int32{1: http.StatusOK, 250: 0} {
+		text := `{"pools":[{"name":"a","endpoints":[` + repeatItems(endpoints, `{"name":"e#","address":"2001:db8::#"}`) + `]}]}`
+		config, err := document.Decode([]byte(text), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		synctest.Test(t, func(t *testing.T) {
+			node := webtest.New()
+			if _, err := node.Apply(change.Change{Body: change.PutConfig{Config: *config}}); err != nil {
+				t.Fatal(err)
+			}
+
+			p := newLimitedPipeServer(t, node, 4<<20)
+			p.open("POST", "/suggestions/edit", asJSON, 1000)
+			synctest.Wait()
+
+			status := p.start("GET", "/zones", asJSON, "")
+			synctest.Wait()
+			if status.Load() != want {
+				t.Errorf("with %d endpoints, a second read has status %d, want %d", endpoints, status.Load(), want)
+			}
+		})
+	}
+}
+
+func TestBurstYieldsToNewControl(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newPipeServer(t, slowNode{webtest.New()})
+		p.stallReads()
+		time.Sleep(7 * time.Second)
+
+		read := p.start("GET", "/zones", asJSON, "")
+		p.start("POST", "/controls", asJSON, drainUSEast) // takes until 15 s
+		time.Sleep(5 * time.Second)                       // the stalled reads have made room at 10 s
+		if read.Load() != 0 {
+			t.Errorf("a read has status %d while the control is created, want it to wait", read.Load())
+		}
+
+		time.Sleep(4 * time.Second)
+		if read.Load() != http.StatusOK {
+			t.Errorf("the read has status %d after the control, want 200", read.Load())
+		}
+	})
+}
