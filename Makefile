@@ -24,7 +24,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build help ui run test test-all test-pure compile-race test-unprivileged fuzz sim sim-clients e2e peers check
-.PHONY: check-go check-ui bench bench-everything soak faults harm bench-age bench-drills real-clients brownouts oceans
+.PHONY: check-go check-ui bench bench-everything bench-burst soak faults harm bench-age bench-drills real-clients brownouts oceans
 .PHONY: certificates anycast traffic roles current dnssec kubernetes ui-stories terraform packages packages-test site
 .PHONY: geo clean
 
@@ -144,6 +144,9 @@ bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and Po
 
 bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/meridian/test/bench
+
+bench-burst: ## the memory of a node with 10,000 services in 2 GiB, and the time of a drain, during bursts on every route (needs nsd)
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBurst -timeout 60m ./cmd/meridian/test/bench
 
 SOAK ?= 1h
 soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)

@@ -75,6 +75,13 @@ func regionPrefix(region int) string { return fmt.Sprintf("127.%d.", 70+region) 
 
 // startInstallation starts and configures the nodes, and returns once every endpoint is up and traffic flows.
 func startInstallation(t *testing.T, nodes, services int, separate bool) *installation {
+	in := newInstallation(t, nodes, services, separate)
+	in.start()
+	return in
+}
+
+// newInstallation starts the servers of an installation, but no node.
+func newInstallation(t *testing.T, nodes, services int, separate bool) *installation {
 	in := &installation{Cluster: harness.NewCluster(t), services: services, separate: separate, secondary: peertest.NewNameserver(t, peertest.NSD)}
 	var hosts []string
 	for service := range services {
@@ -85,11 +92,17 @@ func startInstallation(t *testing.T, nodes, services int, separate bool) *instal
 	in.backends = startBackends(t, slices.Compact(slices.Sorted(slices.Values(hosts))))
 
 	in.Nodes = in.Nodes[:nodes]
+	return in
+}
+
+// start does the rest of startInstallation.
+func (in *installation) start() {
+	t := in.T
 	for i, node := range in.Nodes {
 		node.Binary = os.Getenv("MERIDIAN_BENCH_BINARY")
 		in.Start(i)
 	}
-	harness.Eventually(t, time.Minute, "all voters", func() error { return in.CheckVoters(nodes) })
+	harness.Eventually(t, time.Minute, "all voters", func() error { return in.CheckVoters(len(in.Nodes)) })
 
 	webhook := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { in.notices.Add(1) }))
 	t.Cleanup(webhook.Close)
@@ -102,7 +115,6 @@ func startInstallation(t *testing.T, nodes, services int, separate bool) *instal
 
 	in.startTraffic()
 	in.awaitAllUp()
-	return in
 }
 
 // send calls the first node's API with a JSON body, or none if body is nil. Unlike CallAPI it waits for as long as a slow

@@ -98,6 +98,10 @@ func (c *Cluster) Start(i int) {
 	}
 
 	p.Cmd = p.NS.Command(file, "serve", "--config", p.ConfigFile)
+	if p.DataLimit > 0 {
+		p.Cmd = p.NS.Command("sh", "-c", fmt.Sprintf(`ulimit -d %d && exec "$@"`, p.DataLimit>>10), "sh", file, "serve", "--config", p.ConfigFile)
+	}
+
 	p.Cmd.Dir = p.WorkDir
 	p.Cmd.Env = append(append(os.Environ(), "MERIDIAN_TOKEN="+AdminToken), p.Env...)
 	p.Cmd.Stdout, p.Cmd.Stderr = p.Log, p.Log

@@ -19,6 +19,7 @@ type Process struct {
 	Binary                        string // "" means the binary under test
 	DataDir                       string
 	Env                           []string // added to the test's environment
+	DataLimit                     int64    // bytes of memory beyond which the node crashes; 0 means no limit
 	Cmd                           *exec.Cmd
 	Log                           *os.File
 	Exited                        chan struct{}
