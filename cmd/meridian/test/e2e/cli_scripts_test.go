@@ -64,6 +64,7 @@ func TestScripts(t *testing.T) {
 			for i, p := range c.Nodes {
 				e.Setenv(fmt.Sprintf("NODE%d", i+1), "http://"+p.APIAddr)
 				e.Setenv(fmt.Sprintf("DNS%d", i+1), p.DNSAddr)
+				e.Setenv(fmt.Sprintf("CONFIG%d", i+1), p.ConfigFile)
 			}
 			return nil
 		},
