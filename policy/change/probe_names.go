@@ -57,8 +57,8 @@ func (tx *txn) checkProbedNames(before *policy.State) error {
 		slices.Sort(missing)
 		missing = slices.DeleteFunc(slices.Compact(missing), func(scope string) bool { return scopes.Allow(before, scope) })
 		if len(missing) > 0 {
-			return apierr.Errorf(apierr.Forbidden, `this would make pool %s be probed as %s, because "{service}" in monitor %s is the pool's first service by name, `+
-				`and for that %s also needs %s in its scopes; ask an admin to grant that, to make the change, or to put a literal name in the monitor`,
+			return apierr.Errorf(apierr.Forbidden, `this would make pool %s be probed as %s, because "{service}" in monitor %s is the pool's first service by name. `+
+				`For that, %s also needs %s in its scopes; ask an admin to grant that, to make the change, or to put a literal name in the monitor`,
 				pool, is[pool], monitors[pool], tx.change.Actor, strings.Join(missing, ", "))
 		}
 	}

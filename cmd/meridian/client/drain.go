@@ -40,8 +40,8 @@ through another endpoint.
 Clients with open connections can stay after that. Add --until-below to also wait until
 every log and load of every drained endpoint shows that they have left (see meridian
 observe and meridian load pull). While one is silent or missing it keeps waiting, and exits
-with 1 at --timeout. Repeat the command, with the same reason, to go on waiting for the
-same drain.
+with 1 at --timeout. Repeat such a command, with --until-below and the same reason, to go
+on waiting for the same drain.
 
 Use --require-safe before you power anything off. It waits in the same way, but exits with
 0 only on the verdict safe, and not on quiet, where the traffic has left but could return.
