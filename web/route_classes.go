@@ -32,7 +32,7 @@ var (
 
 	drainClass   = &routeClass{what: "new controls", part: 16, objectCost: 512, atOnce: 32, urgent: true}
 	assessClass  = &routeClass{what: "assessments of controls", part: 16, objectCost: 512, atOnce: 32, urgent: true}
-	statusClass  = &routeClass{what: "requests for the status of controls", part: 16, objectCost: 1 << 10, atOnce: 32, urgent: true}
+	statusClass  = &routeClass{what: "requests for the status of controls", part: 16, objectCost: 768, atOnce: 32, urgent: true}
 	controlClass = &routeClass{what: "changes of controls", part: 32, atOnce: 128, urgent: true}
 	feedClass    = &routeClass{what: "registrations and feeds", part: 16, atOnce: 512, urgent: true}
 	pollClass    = &routeClass{what: "polls by servers", part: 32, objectCost: 128, atOnce: 16, urgent: true}
