@@ -49,8 +49,9 @@ var drillCases = []drillCase{
 	{name: "just drained", plan: evacuationPlan + `,"lowerTTL":false`, removingControls: 1, check: (*drillRun).assertRegionOut, killWhen: func(d *drillRun) bool { return d.hasRemovedRegion() }},
 	{name: "window", plan: evacuationPlan + `,"lowerTTL":false`, killWhen: func(d *drillRun) bool { return d.isRunning("window") }, removingControls: 1, check: (*drillRun).assertRegionOut},
 	{name: "holding", plan: evacuationPlan, killWhen: inPhase("holding"), ttlControls: 1, removingControls: 1, restartEarly: true, check: (*drillRun).assertRegionOut},
-	{name: "running a webhook", removingControls: 1, check: (*drillRun).assertRegionOut, killWhen: func(d *drillRun) bool { return d.hook.callCount(d.id+"/call") > 0 },
-		plan: `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"call","webhook":{"url":"HOOK"}},{"name":"settled","window":true},{"name":"back","restore":"out"}]`},
+	{name: "running a webhook", removingControls: 1, check: (*drillRun).assertRegionOut,
+		killWhen: func(d *drillRun) bool { return d.hook.callCount(d.id+"/call") > 0 && d.hasRemovedRegion() }, // the call can arrive before a follower has the drain
+		plan:     `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"call","webhook":{"url":"HOOK"}},{"name":"settled","window":true},{"name":"back","restore":"out"}]`},
 	{name: "running a wait-for", removingControls: 1, check: (*drillRun).assertRegionOut, killWhen: func(d *drillRun) bool { return d.isRunning("told") },
 		plan: `"steps":[{"name":"out","drain":["region/REGION"]},{"name":"settled","window":true},{"name":"told","waitFor":"signal:SIGNAL"}]`, // the drill's end lifts the drain, as no step does
 		assist: func(d *drillRun) error {
