@@ -85,7 +85,8 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 		return
 	}
 
-	defer s.memory.controls.begin()()
+	end := s.memory.controls.begin()
+	defer end()
 
 	out, ok := s.proposeOrAbort(c, ch)
 	if !ok {

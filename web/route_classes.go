@@ -100,6 +100,9 @@ var routeClasses = func() map[string]*routeClass {
 
 // classOf returns the class of a request. Unless its route is declared, it is charged for the whole configuration.
 func classOf(c *gin.Context) *routeClass {
+	if callerOf(c).breakGlass && c.Request.Method != http.MethodGet { // ordinary drains may be waiting for a leader
+		return smallClass
+	}
 	if class, ok := routeClasses[routeOf(c)]; ok {
 		return class
 	}
