@@ -34,16 +34,23 @@ type brownout struct {
 	picks   []steer.Pick // nil after a new verdict
 
 	mu     sync.Mutex
-	rand   *rand.Rand
+	luck   map[probeSource]*rand.Rand
 	fails  func(vantage int, c *policy.Check) float64 // the chance that a probe fails
 	hangs  bool                                       // failures are timeouts
 	probes int
 }
 
+// A probeSource is a check at one vantage. Each has its own random numbers, because probes run in any order.
+type probeSource struct {
+	vantage int
+	check   string
+}
+
 // brownoutTick is the period of reports and verdicts.
 const brownoutTick = 200 * time.Millisecond
 
-// runBrownout calls test with a cluster whose pools have been healthy for a while. edit may change the monitor.
+// runBrownout calls test with a cluster whose pools have been healthy for a while. The seed decides when probes are sent,
+// and which of them fail. edit may change the monitor.
 func runBrownout(t *testing.T, seed, servers int, edit func(*monitor.Monitor), test func(*brownout)) {
 	synctest.Test(t, func(t *testing.T) {
 		m := monitor.Monitor{
@@ -54,7 +61,7 @@ func runBrownout(t *testing.T, seed, servers int, edit func(*monitor.Monitor), t
 			edit(&m)
 		}
 
-		b := &brownout{state: policy.NewState(), rand: rand.New(rand.NewPCG(uint64(seed), 1))}
+		b := &brownout{state: policy.NewState(), luck: map[probeSource]*rand.Rand{}}
 		b.configure(m, servers)
 		b.fail(nil)
 
@@ -63,9 +70,17 @@ func runBrownout(t *testing.T, seed, servers int, edit func(*monitor.Monitor), t
 		defer running.Wait()
 		defer cancel()
 
+		seeds := rand.New(rand.NewPCG(uint64(seed), 1))
+		newRand := func() *rand.Rand { return rand.New(rand.NewPCG(seeds.Uint64(), seeds.Uint64())) }
+		for i := range b.rule.Assigned {
+			for _, c := range b.checks {
+				b.luck[probeSource{i, c.ID}] = newRand()
+			}
+		}
+
 		for i, v := range b.rule.Assigned {
 			probe := func(ctx context.Context, to Target) policy.Sample { return b.probe(ctx, i, &to.Check) }
-			p, err := New(Config{Vantage: v.ID, Kinds: map[string]Kind{"tcp": probe}})
+			p, err := New(Config{Vantage: v.ID, Boot: seeds.Uint64(), Rand: newRand().Float64, Kinds: map[string]Kind{"tcp": probe}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -110,7 +125,7 @@ func (b *brownout) probeCount() int {
 func (b *brownout) probe(ctx context.Context, vantage int, c *policy.Check) policy.Sample {
 	b.mu.Lock()
 	b.probes++
-	failed, hangs := b.rand.Float64() < b.fails(vantage, c), b.hangs
+	failed, hangs := b.luck[probeSource{vantage, c.ID}].Float64() < b.fails(vantage, c), b.hangs
 	b.mu.Unlock()
 
 	if failed && hangs {
@@ -254,7 +269,7 @@ func TestClientsLeaveABrownoutInTime(t *testing.T) {
 				})
 			}
 
-			// The probers' goroutines draw in any order, so allow for chance. MERIDIAN_TRIALS=400 gives exact figures.
+			// Twenty trials are a small sample, so allow for chance. MERIDIAN_TRIALS=400 gives exact figures.
 			slices.Sort(times)
 			t.Logf("median %v, p95 %v, %d returns", times[len(times)/2], times[len(times)*95/100], returns)
 			if len(times) >= 20 && times[len(times)*7/10] > c.bar {
@@ -345,7 +360,7 @@ func TestPoolReturnsAfterAWaitThatGrows(t *testing.T) {
 				t.Errorf("back with %v of the clients after %v, want a ramp after %v: %+v", b.share("a"), took, wait, b.poolIncident().FailureVerdict)
 			}
 			if _, ok := b.until(30*time.Second, func() bool { return b.share("a") > 0.999 }); !ok {
-				t.Error("the ramp did not end")
+				t.Errorf("the pool has %v of the clients after its ramp, want all: %s", b.share("a"), b.verdicts())
 			}
 		}
 
