@@ -56,7 +56,7 @@ func (b Restore) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
 		return err
 	}
-	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
+	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil && !onlyRegistrationsSince(tx.base, *tx.change.IfMatch) {
 		return err
 	}
 

@@ -53,6 +53,28 @@ func (tx *txn) keepRegistered(from *policy.State) (pools []string) {
 	return pools
 }
 
+// onlyRegistrationsSince reports whether every revision after the given one wrote an endpoint with removeAfter, or
+// drained or undrained a single server. A restore leaves those alone, so they do not make its preview stale.
+func onlyRegistrationsSince(s *policy.State, revision uint64) bool {
+	later := writesSince(s, revision)
+	if s.Feature < feature.LiveEndpoints || later == nil || later.beyondServers {
+		return false
+	}
+
+	for pool := range later.rewound {
+		if !slices.EqualFunc(permanentEndpoints(later.then, pool), permanentEndpoints(s, pool), equalEndpoints) {
+			return false
+		}
+	}
+	return true
+}
+
+// permanentEndpoints returns the endpoints of a pool that have no removeAfter.
+func permanentEndpoints(s *policy.State, pool string) []policy.Endpoint {
+	all := slices.Clone(s.Pools.Ref(pool).Spec.Endpoints)
+	return slices.DeleteFunc(all, func(e policy.Endpoint) bool { return e.RemoveAfter != 0 })
+}
+
 func equalEndpoints(a, b policy.Endpoint) bool { return sameEndpoint(&a, &b) }
 
 // registeredEndpoints returns the endpoints of a live pool that have removeAfter, there or in the saved pool.

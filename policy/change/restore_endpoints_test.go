@@ -93,6 +93,40 @@ func TestRegisteredEndpointsComeBackOtherwise(t *testing.T) {
 	mustEqual(t, "the fleet after a rollback", fleetText(cl.s), "*old=1")
 }
 
+func TestRegistrationsDoNotMakeARestoreStale(t *testing.T) {
+	register := func(endpoint string) Body {
+		return PutEndpoint{Pool: "fleet", Endpoint: fleetOf(t, endpoint).Config.Pools[0].Endpoints[0]}
+	}
+
+	for name, c := range map[string]struct {
+		level int
+		later Body
+		want  string // the fleet after the restore, or "" if that is stale
+	}{
+		"a registration":          {feature.LiveEndpoints, register("*j=4"), "a=1 *i=3 *j=4"},
+		"a departure":             {feature.LiveEndpoints, DeleteEndpoint{Pool: "fleet", Name: "i"}, "a=1"},
+		"the drain of a server":   {feature.LiveEndpoints, PutControl{Target: "endpoint/fleet/i", Action: policy.Drain}, "a=1 *i=3"},
+		"a permanent endpoint":    {feature.LiveEndpoints, register("c=4"), ""},
+		"a permanent one's end":   {feature.LiveEndpoints, DeleteEndpoint{Pool: "fleet", Name: "b"}, ""},
+		"another object":          {feature.LiveEndpoints, mergeYAML(t, "regions: [{name: later}]"), ""},
+		"a registration, earlier": {feature.LiveEndpoints - 1, register("*j=4"), ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			cl, r := changedFleet(t, c.level, "a=1", "b=2 *i=3")
+			planned := Change{IfMatch: new(cl.s.Revision), Body: r}
+			cl.acceptChange(Change{Reason: "meanwhile", Body: c.later})
+
+			if c.want == "" {
+				cl.rejectChange(apierr.Stale, "this change is based on", planned)
+				return
+			}
+
+			cl.acceptChange(planned)
+			mustEqual(t, "the fleet", fleetText(cl.s), c.want)
+		})
+	}
+}
+
 func TestRestoreKeepsWhatRegisteredEndpointsUse(t *testing.T) {
 	cl, r := changedFleet(t, feature.Latest, "*old=1", "*old=1")
 	cl.accept(mergeYAML(t, `
