@@ -58,7 +58,6 @@ func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
 		_, _ = readResponse(c.GetCluster(ctx)) // the real call reports any error
 	}
 	c.transport.headerTimeout = timeout
-	c.transport.once = sync.Once{}
 }
 
 // Do implements [api.HttpRequestDoer]. It tries the next address after a network error, a proxy's error or a 503
@@ -113,7 +112,8 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 
 		var sent atomic.Bool
 		trace := &httptrace.ClientTrace{WroteHeaders: func() { sent.Store(true) }}
-		res, err := f.clients[at].Do(attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace)))
+		isLast := i == len(order)-1
+		res, err := f.send(attempt.WithContext(httptrace.WithClientTrace(attempt.Context(), trace)), at, isLast)
 		if err != nil {
 			f.served.Store(false)
 			result.unknown = result.unknown || sent.Load() // the node may have acted on a request that it did not answer
@@ -136,7 +136,6 @@ func (f *failoverTransport) sendToAny(req *http.Request, result *attemptResult) 
 		proxyFailed := !isProblem && res.StatusCode >= http.StatusBadGateway
 		result.unknown = result.unknown || proxyFailed
 
-		isLast := i == len(order)-1
 		if !proxyFailed && (!unavailable || isLast) {
 			f.last.Store(int32(at))
 			f.served.Store(true)
@@ -172,14 +171,14 @@ func (f *failoverTransport) makeClients() {
 	tcpTransport := &http.Transport{
 		Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
 		TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
-		ResponseHeaderTimeout: f.headerTimeout, ForceAttemptHTTP2: true,
+		ForceAttemptHTTP2: true,
 	}
 
 	f.clients = nil
 	for _, base := range f.bases {
 		t := tcpTransport
 		if base.Scheme == "unix" {
-			t = &http.Transport{ResponseHeaderTimeout: f.headerTimeout, DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
+			t = &http.Transport{DialContext: func(ctx context.Context, _, _ string) (net.Conn, error) {
 				return dialer.DialContext(ctx, "unix", base.Path)
 			}}
 		}

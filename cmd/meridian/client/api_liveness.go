@@ -20,24 +20,32 @@ func (f *failoverTransport) seemsFrozen(ctx context.Context, at int, timeout tim
 		return false
 	}
 
+	return errors.Is(f.ping(ctx, at, timeout), context.DeadlineExceeded) // the request itself reports any other error
+}
+
+// ping returns an error unless the node at f.bases[at] answers /healthz with 200 within timeout.
+func (f *failoverTransport) ping(ctx context.Context, at int, timeout time.Duration) error {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
 	req, err := http.NewRequestWithContext(ctx, http.MethodGet, "/healthz", nil)
 	if err != nil {
-		return false
+		return err
 	}
 	req, err = f.requestTo(f.bases[at], req)
 	if err != nil {
-		return false
+		return err
 	}
 
 	res, err := f.clients[at].Do(req)
 	if err != nil {
-		return errors.Is(err, context.DeadlineExceeded) // the request itself reports any other error
+		return err
 	}
 	defer res.Body.Close()
 
 	_, _ = io.Copy(io.Discard, res.Body) // so that the request can reuse the connection
-	return false
+	if res.StatusCode != http.StatusOK {
+		return errors.New(res.Status)
+	}
+	return nil
 }
