@@ -184,6 +184,13 @@ func (s *server) ListControls(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, list)
 }
 
+// ListTargets responds with the targets that a control can have.
+func (s *server) ListTargets(c *gin.Context) {
+	state := s.cfg.Node.State()
+	setVersionHeaders(c, state, state.ConfigRevision)
+	s.writeJSON(c, http.StatusOK, api.TargetList{Items: append([]string{}, state.Config().Targets()...)})
+}
+
 // ListEndedDrains responds with the drains that ended after their last endpoint was deleted.
 func (s *server) ListEndedDrains(c *gin.Context) {
 	state := s.cfg.Node.State()

@@ -2168,6 +2168,18 @@ paths:
             X-Index: {$ref: '#/components/headers/X-Index'}
           content: {application/json: {schema: {$ref: '#/components/schemas/ControlCreated'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /targets:
+    get:
+      operationId: listTargets
+      tags: [controls]
+      summary: List what a control can apply to
+      description: An IP address is a target too, but is not listed. This request never waits for large reads, as `GET /config` may.
+      responses:
+        '200':
+          description: The targets.
+          headers: {ETag: {$ref: '#/components/headers/ETag'}, X-Index: {$ref: '#/components/headers/X-Index'}}
+          content: {application/json: {schema: {$ref: '#/components/schemas/TargetList'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /ended-drains:
     get:
       operationId: listEndedDrains
@@ -3248,6 +3260,7 @@ paths:
         In a running cluster, this restores the configuration document, zones and secrets.
         Members, the audit log, tokens and users are not affected.
         Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
+        Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
         Active controls stay, and the backup's controls are added.
         A cluster that has never had a zone or object takes everything from the backup.
       parameters:
@@ -6527,6 +6540,13 @@ components:
         id: {type: string, description: The ID that the control had.}
         target: {type: string, description: The endpoint or address.}
       examples: [{"id": "c17", "target": "endpoint/web/i-1"}]
+    TargetList:
+      description: What a control can apply to.
+      type: object
+      required: [items]
+      properties:
+        items: {type: array, description: The targets in alphabetical order., items: {type: string}}
+      examples: [{"items": ["endpoint/web/a", "pool/web", "region/us-east"]}]
     EndedDrainList:
       description: The drains that ended with their endpoints.
       type: object

@@ -57,7 +57,7 @@ func awaitStatus(c net.Conn, body string) *atomic.Int32 {
 var neverBehindReads = regexp.MustCompile(`^(` + strings.Join([]string{
 	`\w+ /(session|auth|controls|switches|docs).*`,
 	`\w+ /pools/{name}/endpoints/{endpoint}`,
-	`GET /(events|openapi.json|ended-drains|residual|drained|probe-traits|drills/{id}|zones/{zone}(/delegation)?)`,
+	`GET /(events|openapi.json|ended-drains|targets|residual|drained|probe-traits|drills/{id}|zones/{zone}(/delegation)?)`,
 	`GET /(cluster|status|stats|queries|transfers|notifications(/deliveries)?|incidents.*|health/.*|.*/availability)`,
 	`GET /(drafts/{id}|.*preflight|revisions/.*)`,
 	`PUT /(observations|load|latency|signals/{name})`,

@@ -72,7 +72,7 @@ var declaredRoutes = map[*routeClass][]string{
 	drainClass: {"POST /controls"},
 	statusClass: {
 		"GET /controls", "GET /controls/:id", "GET /controls/:id/verdict", "GET /ended-drains", "GET /residual", "GET /switches",
-		"GET /drills/:id",
+		"GET /drills/:id", "GET /targets",
 	},
 	controlClass: {
 		"DELETE /controls/:id", "POST /health/:endpoint/resume", "PUT /switches/:name", "DELETE /switches/:name",

@@ -118,6 +118,7 @@ var examples = map[string]example{
 	"deleteControl":      {path: "/controls/c6", before: sendStep("POST", "/controls", drainUSEast)},
 	"listPrimaries":      {path: "/primaries"},
 	"listEndedDrains":    {path: "/ended-drains"},
+	"listTargets":        {path: "/targets"},
 	"listWindows":        {path: "/windows", before: sendStep("POST", "/controls", drainUSEast)},
 	"putObservations":    {path: "/observations", body: `{"observations":[{"client":"91.10.3.77","endpoint":"192.0.2.10","count":3,"source":"nginx"}]}`, status: 202},
 	"getDrained":         {path: "/drained?endpoint=192.0.2.11", before: sendStep("POST", "/controls", drainUSEast)},

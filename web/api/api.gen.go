@@ -9137,6 +9137,14 @@ type Tally struct {
 	Over uint64 `json:"over,omitempty,omitzero"`
 }
 
+// TargetList What a control can apply to.
+//
+// Examples: {"items":["endpoint/web/a","pool/web","region/us-east"]}
+type TargetList struct {
+	// Items The targets in alphabetical order.
+	Items []string `json:"items"`
+}
+
 // Template A steering tree that services share by name.
 //
 // Examples: {"name":"worldwide","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]}}
@@ -13779,6 +13787,7 @@ type ClientInterface interface {
 	// In a running cluster, this restores the configuration document, zones and secrets.
 	// Members, the audit log, tokens and users are not affected.
 	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
+	// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 	// Active controls stay, and the backup's controls are added.
 	// A cluster that has never had a zone or object takes everything from the backup.
 	//
@@ -14423,6 +14432,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with PUT /switches/{name} (the `PutSwitch` operationId).
 	PutSwitch(ctx context.Context, name string, params *PutSwitchParams, body PutSwitchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ListTargets List what a control can apply to
+	//
+	// An IP address is a target too, but is not listed. This request never waits for large reads, as `GET /config` may.
+	//
+	// Corresponds with GET /targets (the `ListTargets` operationId).
+	ListTargets(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListTemplates List templates
 	//
@@ -17607,6 +17623,7 @@ func (c *Client) GetResidual(ctx context.Context, params *GetResidualParams, req
 // In a running cluster, this restores the configuration document, zones and secrets.
 // Members, the audit log, tokens and users are not affected.
 // Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
+// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 // Active controls stay, and the backup's controls are added.
 // A cluster that has never had a zone or object takes everything from the backup.
 //
@@ -19012,6 +19029,23 @@ func (c *Client) PutSwitchWithBody(ctx context.Context, name string, params *Put
 // Corresponds with PUT /switches/{name} (the `PutSwitch` operationId).
 func (c *Client) PutSwitch(ctx context.Context, name string, params *PutSwitchParams, body PutSwitchJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPutSwitchRequest(c.Server, name, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ListTargets List what a control can apply to
+//
+// An IP address is a target too, but is not listed. This request never waits for large reads, as `GET /config` may.
+//
+// Corresponds with GET /targets (the `ListTargets` operationId).
+func (c *Client) ListTargets(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewListTargetsRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -30312,6 +30346,33 @@ func NewPutSwitchRequestWithBody(server string, name string, params *PutSwitchPa
 
 		setOptionalHeader(req, "X-Reason", headerParam2)
 
+	}
+
+	return req, nil
+}
+
+// NewListTargetsRequest constructs an http.Request for the ListTargets method
+func NewListTargetsRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/targets")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil

@@ -2601,6 +2601,7 @@ type ClientWithResponsesInterface interface {
 	// In a running cluster, this restores the configuration document, zones and secrets.
 	// Members, the audit log, tokens and users are not affected.
 	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
+	// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 	// Active controls stay, and the backup's controls are added.
 	// A cluster that has never had a zone or object takes everything from the backup.
 	//
@@ -3333,6 +3334,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with PUT /switches/{name} (the `PutSwitch` operationId).
 	PutSwitchWithResponse(ctx context.Context, name string, params *PutSwitchParams, body PutSwitchJSONRequestBody, reqEditors ...RequestEditorFn) (*PutSwitchResponse, error)
+
+	// ListTargetsWithResponse List what a control can apply to
+	//
+	// An IP address is a target too, but is not listed. This request never waits for large reads, as `GET /config` may.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /targets (the `ListTargets` operationId).
+	ListTargetsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListTargetsResponse, error)
 
 	// ListTemplatesWithResponse List templates
 	//
@@ -13336,6 +13346,62 @@ func (r PutSwitchResponse) ContentType() string {
 	return ""
 }
 
+// ListTargetsResponse200Headers the declared response headers of an HTTP 200 response for ListTargets
+type ListTargetsResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type ListTargetsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *TargetList
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ListTargetsResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ListTargetsResponse) GetJSON200() *TargetList {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ListTargetsResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ListTargetsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ListTargetsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ListTargetsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ListTargetsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListTemplatesResponse200Headers the declared response headers of an HTTP 200 response for ListTemplates
 type ListTemplatesResponse200Headers struct {
 	ETag   string
@@ -17931,6 +17997,7 @@ func (c *ClientWithResponses) GetResidualWithResponse(ctx context.Context, param
 // In a running cluster, this restores the configuration document, zones and secrets.
 // Members, the audit log, tokens and users are not affected.
 // Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
+// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 // Active controls stay, and the backup's controls are added.
 // A cluster that has never had a zone or object takes everything from the backup.
 //
@@ -19124,6 +19191,21 @@ func (c *ClientWithResponses) PutSwitchWithResponse(ctx context.Context, name st
 		return nil, err
 	}
 	return ParsePutSwitchResponse(rsp)
+}
+
+// ListTargetsWithResponse List what a control can apply to
+//
+// An IP address is a target too, but is not listed. This request never waits for large reads, as `GET /config` may.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /targets (the `ListTargets` operationId).
+func (c *ClientWithResponses) ListTargetsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListTargetsResponse, error) {
+	rsp, err := c.ListTargets(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseListTargetsResponse(rsp)
 }
 
 // ListTemplatesWithResponse List templates
@@ -28396,6 +28478,59 @@ func ParsePutSwitchResponse(rsp *http.Response) (*PutSwitchResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers PutSwitchResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseListTargetsResponse parses an HTTP response from a ListTargetsWithResponse call
+func ParseListTargetsResponse(rsp *http.Response) (*ListTargetsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ListTargetsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest TargetList
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ListTargetsResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -392,6 +392,9 @@ type ServerInterface interface {
 	// PutSwitch Turn a switch on or off
 	// (PUT /switches/{name})
 	PutSwitch(c *gin.Context, name string, params PutSwitchParams)
+	// ListTargets List what a control can apply to
+	// (GET /targets)
+	ListTargets(c *gin.Context)
 	// ListTokens List tokens
 	// (GET /tokens)
 	ListTokens(c *gin.Context)
@@ -5293,6 +5296,19 @@ func (siw *ServerInterfaceWrapper) PutSwitch(c *gin.Context) {
 	siw.Handler.PutSwitch(c, name, params)
 }
 
+// ListTargets operation middleware
+func (siw *ServerInterfaceWrapper) ListTargets(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ListTargets(c)
+}
+
 // ListTokens operation middleware
 func (siw *ServerInterfaceWrapper) ListTokens(c *gin.Context) {
 
@@ -6980,6 +6996,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/switches", wrapper.ListSwitches)
 	router.DELETE(options.BaseURL+"/switches/:name", wrapper.DeleteSwitch)
 	router.PUT(options.BaseURL+"/switches/:name", wrapper.PutSwitch)
+	router.GET(options.BaseURL+"/targets", wrapper.ListTargets)
 	router.GET(options.BaseURL+"/tokens", wrapper.ListTokens)
 	router.POST(options.BaseURL+"/tokens", wrapper.CreateToken)
 	router.DELETE(options.BaseURL+"/tokens/:id", wrapper.RevokeToken)

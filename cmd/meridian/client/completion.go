@@ -11,7 +11,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -143,41 +142,8 @@ func memberNames(ctx context.Context, c *apiClient) []string {
 
 // targetNames lists every target that a control can apply to, for completion.
 func targetNames(ctx context.Context, c *apiClient) []string {
-	cfg, err := c.config(ctx)
-	if err != nil {
-		return nil
-	}
-	return targetsOf(&cfg)
-}
-
-// targetsOf returns the sorted targets that a configuration has.
-func targetsOf(cfg *policy.Config) []string {
-	found := map[string]bool{}
-	for _, r := range cfg.Regions {
-		found["region/"+r.Name] = true
-		if r.Provider != "" {
-			found["provider/"+r.Provider] = true
-		}
-		for _, az := range r.AZs {
-			found["az/"+r.Name+"/"+az] = true
-		}
-	}
-
-	for i := range cfg.Pools {
-		p := &cfg.Pools[i]
-		found["pool/"+p.Name] = true
-		for j := range p.Endpoints {
-			found["endpoint/"+p.Name+"/"+p.Endpoints[j].Name] = true
-			for k, v := range p.Endpoints[j].Labels {
-				found["label/"+k+"="+v] = true
-			}
-		}
-	}
-
-	for i := range cfg.Services {
-		found["service/"+cfg.Services[i].ID()] = true
-	}
-	return slices.Sorted(maps.Keys(found))
+	targets, _ := c.targets(ctx) // completion shows no errors
+	return targets
 }
 
 // loadTargetNames lists the targets that can have a reported load, for completion.

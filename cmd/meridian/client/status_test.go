@@ -71,6 +71,27 @@ func TestTargetsByNameAlone(t *testing.T) {
 	wantOutput(t, addr, "drain mars --reason r", 1, "is not a target")
 }
 
+func TestTargetByNameNeedsOnlyOneRoute(t *testing.T) {
+	for refused, problem := range map[string]api.Problem{
+		"/api/v1/config":  {Status: http.StatusTooManyRequests, Kind: "rate-limited"}, // a node that is busy with large reads
+		"/api/v1/targets": {Status: http.StatusNotFound, Kind: "not-found"},           // an earlier release
+	} {
+		node := apiServer(t, loadedNode(t)).Config.Handler
+		addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != refused {
+				node.ServeHTTP(w, r)
+				return
+			}
+
+			w.Header().Set("Content-Type", "application/problem+json")
+			w.WriteHeader(problem.Status)
+			json.NewEncoder(w).Encode(problem)
+		})
+
+		wantOutput(t, addr, "drain us-east --reason r", 0, "Drained region/us-east")
+	}
+}
+
 func TestStatusWithoutAnAnswer(t *testing.T) {
 	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/problem+json")

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // resolveTarget returns the target that text names. Text without a kind, such as us-east, must name only one.
@@ -21,16 +22,27 @@ func resolveTarget(ctx context.Context, g *globalFlags, text string) (string, er
 		return "", err
 	}
 
-	cfg, err := conn.config(ctx)
+	targets, err := conn.targets(ctx)
 	if err != nil {
 		return "", err
 	}
 
-	target, err := onlyTargetNamed(text, targetsOf(&cfg))
+	target, err := onlyTargetNamed(text, targets)
 	if target == "" && err == nil {
 		return "", fmt.Errorf("%w; nothing has that name either", invalid)
 	}
 	return target, err
+}
+
+// targets returns the targets that a control can have, apart from addresses.
+func (c *apiClient) targets(ctx context.Context) ([]string, error) {
+	list, _, err := decode[api.TargetList](readResponse(c.ListTargets(ctx)))
+	if !isErrorKind(err, "not-found") {
+		return list.Items, err
+	}
+
+	cfg, err := c.config(ctx) // the node runs an earlier release
+	return cfg.Targets(), err
 }
 
 // onlyTargetNamed returns the one of some distinct targets that has a name, or "" if none has. It fails if several have.
