@@ -40,9 +40,14 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 				a.Labels["cause"] = v.Cause
 			}
 
+			start := v.At
+			if start.After(now) { // the cluster's clock is ahead, and Alertmanager refuses an alert that ends before it starts
+				start = now
+			}
+
 			switch {
 			case v.Firing:
-				a.StartsAt = v.At.Format(time.RFC3339Nano)
+				a.StartsAt = start.Format(time.RFC3339Nano)
 				a.EndsAt = now.Add(alertLifetime).Format(time.RFC3339Nano)
 			case v.Resolves: // Alertmanager keeps its start time if each resent end is earlier than the last
 				end := now
@@ -54,7 +59,7 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 				if v.What != namesLost { // its key is unique, and its recovery needs the same labels
 					a.Labels["event"] = v.ID
 				}
-				a.StartsAt = v.At.Format(time.RFC3339Nano)
+				a.StartsAt = start.Format(time.RFC3339Nano)
 				a.EndsAt = now.Add(alertLifetime).Format(time.RFC3339Nano)
 			}
 			alerts = append(alerts, a)

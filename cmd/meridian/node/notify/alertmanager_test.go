@@ -84,6 +84,34 @@ func TestRealAlertmanager(t *testing.T) {
 	}
 }
 
+// Notices are dated by the cluster's clock, which can be hours from Alertmanager's.
+func TestAlertmanagerWithWrongClusterClock(t *testing.T) {
+	url, fires := startAlertmanager(t)
+	r := notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}}
+	n := newTestCluster(t, 1, r).addNotifier()
+
+	for _, ahead := range []time.Duration{2 * time.Hour, -2 * time.Hour} {
+		for _, firing := range []bool{true, false} {
+			v := notification.Notice{
+				Event: "pool", Key: "pool/" + ahead.String(), Severity: notification.Critical, Text: "down",
+				Firing: firing, Resolves: !firing, At: time.Now().Add(ahead),
+			}
+
+			messages, err := alertmanagerMessages(&r, []notification.Notice{v}, "test", time.Now())
+			if err == nil {
+				err = n.send(t.Context(), &r, messages[0]).err
+			}
+			if err != nil {
+				t.Fatalf("%v ahead: %v", ahead, err)
+			}
+
+			if got := fires(); slices.Contains(got, v.Key) != firing {
+				t.Errorf("%v ahead: got the alerts %v after a notice with firing=%v", ahead, got, firing)
+			}
+		}
+	}
+}
+
 // TestAlertmanagerWithSlowClock checks that alerts are resolved even if Alertmanager's clock is behind.
 func TestAlertmanagerWithSlowClock(t *testing.T) {
 	url, fires := startAlertmanager(t)
