@@ -118,7 +118,7 @@ func eachCheck(s *policy.State, visit func(id string, e *policy.Endpoint, m *mon
 func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 	var failing map[probe]bool // listed only if needed
 	var signals []policy.Check
-	next := s.State.Clone()
+	next, controls := s.State.Clone(), s.State.ActiveControls("")
 	eachCheck(s.State, func(id string, e *policy.Endpoint, m *monitor.Monitor) {
 		v, _ := s.State.Verdicts.Get(id)
 		switch {
@@ -135,7 +135,9 @@ func (s *Snapshot) settled(known *policy.State) (*Snapshot, error) {
 
 		v = policy.Verdict{Check: id, Status: policy.Up, Since: next.Clock, Ramp: 100, Failures: v.Failures}
 		if len(failing) > 0 && failing[probeOf(e, m)] {
+			pool, _, _ := strings.Cut(id, "/")
 			v.Status = policy.Down
+			v.DownWhileDrained = controls.EffectOn(&next.Pools.Ref(pool).Spec, e).Drained != ""
 		} else if m.Exclusive && hasRival(s.State, id, m.Name) {
 			v.Status, v.Waits = policy.Down, policy.WaitsForRival
 		}

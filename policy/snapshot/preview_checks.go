@@ -48,6 +48,7 @@ func (s *Snapshot) undecidedServices(before *Snapshot, settled *Comparison) (cou
 type changedCheck struct {
 	id, pool, endpoint string // endpoint is an ID
 	rechecked          bool   // it judges an existing endpoint in a new way; otherwise the endpoint or its address is new
+	drained            bool
 }
 
 // changedChecks returns the checks that a change adds, or whose verdicts it may alter.
@@ -61,6 +62,7 @@ func changedChecks(before, after *policy.State) (list []changedCheck) {
 	}
 	slices.Sort(names)
 
+	controls := after.ActiveControls("")
 	for _, name := range slices.Compact(names) {
 		was, _ := before.Pools.Get(name)
 		is, _ := after.Pools.Get(name)
@@ -77,6 +79,7 @@ func changedChecks(before, after *policy.State) (list []changedCheck) {
 				c := changedCheck{id: policy.CheckID(&is.Spec, e, m), pool: name, endpoint: policy.EndpointID(name, e.Name)}
 				c.rechecked = old != nil && (renamed[name] || rechecked(before, after, &was.Spec, &is.Spec, old, e, m))
 				if c.rechecked || old == nil || old.ProbeHost(nil) != e.ProbeHost(nil) {
+					c.drained = controls.EffectOn(&is.Spec, e).Drained != ""
 					list = append(list, c)
 				}
 			}
@@ -160,7 +163,7 @@ func (s *Snapshot) poolsAtStake(checks []changedCheck) (map[string]bool, error) 
 		state := s.State.Clone()
 		for _, c := range checks {
 			if v, _ := state.Verdicts.Get(c.id); v.Status != status {
-				state.Verdicts.Set(c.id, policy.Verdict{Check: c.id, Status: status, Since: state.Clock, Ramp: 100})
+				state.Verdicts.Set(c.id, policy.Verdict{Check: c.id, Status: status, Since: state.Clock, Ramp: 100, DownWhileDrained: c.drained && status == policy.Down})
 			}
 		}
 
