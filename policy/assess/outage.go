@@ -92,21 +92,24 @@ func (a *Assessment) SteeringOutages() (list []*Outage) {
 	return list
 }
 
-// mayIgnoreHealth reports whether a service may answer with dead endpoints from its usual tiers: in panic mode, for lack of a
-// primary, or in the part of its answers that is not a hostname.
+// mayIgnoreHealth reports whether a service may answer with dead addresses from its usual tiers: in panic mode, for lack of a
+// primary, in the part of its answers that is not a hostname, or over IPv6.
 func (a *Assessment) mayIgnoreHealth(svc *snapshot.Service) bool {
-	var alias, down bool
+	var alias, down, deadIPv6, drained bool
 	for _, p := range svc.Pools() {
 		if p.Panic != "" || a.lostPrimary(p) != 0 {
 			return true
 		}
 
 		for i := range p.Members {
-			alias = alias || p.Members[i].Alias
-			down = down || p.Members[i].Status == policy.Down
+			m := &p.Members[i]
+			alias = alias || m.Alias
+			down = down || m.Status == policy.Down
+			deadIPv6 = deadIPv6 || m.HasDeadIPv6()
+			drained = drained || m.Drained != ""
 		}
 	}
-	return alias && down
+	return (alias && down) || (deadIPv6 && drained)
 }
 
 // nameOutage returns the outage of a service that queries for one of its names do not reach, or nil. reached holds
@@ -218,6 +221,7 @@ func (o *Outage) worseThan(other *Outage) bool {
 type answered struct {
 	someDown  bool // other than beside working ones, as in panic mode
 	someDead  bool // the same, counting only those that fail their probes, are not forced up and are not a primary
+	deadIPv6  bool // the offer is of IPv6 addresses, and some work only over IPv4
 	hopeful   bool // some may work
 	gaveWay   bool
 	returning bool          // all have just been undrained
@@ -245,6 +249,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 
 			got.someDown = got.someDown || (p.Panic == "" && (m.Status == policy.Down || m.Measured == policy.Down))
 			got.someDead = got.someDead || (p.Panic == "" && m.Measured == policy.Down && !grade.MayServe(m) && !m.Primary)
+			got.deadIPv6 = got.deadIPv6 || (offer.Kind == policy.IPv6 && m.HasDeadIPv6())
 			got.hopeful = got.hopeful || grade.MayServe(m) || (m.Primary && !vacant)
 			got.returning = got.returning && a.returning(p, i)
 			got.gaveWay = got.gaveWay || (m.Drained != "" && m.GivesWay && offer.Tier == steer.BelowMin)
@@ -268,6 +273,8 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	case offer.Tier == steer.Withheld:
 		o.Code = NoAnswer
 	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, got.someDead, !got.hopeful:
+		o.Code = NothingWorks
+	case got.deadIPv6 && a.drainsWorkingIPv6(offer):
 		o.Code = NothingWorks
 	case got.panicking != "":
 		o.Code = InPanic
@@ -303,6 +310,15 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		a.narrowToPanic(o, svc)
 	}
 	return o
+}
+
+// drainsWorkingIPv6 reports whether a drain keeps a working IPv6 address from the clients of an offer. Without such a drain,
+// a dead IPv6 address is only the finding AddressDown.
+func (a *Assessment) drainsWorkingIPv6(offer *snapshot.Offer) bool {
+	held := func(m *steer.Member) bool {
+		return m.Drained != "" && m.Has[policy.IPv6] && works(m) && !m.HasDeadIPv6()
+	}
+	return len(membersWith(a.snap.Choices(offer), held)) > 0
 }
 
 // strandedWriters returns the pool whose missing primary leaves clients unable to write, or nil. served lists the pools
