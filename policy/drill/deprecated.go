@@ -53,3 +53,10 @@ func Told(v policy.EvacuationReport, r *policy.Drill, d policy.Departures) polic
 func After(v policy.EvacuationReport, list []policy.Residual) policy.EvacuationReport {
 	return AddResidualTraffic(v, list)
 }
+
+// Approve is like [ApproveAs] for an actor who is known only by name.
+//
+// Deprecated: Use [ApproveAs], which recognizes one person under two names.
+func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transition, error) {
+	return ApproveAs(s, r, now, policy.Login{Actor: actor})
+}

@@ -197,11 +197,6 @@ func Window(s *policy.State, p *policy.DrillPlan) units.Duration {
 	return units.Duration(longest)*units.Duration(time.Second) + units.Duration(time.Second)
 }
 
-// Approve is like [ApproveAs] for an actor who is known only by name.
-func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transition, error) {
-	return ApproveAs(s, r, now, policy.Login{Actor: actor})
-}
-
 // ApproveAs returns the transition that records a person's approval of the steps that wait for one.
 func ApproveAs(s *policy.State, r policy.Drill, now int64, by policy.Login) (Transition, error) {
 	m := newRunner(s, r, now)
