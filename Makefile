@@ -70,6 +70,8 @@ test: ## the quick suite
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
 BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow bench clients compat house kubernetes)
+# Its burst of requests takes every core, and would make the others' nodes time out.
+BURST = ./cmd/meridian/test/bench
 # These only compute. The race detector makes that ten times slower, so it watches their short forms.
 PURE = ./policy/change ./policy/snapshot ./cmd/meridian/test/answers ./cmd/meridian/test/requests ./policy/...
 IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(PURE)),$(WITH_TESTS))
@@ -80,7 +82,8 @@ test-all: peers ## every test, with the race detector where Meridian's code runs
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	@mkdir -p bin; failed=; \
 	nice -n 19 $(MAKE) -s test-pure >bin/test-pure.log 2>&1 & \
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX) || failed="$$failed black-box"; \
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(filter-out $(BURST),$(BLACK_BOX)) || failed="$$failed black-box"; \
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) || failed="$$failed burst"; \
 	$(GO_TEST_RACE) $(LONGEST) $(IN_PROCESS) || failed="$$failed in-process"; \
 	wait $$! || failed="$$failed pure"; \
 	cat bin/test-pure.log; \

@@ -50,10 +50,12 @@ func TestBenchBurst(t *testing.T) {
 	}
 }
 
-// A burstTarget is an installation of one node, with the tokens that bursts use.
+// A burstTarget is an installation of one node, with the tokens and objects that bursts use.
 type burstTarget struct {
 	*meter
 	viewer, admin string
+	draft         string // its ID
+	backup        []byte
 }
 
 func startBurstTarget(t *testing.T, services int, memory int64) *burstTarget {
@@ -64,6 +66,19 @@ func startBurstTarget(t *testing.T, services int, memory int64) *burstTarget {
 
 	b.viewer = b.newToken("viewer")
 	b.admin = b.newToken("admin")
+
+	var draft struct{ ID string }
+	b.Must(b.send(http.MethodPost, "/drafts", object{"title": "burst", "changes": []object{{"putObject": object{"service": b.service(0, 60)}}}}, &draft))
+	b.draft = draft.ID
+
+	plan := object{"name": "burst", "evacuate": []string{"region/" + harness.TestRegions[home].Name}}
+	b.Must(b.send(http.MethodPut, "/drill-plans/burst", plan, nil))
+
+	status, backup, err := b.exchange(http.MethodPost, "/backup", "burst", nil)
+	if err != nil || status != http.StatusOK {
+		t.Fatalf("the backup failed with status %d and error %v", status, err)
+	}
+	b.backup = backup
 	return b
 }
 
@@ -87,6 +102,7 @@ func (b *burstTarget) drainDuringBurst(copies int) string {
 	b.Must(b.send(http.MethodPost, "/controls", forced, &control))
 
 	b.resetPeak()
+	badBefore := b.badAnswers.Load()
 	burst := b.startBurst(b.burstRequests(control.ID), copies)
 	defer burst.stop()
 	burst.await(1)
@@ -102,7 +118,12 @@ func (b *burstTarget) drainDuringBurst(copies int) string {
 		responded = time.Since(began)
 	})
 
-	b.awaitAnswers([]int{b.services - 1}, away)
+	harness.Eventually(b.T, 5*time.Minute, "the drain is in the answers", func() error {
+		if b.T.Failed() {
+			b.T.FailNow()
+		}
+		return b.checkAnswer(b.Nodes[0].DNSAddr, b.services-1, away)
+	})
 	served := time.Since(began)
 	drain.Wait()
 
@@ -111,7 +132,7 @@ func (b *burstTarget) drainDuringBurst(copies int) string {
 
 	b.T.Logf("| every route at once | %d MiB at the peak | %v |", b.peakBytes()>>20, burst.statuses)
 	b.T.Logf("| drain | in the answers after %.2f s | response after %.2f s | its status takes %.2f s |", served.Seconds(), responded.Seconds(), status.Seconds())
-	if n := b.badAnswers.Load(); n > 0 {
+	if n := b.badAnswers.Load() - badBefore; n > 0 {
 		b.T.Errorf("%d DNS queries failed during the burst, want none", n)
 	}
 	return control.ID
@@ -125,7 +146,8 @@ type burst struct {
 	copies sync.WaitGroup
 
 	mu       sync.Mutex
-	answered []int // by request
+	answered []int  // by request
+	failed   []bool // likewise
 	statuses map[int]int
 }
 
@@ -134,7 +156,7 @@ func (b *burstTarget) startBurst(requests []burstRequest, copies int) *burst {
 	ctx, cancel := context.WithCancel(b.T.Context())
 	s := &burst{
 		target: b, client: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: len(requests) * copies}}, cancel: cancel,
-		answered: make([]int, len(requests)), statuses: map[int]int{},
+		answered: make([]int, len(requests)), failed: make([]bool, len(requests)), statuses: map[int]int{},
 	}
 
 	for i, r := range requests {
@@ -162,7 +184,8 @@ func (s *burst) repeat(ctx context.Context, i int, r burstRequest) {
 
 		s.mu.Lock()
 		invalid := r.costly && slices.Contains([]int{http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity}, status)
-		if (err != nil || status == http.StatusInternalServerError || invalid) && s.answered[i] == 0 {
+		if (err != nil || status == http.StatusInternalServerError || invalid) && !s.failed[i] {
+			s.failed[i] = true
 			s.target.T.Errorf("%v: got status %d and error %v", r, status, err)
 		}
 		s.answered[i]++
@@ -178,8 +201,11 @@ func (s *burst) repeat(ctx context.Context, i int, r burstRequest) {
 
 // send sends a request and discards the response's body. It closes an event stream at once.
 func (s *burst) send(ctx context.Context, r burstRequest, token string) (status int, err error) {
-	var body []byte
-	if r.body != nil {
+	media := "application/json"
+	body, isFile := r.body.([]byte)
+	if isFile {
+		media = "application/octet-stream"
+	} else if r.body != nil {
 		body, _ = json.Marshal(r.body) // objects always encode
 	}
 
@@ -195,7 +221,7 @@ func (s *burst) send(ctx context.Context, r burstRequest, token string) (status 
 
 	req.Header.Set("Authorization", "Bearer "+token)
 	if body != nil {
-		req.Header.Set("Content-Type", "application/json")
+		req.Header.Set("Content-Type", media)
 	}
 	if r.accept != "" {
 		req.Header.Set("Accept", r.accept)

@@ -297,14 +297,19 @@ func (in *installation) awaitAnswers(services []int, region int) {
 	for _, service := range services {
 		for _, node := range in.Nodes {
 			harness.Eventually(in.T, 15*time.Minute, serviceName(service)+" at "+node.Name, func() error { // a flap penalty may apply
-				got, err := query(node.DNSAddr, service, home)
-				if err == nil && got != in.address(service, region) {
-					err = fmt.Errorf("it answers %s", got)
-				}
-				return err
+				return in.checkAnswer(node.DNSAddr, service, region)
 			})
 		}
 	}
+}
+
+// checkAnswer returns an error unless a server sends a service's clients at home to a region.
+func (in *installation) checkAnswer(server string, service, region int) error {
+	got, err := query(server, service, home)
+	if err == nil && got != in.address(service, region) {
+		err = fmt.Errorf("it answers %s", got)
+	}
+	return err
 }
 
 // sample returns some services of every kind. It starts with the last, whose verdicts are written last.
