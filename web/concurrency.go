@@ -30,7 +30,7 @@ func (s *server) limitConcurrency(c *gin.Context) {
 	case actor != "":
 		markAuthenticated(c.Request.Context())
 		key, limit := actor+" "+classOf(c).what, maxRequests
-		if query := c.Request.URL.Query(); query.Has("wait") || query.Has("until") || routeOf(c) == "GET /events" {
+		if isHeld(c) {
 			key, limit = actor, maxHeldRequests
 		}
 
@@ -52,6 +52,12 @@ func (s *server) limitConcurrency(c *gin.Context) {
 		defer s.inProgress.release("")
 	}
 	c.Next()
+}
+
+// isHeld reports whether a request is a stream or a long poll.
+func isHeld(c *gin.Context) bool {
+	query, route := c.Request.URL.Query(), routeOf(c)
+	return query.Has("wait") || route == "GET /events" || (route == "GET /drills/:id" && query.Has("until"))
 }
 
 // requestCounter counts the requests in progress by key.

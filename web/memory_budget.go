@@ -100,6 +100,9 @@ func (b *requestBudget) enter(ctx context.Context, class *routeClass) (leave fun
 	}
 
 	leave, err = q.Enter(ctx, b.caller, b.route, cost)
+	if err != nil && b.ctx.Err() != nil { // or else the client is gone
+		return nil, apierr.Errorf(apierr.Unavailable, "this node is stopping; use another node")
+	}
 	if err != nil {
 		return nil, apierr.Errorf(apierr.TooMany, "this node is busy with other %s; retry or use another node", class.what)
 	}

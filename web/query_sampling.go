@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"context"
 	"net/http"
 	"strconv"
 	"strings"
@@ -70,31 +71,30 @@ func (s *server) GetQueries(c *gin.Context, params api.GetQueriesParams) {
 		return
 	}
 
-	if wait > 0 && s.longPolls.Add(1) > maxLongPolls {
-		s.longPolls.Add(-1)
-		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
-		return
+	if wait > 0 {
+		defer s.longPolls.Add(-1)
+		if s.longPolls.Add(1) > maxLongPolls {
+			s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has reached its limit of %d long-poll requests; use another node", maxLongPolls))
+			return
+		}
 	}
 
 	ctx := c.Request.Context()
+	waiting, cancel := context.WithTimeout(ctx, time.Duration(wait))
+	defer cancel()
+
 	out := s.cfg.Node.Queries(ctx, limit)
-	if wait > 0 {
-		first, timeout := out.Sampled, time.NewTimer(time.Duration(wait))
-		ticker := time.NewTicker(queriesPollInterval)
-		for waiting := true; waiting && out.Sampled == first && out.Every > 0; {
-			select {
-			case <-ticker.C:
-				out = s.cfg.Node.Queries(ctx, limit)
-			case <-timeout.C:
-				waiting = false
-			case <-ctx.Done():
-				waiting = false
-			}
+	for first := out.Sampled; waiting.Err() == nil && out.Sampled == first && out.Every > 0; {
+		budgetOf(c).release()
+		select {
+		case <-time.After(queriesPollInterval):
+		case <-waiting.Done():
 		}
 
-		ticker.Stop()
-		timeout.Stop()
-		s.longPolls.Add(-1)
+		if !s.admit(c, classOf(c)) {
+			return
+		}
+		out = s.cfg.Node.Queries(ctx, limit)
 	}
 	s.writeJSON(c, http.StatusOK, out)
 }

@@ -2,10 +2,13 @@ package web_test
 
 import (
 	"bufio"
+	"context"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
 	"sync/atomic"
@@ -16,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -57,7 +61,7 @@ func awaitStatus(c net.Conn, body string) *atomic.Int32 {
 var neverBehindReads = regexp.MustCompile(`^(` + strings.Join([]string{
 	`\w+ /(session|auth|controls|switches|docs).*`,
 	`\w+ /pools/{name}/endpoints/{endpoint}`,
-	`GET /(events|openapi.json|ended-drains|targets|residual|drained|probe-traits|drills/{id}|zones/{zone}(/delegation)?)`,
+	`GET /(events|openapi.json|ended-drains|targets|residual|drained|probe-traits|load|latency|signals/{name}|drills/{id}|zones/{zone}(/delegation)?)`,
 	`GET /(cluster|status|stats|queries|transfers|notifications(/deliveries)?|incidents.*|health/.*|.*/availability)`,
 	`GET /(drafts/{id}|.*preflight|revisions/.*)`,
 	`PUT /(observations|load|latency|signals/{name})`,
@@ -149,22 +153,43 @@ func TestWaitingRequestsHoldNoShare(t *testing.T) {
 	for name, wait := range map[string]func(*pipeServer){
 		"streams":    func(p *pipeServer) { p.start("GET", "/events", asJSON, "") },
 		"long polls": func(p *pipeServer) { p.start("GET", "/config?wait=1m&index=99", asJSON, "") },
+		"samples":    func(p *pipeServer) { p.start("GET", "/queries?wait=30s", asJSON, "") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				p := newPipeServer(t, webtest.New())
+				p.start("PUT", "/queries", asJSON, `{"sample": "1/100", "for": "10m"}`)
+				synctest.Wait()
+
 				for range burstSize {
 					wait(p)
 				}
 				synctest.Wait()
 
-				read := p.start("GET", "/config", asJSON, "")
-				synctest.Wait()
-				if read.Load() != http.StatusOK {
-					t.Errorf("a read has status %d, want 200 at once", read.Load())
+				for _, path := range []string{"/config", "/cluster"} {
+					read := p.start("GET", path, asJSON, "")
+					synctest.Wait()
+					if read.Load() != http.StatusOK {
+						t.Errorf("%s has status %d, want 200 at once", path, read.Load())
+					}
 				}
 			})
 		})
+	}
+}
+
+// A node that stops cancels its requests, which ends the long polls early.
+func TestCancelledRequestRunsIfThereIsRoom(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+
+	request := httptest.NewRequestWithContext(ctx, "GET", "/api/v1/config?wait=1m&index=99", nil)
+	request.Header.Set("Authorization", "Bearer "+webtest.Token)
+	response := httptest.NewRecorder()
+	web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)}).ServeHTTP(response, request)
+
+	if response.Code != http.StatusOK {
+		t.Errorf("got status %d, want 200: %s", response.Code, response.Body)
 	}
 }
 

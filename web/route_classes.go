@@ -19,7 +19,8 @@ type routeClass struct {
 }
 
 // The classes of routes. A request keeps its share while it waits for Raft or for other nodes, so the classes whose
-// requests mostly wait have low costs. TestBenchBurst shows the memory that results.
+// requests mostly wait have low costs. The sizes add up to all of the memory, so they bound it only because the costs are
+// generous and requests reach their peaks at different times. TestBenchBurst shows the memory that results.
 var (
 	readClass    = &routeClass{what: "large reads", part: 8, objectCost: 1280, atOnce: 12}
 	previewClass = &routeClass{what: "previews", part: 16, objectCost: 2 << 10, atOnce: 8}
@@ -31,6 +32,7 @@ var (
 	publicClass  = &routeClass{what: "requests for the documentation", part: 32, atOnce: 24}
 
 	drainClass   = &routeClass{what: "new controls", part: 16, objectCost: 512, atOnce: 32, urgent: true}
+	drillClass   = &routeClass{what: "new drills", part: 32, objectCost: 2 << 10, atOnce: 8, urgent: true}
 	assessClass  = &routeClass{what: "assessments of controls", part: 16, objectCost: 512, atOnce: 32, urgent: true}
 	statusClass  = &routeClass{what: "requests for the status of controls", part: 16, objectCost: 768, atOnce: 32, urgent: true}
 	controlClass = &routeClass{what: "changes of controls", part: 32, atOnce: 128, urgent: true}
@@ -55,7 +57,7 @@ var declaredRoutes = map[*routeClass][]string{
 
 	readClass: {"POST /suggestions/service", "POST /suggestions/edit", "POST /suggestions/zone", "POST /backup"},
 	previewClass: {
-		"GET /drafts/:id", "GET /outage-preflight", "GET /drill-plans/:name/preflight", "POST /drills",
+		"GET /drafts/:id", "GET /outage-preflight", "GET /drill-plans/:name/preflight",
 		"GET /revisions/:revision", "GET /revisions/:revision/config",
 	},
 	planClass: {
@@ -70,6 +72,7 @@ var declaredRoutes = map[*routeClass][]string{
 	keyClass:  {"POST /zones/:zone/dnssec/export"},
 
 	drainClass: {"POST /controls"},
+	drillClass: {"POST /drills"},
 	statusClass: {
 		"GET /controls", "GET /controls/:id", "GET /controls/:id/verdict", "GET /ended-drains", "GET /residual", "GET /switches",
 		"GET /drills/:id", "GET /targets",
@@ -83,7 +86,7 @@ var declaredRoutes = map[*routeClass][]string{
 		"PUT /observations", "POST /beacons", "PUT /load", "PUT /latency",
 		"PUT /signals/:name", "DELETE /signals/:name",
 	},
-	pollClass:    {"GET /drained", "GET /probe-traits"},
+	pollClass:    {"GET /drained", "GET /probe-traits", "GET /load", "GET /latency", "GET /signals/:name"}, // a feed's command reads before it writes
 	metricsClass: {"GET /metrics"},
 }
 

@@ -17,6 +17,10 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 		return nil
 	}
 	preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
+	if isErrorKind(err, "rate-limited") {
+		return Confirm(cmd, false, fmt.Sprintf("warning: the node is too busy to check whether this %s leaves clients without a working endpoint.", body.Action))
+	}
+
 	warnings := slices.Concat(preview.Outages, preview.Pages)
 	if err != nil || len(warnings) == 0 {
 		return nil //nolint:nilerr // the request itself reports the error

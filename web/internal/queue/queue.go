@@ -40,7 +40,8 @@ func (q *Queue) MaxCost() int64 { return q.size / 4 * 3 }
 // Waiting returns the number of requests that wait.
 func (q *Queue) Waiting() int { return int(q.waiting.Load()) }
 
-// Enter waits until a request may run, or ctx is done. Unless it fails, the caller must call leave once.
+// Enter waits until a request may run, or ctx is done. A request that need not wait runs in any case. Unless
+// Enter fails, the caller must call leave once.
 func (q *Queue) Enter(ctx context.Context, caller, route string, cost int64) (leave func(), err error) {
 	cost = min(cost, q.MaxCost())
 	routeKey := gateKey{caller, route}
@@ -60,9 +61,11 @@ func (q *Queue) Enter(ctx context.Context, caller, route string, cost int64) (le
 	defer q.waiting.Add(-1)
 
 	for _, step := range steps {
-		if err := step.Acquire(ctx, cost); err != nil {
-			leave()
-			return nil, err
+		if !step.TryAcquire(cost) { // unlike Acquire, it succeeds although ctx is done
+			if err := step.Acquire(ctx, cost); err != nil {
+				leave()
+				return nil, err
+			}
 		}
 		passed++
 	}
