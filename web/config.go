@@ -117,7 +117,7 @@ func (s *server) snapshotWarnings(c *gin.Context) []string {
 	if err != nil {
 		return nil
 	}
-	return withoutOldTTLs(c, snap.Warnings())
+	return withoutRepeats(c, snap.Warnings())
 }
 
 // planConfig responds with a preview of a configuration change, without proposing it.

@@ -155,9 +155,9 @@ func (o objectRoutes) put(c *gin.Context) {
 
 	r := o.s.awaitPublication(c, out)
 	if snap, err := o.s.cfg.Node.Snapshot(); err == nil && o.kind.ID == "service" { // no other object's warnings can have changed
-		r.Warnings = append(r.Warnings, withoutOldTTLs(c, snap.ServiceWarnings(name))...)
+		r.Warnings = append(r.Warnings, withoutRepeats(c, snap.ServiceWarnings(name))...)
 	} else if err == nil && o.kind.ID == "pool" {
-		r.Warnings = append(r.Warnings, withoutOldTTLs(c, snap.PoolWarnings(name))...)
+		r.Warnings = append(r.Warnings, withoutRepeats(c, snap.PoolWarnings(name))...)
 	} else if !slices.Contains([]string{"secondary-zone", "zone-transfer", "signing-policy"}, o.kind.ID) { // these change no steering
 		r.Warnings = append(r.Warnings, o.s.snapshotWarnings(c)...)
 	}

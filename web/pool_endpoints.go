@@ -88,7 +88,7 @@ func (s *server) DeletePoolEndpoint(c *gin.Context, name, endpoint string, param
 func (s *server) writePoolResult(c *gin.Context, status int, pool string, out policy.Outcome) {
 	r := s.awaitPublication(c, out)
 	if snap, err := s.cfg.Node.Snapshot(); err == nil && snap.State.Pools.Has(pool) {
-		r.Warnings = append(r.Warnings, withoutOldTTLs(c, snap.PoolWarnings(pool))...)
+		r.Warnings = append(r.Warnings, withoutRepeats(c, snap.PoolWarnings(pool))...)
 	}
 	s.writeJSON(c, status, r)
 }

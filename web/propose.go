@@ -189,8 +189,9 @@ func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteR
 	return r
 }
 
-// withoutOldTTLs removes from the warnings after a write those about the TTLs that it has left alone.
-func withoutOldTTLs(c *gin.Context, warnings []string) []string {
+// withoutRepeats removes from the warnings after a write those that are given only once, and so were given
+// before: about TTLs and empty answers.
+func withoutRepeats(c *gin.Context, warnings []string) []string {
 	if before := servedBefore(c); before != nil {
 		return before.WithoutTTLWarnings(warnings)
 	}
