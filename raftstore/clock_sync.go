@@ -181,11 +181,15 @@ func (s *Store) resumeClock() {
 	}
 }
 
-// WallClockAhead returns how far this machine's wall clock is ahead of the State clock, or 0 if that is not known.
+// WallClockAhead returns how far this machine's wall clock is ahead of the State clock, or 0 if that is not known. After
+// a reboot, it goes by what the previous process saved until it is in sync.
 func (s *Store) WallClockAhead() time.Duration {
 	now := s.holder.clocks()
-	if r := s.holder.timekeeper.Report(now); r.InStep {
+	switch r := s.holder.timekeeper.Report(now); {
+	case r.InStep:
 		return time.Duration(now.Wall - r.Clock)
+	case r.Measured:
+		return time.Duration(now.Wall - r.Wall)
 	}
 	return 0
 }

@@ -211,6 +211,36 @@ func TestSingleNodeDowntime(t *testing.T) {
 	}
 }
 
+// A node that has rebooted knows the error of the State clock before it finds a leader.
+func TestWallClockAheadAfterReboot(t *testing.T) {
+	list, clocks := newFakeClocks(3)
+	for _, m := range list {
+		m.wallError.Store(int64(-2 * time.Hour))
+	}
+
+	nodes := newCluster(t, 3, clocks).nodes
+	for i, nd := range nodes {
+		list[i].wallError.Store(0)
+		if err := nd.store.SyncClock(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	for _, nd := range nodes {
+		nd.stop()
+	}
+
+	first := slices.IndexFunc(nodes, func(nd *testNode) bool {
+		_, err := readCheckpoint(nd.store.cfg.Dir, wallFile)
+		return err == nil
+	})
+	list[first].boots.Add(1)
+	nodes[first].start()
+	eventually(t, "the node finds its wall clock two hours ahead", func() bool {
+		return (nodes[first].store.WallClockAhead() - 2*time.Hour).Abs() < time.Minute
+	})
+}
+
 // The wall clock of a new cluster is corrected by two hours. Later reboots count only the time that the machine was off.
 func TestCorrectionIsNoDowntime(t *testing.T) {
 	const off = 10 * time.Hour

@@ -79,7 +79,7 @@ func (s *server) PlanCapacity(c *gin.Context, params api.PlanCapacityParams) {
 
 // writeCapacity responds with the losses in next, scaled to the loads in state.
 func (s *server) writeCapacity(c *gin.Context, state, next *policy.State, params api.GetCapacityParams) {
-	q := snapshot.LossQuery{Targets: params.Lose, Assume: params.Assume, Peak: params.At == "peak", Now: s.cfg.Now().UnixNano()}
+	q := snapshot.LossQuery{Targets: params.Lose, Assume: params.Assume, Peak: params.At == "peak", Now: s.stateClock()}
 	var comparison *snapshot.Comparison
 	var report *capacity.Report
 
@@ -129,7 +129,7 @@ func (s *server) controlForecast(next *policy.State, id string, demand *capacity
 	if err != nil {
 		return nil
 	}
-	return comparison.Forecast(s.cfg.Now().UnixNano())
+	return comparison.Forecast(s.stateClock())
 }
 
 // loadWarnings returns the warnings of a forecast, which may be nil. A configuration without any capacity gets none.
@@ -154,7 +154,7 @@ func (s *server) changeForecast(comparison *snapshot.Comparison, next *policy.St
 	if !capacity.Declared(next) {
 		return nil
 	}
-	if f := comparison.Forecast(s.cfg.Now().UnixNano()); len(f.Targets) > 0 && f.Targets[0].Affected {
+	if f := comparison.Forecast(s.stateClock()); len(f.Targets) > 0 && f.Targets[0].Affected {
 		assess.MarkOverloaded(f)
 		return f
 	}

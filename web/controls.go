@@ -78,7 +78,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	ch.Reason = cmp.Or(strings.TrimSpace(in.Reason), ch.Reason)
 	ch.Body = in.body()
 	if params.DryRun {
-		ch.Clock = s.cfg.Now().UnixNano()
+		ch.Clock = s.stateClock()
 		if s.admit(c, assessClass) {
 			s.previewControl(c, ch, in)
 		}

@@ -56,7 +56,7 @@ func (s *server) shouldClose(node windowTracker, name string, endpoints []string
 		return false
 	}
 
-	a := assess.WithLogs(snap, time.Now().UnixNano(), s.loggedRequests())
+	a := assess.WithLogs(snap, s.stateClock(), s.loggedRequests())
 	_, closed := node.WindowClosed(endpoints)
 	left := closed && a.ShouldClose(endpoints)
 

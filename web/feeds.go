@@ -141,7 +141,7 @@ func (s *server) ListLatency(c *gin.Context, params api.ListLatencyParams) {
 		}
 	}
 
-	state, now := s.cfg.Node.State(), s.cfg.Now()
+	state, now := s.cfg.Node.State(), s.stateTime()
 	page := api.LatencyPage{Items: []api.Latency{}}
 	rtts := 0
 	state.Latencies.Ascend(max(start, only), func(key string, l feed.Latency) bool {
@@ -174,14 +174,13 @@ func renderLatency(l feed.Latency, now time.Time) api.Latency {
 	return out
 }
 
-// formatAge returns the time since at, a reading of the state's clock, in whole seconds. It is never negative, although
-// that clock may be ahead of this node's.
+// formatAge returns the time from at to now, both by the cluster's clock, in whole seconds. It is never negative.
 func formatAge(at int64, now time.Time) string {
 	return max(0, now.Sub(time.Unix(0, at))).Truncate(time.Second).String()
 }
 
 func (s *server) ListLoad(c *gin.Context) {
-	state, now := s.cfg.Node.State(), s.cfg.Now()
+	state, now := s.cfg.Node.State(), s.stateTime()
 	list := api.LoadList{Items: make([]api.Load, 0, state.Loads.Len())}
 	for _, l := range state.Loads.All {
 		list.Items = append(list.Items, api.Load{

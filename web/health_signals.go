@@ -25,7 +25,7 @@ type signalPut struct {
 }
 
 func (s *server) ListSignals(c *gin.Context) {
-	state, now := s.cfg.Node.State(), s.cfg.Now()
+	state, now := s.cfg.Node.State(), s.stateTime()
 	list := api.SignalList{Items: make([]api.Signal, 0, state.Signals.Len())}
 	for _, v := range state.Signals.All {
 		list.Items = append(list.Items, s.renderSignal(v, now))
@@ -42,7 +42,7 @@ func (s *server) GetSignal(c *gin.Context, _ string) {
 		return
 	}
 	c.Header("X-Index", strconv.FormatUint(state.Index, 10))
-	s.writeJSON(c, http.StatusOK, s.renderSignal(v, s.cfg.Now()))
+	s.writeJSON(c, http.StatusOK, s.renderSignal(v, s.stateTime()))
 }
 
 func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams) {
@@ -73,7 +73,7 @@ func (s *server) PutSignal(c *gin.Context, _ string, params api.PutSignalParams)
 	state := s.cfg.Node.State()
 	v, ok := state.Signals.Get(name)
 	if state.Index < out.Index {
-		v = policy.Signal{At: s.cfg.Now().UnixNano(), MaxAge: cmp.Or(in.MaxAge, policy.DefaultSignalAge)}
+		v = policy.Signal{At: s.stateClock(), MaxAge: cmp.Or(in.MaxAge, policy.DefaultSignalAge)}
 	} else if !ok {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "health signal %s was set, but another request has since deleted it; set it again if you still need it (it was set at Raft index %d)", name, out.Index))
 		return

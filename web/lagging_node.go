@@ -68,9 +68,9 @@ func (s *server) doubtAbsence(c *gin.Context, err error) error {
 }
 
 // expectedControl returns the control that a committed change has created, for a node that has yet to apply it. Its
-// times are by this node's clock.
+// times are estimates.
 func (s *server) expectedControl(id string, ch change.Change, in controlRequest) policy.Control {
-	now := s.cfg.Now().UnixNano()
+	now := s.stateClock()
 	v := policy.Control{
 		ID: id, Target: in.body().Target, Action: in.Action, Reason: ch.Reason, Actor: ch.Actor,
 		CreatedAt: now, Override: ch.Override, GiveWay: in.GiveWay,

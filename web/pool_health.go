@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
-	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -61,7 +60,7 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 	})
 
 	snap, _ := s.cfg.Node.Snapshot() // nil while the node starts
-	states := poolStates(state, snap, pools)
+	states := s.poolStates(state, snap, pools)
 	for i := range list {
 		p := &list[i]
 		pool := cmp.Or(states[p.Pool], assess.StateUnknown) // it may have just been deleted
@@ -76,10 +75,10 @@ func (s *server) ListPoolHealth(c *gin.Context) {
 }
 
 // poolStates returns the states of some pools, by name. Without a snapshot, only the numbers of their endpoints count.
-func poolStates(state *policy.State, snap *snapshot.Snapshot, pools tallies) map[string]assess.State {
+func (s *server) poolStates(state *policy.State, snap *snapshot.Snapshot, pools tallies) map[string]assess.State {
 	states := make(map[string]assess.State, len(pools))
 	if snap != nil {
-		a := assess.Of(snap, time.Now().UnixNano())
+		a := assess.Of(snap, s.stateClock())
 		for _, p := range snap.Pools() {
 			if t := pools[p.Name]; t != nil {
 				states[p.Name] = a.PoolState(p, t)

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
 
 	"github.com/gin-gonic/gin"
 
@@ -79,7 +80,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	outages, pages := s.predictOutages(next, out.Made), s.pageWarnings(next, out.Made)
-	forecast := comparison.Forecast(s.cfg.Now().UnixNano())
+	forecast := comparison.Forecast(s.stateClock())
 	assess.MarkOverloaded(forecast)
 	out.Warnings = slices.Concat(outages, pages, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
 
@@ -102,9 +103,9 @@ func (s *server) GetSafety(c *gin.Context) {
 	}
 
 	state := s.cfg.Node.State()
-	now := max(state.Clock, s.cfg.Now().UnixNano())
+	now := s.stateClock()
 	r := api.SafetyReport{Items: []api.SafetyStanding{}, Targets: []api.DrainOutlook{}, Index: state.Index}
-	for _, v := range status.RuleStatuses(state, snap, s.cfg.Now()) {
+	for _, v := range status.RuleStatuses(state, snap, time.Unix(0, now)) {
 		r.Items = append(r.Items, api.SafetyStanding{Rule: v.Rule, State: api.SafetyStandingState(v.State), Wants: s.displayAll(v.Wants), Says: s.displayAll(v.Says)})
 	}
 

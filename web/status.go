@@ -34,7 +34,7 @@ func (s *server) GetStatus(c *gin.Context, params api.GetStatusParams) {
 	}
 
 	from := status.Sources{
-		State: node.State(), Now: s.cfg.Now(), Clock: time.Unix(0, s.stateClock()), Certificates: node.Certificates(), Logs: s.loggedRequests(),
+		State: node.State(), Now: s.cfg.Now(), Clock: s.stateTime(), Certificates: node.Certificates(), Logs: s.loggedRequests(),
 		Reader: callerOf(c).actor, ReaderRole: callerOf(c).role,
 		Cluster:  func() policy.ClusterStatus { return cluster(ctx) },
 		Evidence: func(endpoint string) (policy.EndpointHealth, error) { return node.Evidence(ctx, endpoint) },

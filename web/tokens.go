@@ -38,16 +38,6 @@ func (s *server) renderToken(t policy.Token) api.Token {
 	return token
 }
 
-// stateClock returns the time by the cluster's clock, which dates tokens and sessions. The state's own reading is not
-// enough, because it stops while nothing is written.
-func (s *server) stateClock() int64 {
-	now := s.cfg.Now()
-	if s.cfg.ClockAhead != nil {
-		now = now.Add(-s.cfg.ClockAhead())
-	}
-	return max(s.cfg.Node.State().Clock, now.UnixNano())
-}
-
 // CreateToken creates a token. Its response is the only time that the secret is shown.
 func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 	var in struct { // api.TokenWrite, decoded into policy types

@@ -127,7 +127,7 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 	}
 
 	if snap := n.publisher.Snapshot(); snap != nil && !brief {
-		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, time.Now().UnixNano(), n.requests.Logs()))
+		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, n.clock.Now(), n.requests.Logs()))
 		alarms.AddNameservers(s, &c.Amiss)
 	}
 
@@ -239,7 +239,7 @@ func (n *Node) localAlarms(now time.Time) (a policy.Alarms) {
 		a.RaiseWarning("break-glass", "%s", text)
 	}
 	if snap := n.publisher.Snapshot(); snap != nil && len(n.breakGlass.Controls()) > 0 {
-		alarms.AddBreakGlassOutage(&a, assess.Of(snap, time.Now().UnixNano()).SteeringOutages())
+		alarms.AddBreakGlassOutage(&a, assess.Of(snap, n.clock.Now()).SteeringOutages())
 	}
 	for _, text := range n.backups.Warnings() {
 		a.RaiseWarning("backup", "%s", text)

@@ -330,7 +330,7 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	n.dns, err = dnsserver.New(dnsserver.Config{Listen: []string{"127.0.0.1:5300"}, RateLimit: unlimited}, &dnsserver.Sockets{}, log, nil)
 	simCheck(err)
 	n.publisher, n.started = publish.New(name, n.dns, n.events, log), time.Now()
-	n.recorder = &window.Recorder{Tracker: window.NewTracker(time.Now), Prober: window.NewAnswerProber(name, n.State)}
+	n.recorder = &window.Recorder{Tracker: window.NewTracker(time.Now), Prober: window.NewAnswerProber(name, n.State, n.clock)}
 	n.publisher.OnSwap(func(l publish.Swap) { n.recorder.Tracker.Record(l) })
 	n.notifier = notify.New(notify.Config{Node: name, State: n.State, Log: log})
 	n.breakGlass = &breakglass.Controller{Now: time.Now}

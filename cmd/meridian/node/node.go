@@ -35,6 +35,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -78,6 +79,7 @@ type Node struct {
 	created  time.Time // before any file was read
 	started  time.Time
 	wall     func() time.Time // time.Now, except in tests
+	clock    timing.ClusterClock
 
 	// Files and listeners.
 	dir             *datadir.Dir
@@ -201,6 +203,7 @@ func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
 	n.publisher = publish.New(cfg.Node, n.dns, n.events, n.log)
 	n.publisher.UseValidationCache(&n.validated)
 	n.publisher.UseHistory(n.journal)
+	n.publisher.UseClock(n.clock)
 	n.openRecorder()
 	n.publisher.Resume(n.journal.Initial, n.oldProcess)
 	n.publisher.OnSwap(n.recorder.RecordSwap)

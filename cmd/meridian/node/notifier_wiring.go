@@ -53,7 +53,7 @@ func (n *Node) connectAlerting() {
 	n.alerting = &alerting.Watcher{
 		Notifier: n.notifier, State: n.State, Changed: n.Changed, Initial: n.journal.Initial, Dir: n.dir, Log: n.log,
 		Publisher: n.publisher, Peers: n.peers, Vantage: n.vantage, Leaders: n.leaders, Grace: time.Duration(n.cfg.Cluster.Grace),
-		Leader: n.notifyingMember, IsRemoved: n.members.IsRemoved, Cluster: n.BriefCluster, Logs: n.requests.Logs,
+		Leader: n.notifyingMember, IsRemoved: n.members.IsRemoved, Cluster: n.BriefCluster, Logs: n.requests.Logs, Clock: n.clock,
 		Certificates: n.Certificates, ProberStalled: func() bool { return n.stalls().Prober != nil },
 	}
 }

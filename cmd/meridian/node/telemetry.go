@@ -81,7 +81,7 @@ func (n *Node) registerMetrics() {
 	gauge("dns_silent_peers", "Running nodes whose DNS address has stopped answering this node.",
 		func() float64 { return float64(n.dnsReach.CountSilent()) })
 	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
-		func() float64 { return float64(n.State().StaleSignals(time.Now().UnixNano())) })
+		func() float64 { return float64(n.State().StaleSignals(n.clock.Now())) })
 	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
 		func() float64 { return float64(n.vantage.FailureTolerance(n.vantage.FreshMembers()).Voters) })
 	gauge("spare_vantages", "How many more vantages the cluster can lose and still reach verdicts, as seen by this node. Below 0, some verdicts are frozen.",
@@ -129,7 +129,7 @@ func (n *Node) openTelemetry() {
 	}, func() float64 { return 1 }))
 
 	t.demand = &traffic.Demand{
-		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log, Yield: n.yield,
+		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir, Log: n.log, Yield: n.yield, Clock: n.clock,
 		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
 		Commit: func(ctx context.Context, b change.Body) error {
 			_, err := n.Propose(ctx, change.Change{Actor: n.actor(), Body: b})

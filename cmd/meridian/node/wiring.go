@@ -47,12 +47,14 @@ func newNode(cfg Config, opts Options) *Node {
 		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
 	}
 
+	n.clock.WallAhead = func() time.Duration { return n.members.ClockAhead() }
 	n.vantage = &vantage.Vantage{
 		ID: n.id.Get, Reports: vantage.NewReportTable(),
 		State:    func() *policy.State { return n.publisher.ServedState() },
 		Outdated: func() bool { return n.publisher.ServesFallback() },
 		Removed:  func() bool { return n.members.IsRemoved() },
 	}
+	n.vantage.Reports.Clock = n.clock
 	n.peers = &rpc.Client{
 		Self: n.id.Get, Silence: n.vantage.Reports.Silence,
 		Call: func(ctx context.Context, addr, name string, in, out any) error {
@@ -61,6 +63,7 @@ func newNode(cfg Config, opts Options) *Node {
 	}
 
 	n.requests = requests.New(n.peers, func() *snapshot.Snapshot { return n.publisher.Snapshot() }, n.events.Emit)
+	n.requests.Clock = n.clock
 	n.leaders = membership.NewLeaderTracker(membership.LeaderDeps{
 		State: n.State, ID: n.id.Get, Emit: n.events.Emit,
 		OnElected: func(previous string, term uint64) { n.notifier.LeaderChanged(previous, term) },
@@ -77,7 +80,7 @@ func (n *Node) openRecorder() {
 		Tracker: tracker,
 		Store:   window.NewStore(tracker, n.cfg.DataDir, window.MachineClock, n.log),
 		Watcher: window.NewWatcher(n.Window, n.events.Emit),
-		Prober:  window.NewAnswerProber(n.cfg.Node, n.State),
+		Prober:  window.NewAnswerProber(n.cfg.Node, n.State, n.clock),
 		Initial: n.journal.Initial,
 		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
 			n.telemetry.metrics.ObserveSnapshot(s, at, failovers)
@@ -89,7 +92,7 @@ func (n *Node) openRecorder() {
 // publisher, the cluster port, the prober and the notifier. The connect functions copy pointers and bind methods, so a
 // component that is created too late stays nil in its users.
 func (n *Node) connectCluster() {
-	n.dnsReach = &dnsreach.Checker{State: n.State, Peers: n.peers, Dir: n.dir, Resolvers: n.cfg.Probing.Resolvers, Log: n.log}
+	n.dnsReach = &dnsreach.Checker{State: n.State, Peers: n.peers, Dir: n.dir, Resolvers: n.cfg.Probing.Resolvers, Log: n.log, Clock: n.clock}
 	n.gate.Publisher = n.publisher
 	n.members = membership.New(membership.Deps{
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal, CheckStopped: n.dnsReach.CheckStopped,
@@ -100,8 +103,8 @@ func (n *Node) connectCluster() {
 
 	n.connectIsland()
 	n.confirmer = &publish.Confirmer{State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp}
-	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver}
-	n.beacons = &traffic.BeaconAggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log}
+	n.hostnames = &hostnames.Service{Actor: n.actor(), State: n.State, Peers: n.peers, Resolver: n.resolver, Clock: n.clock}
+	n.beacons = &traffic.BeaconAggregator{Propose: n.Propose, State: n.State, Actor: n.actor(), Log: n.log, Clock: n.clock}
 	n.switcher = &leader.Switcher{Checks: n.vantage.Checks, Prober: n.vantage.Prober, CallOnce: n.notifier.CallOnce}
 }
 
@@ -111,7 +114,7 @@ func (n *Node) connectReporting() {
 	served := n.publisher.Snapshot
 	n.evidence = &vantage.Inspector{
 		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, Vantage: n.vantage,
-		Snapshot: served, Local: n.publisher.LocalInputs, RecentChanges: n.events.RecentChanges,
+		Snapshot: served, Local: n.publisher.LocalInputs, RecentChanges: n.events.RecentChanges, Clock: n.clock,
 	}
 	n.windows = &window.Service{
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,

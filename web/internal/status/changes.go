@@ -17,7 +17,7 @@ const manualLostNames = "/docs/mistakes#names-that-stop-resolving"
 // lossProblems returns a line for each large loss of names in the last hour that still lasts, newest first.
 func lossProblems(from Sources) (list []problem) {
 	for _, l := range from.State.NameLosses.All {
-		if l.Restored || from.Now.Sub(clockTime(l.At)) > policy.NameLossRetention {
+		if l.Restored || from.Clock.Sub(clockTime(l.At)) > policy.NameLossRetention {
 			continue
 		}
 

@@ -105,7 +105,7 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 	p.Summary = "Pool " + pool + " has no primary"
 
 	p.Next = assess.NoPrimary.Kind().Next
-	if v.clock()-primary.Lost < int64(assess.NoPrimary.Kind().Delay) {
+	if v.now.UnixNano()-primary.Lost < int64(assess.NoPrimary.Kind().Delay) {
 		p.Next = awaitPromotion
 	}
 

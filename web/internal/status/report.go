@@ -63,7 +63,7 @@ type Sources struct {
 	State    *policy.State
 	Snapshot *snapshot.Snapshot // nil if the node serves nothing yet
 	Now      time.Time
-	Clock    time.Time // Now by the cluster's clock
+	Clock    time.Time // Now by the cluster's clock, which dates everything in the state
 	Logs     assess.Logs
 
 	// Cluster returns the cluster's status, without the alarms that the report derives by itself: those about missing
@@ -107,8 +107,9 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 			report.ByService = make(map[string]string, from.Snapshot.Services.Len())
 		}
 
-		awaitRules := async.Go(func() []problem { return r.rules.get(from.Snapshot, from.Now) })
-		v := r.survey(from.Snapshot, from.Now, from.Logs, report.ByService)
+		awaitRules := async.Go(func() []problem { return r.rules.get(from.Snapshot, from.Clock) })
+		v := r.survey(from.Snapshot, from.Clock, from.Logs, report.ByService)
+		v.wall = from.Now
 		report.Services = v.counts
 		if byService {
 			report.DownSides = v.downSides()
@@ -154,7 +155,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	}
 	report.MoreProblems = len(problems) - len(report.Problems)
 
-	work := runningWork(from.State, from.Now)
+	work := runningWork(from.State, from.Clock, from.Now)
 	report.Work = work[:min(len(work), maxListed)]
 	report.MoreWork = len(work) - len(report.Work)
 	return report

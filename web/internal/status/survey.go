@@ -12,7 +12,8 @@ import (
 // A survey holds the assessment of a snapshot, arranged for the report.
 type survey struct {
 	snap *snapshot.Snapshot
-	now  time.Time
+	now  time.Time // by the cluster's clock
+	wall time.Time
 	logs assess.Logs
 
 	assessment *assess.Assessment
@@ -65,9 +66,6 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, logs assess.Lo
 
 	return v
 }
-
-// clock returns the present time on the state's clock, which only the leader advances.
-func (v *survey) clock() int64 { return max(v.snap.State.Clock, v.now.UnixNano()) }
 
 // usesAny reports whether a service uses any of some pools.
 func (v *survey) usesAny(pools map[string]bool) bool {

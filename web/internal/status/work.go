@@ -14,7 +14,7 @@ import (
 )
 
 // runningWork lists the drills that have not ended, and then the controls, oldest first.
-func runningWork(s *policy.State, now time.Time) []api.StatusWork {
+func runningWork(s *policy.State, now, wall time.Time) []api.StatusWork {
 	list := []api.StatusWork{}
 	for _, d := range s.Drills.Refs {
 		if !d.Ended() {
@@ -28,7 +28,7 @@ func runningWork(s *policy.State, now time.Time) []api.StatusWork {
 	drills, overlaps := len(list), shareOverlaps(s)
 	for _, c := range s.Controls.Refs {
 		list = append(list, api.StatusWork{
-			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, c, overlaps[c.ID]), Detail: controlDetail(s, c, now),
+			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, c, overlaps[c.ID]), Detail: controlDetail(s, c, now, wall),
 			Since: clockTime(c.Since()), ExpiresAt: clockTime(c.ExpiresAt), Command: liftCommand(c),
 		})
 	}
@@ -90,8 +90,13 @@ func controlSummary(c *policy.Control) string {
 	return subject + " is drained"
 }
 
-// controlDetail says who made a control, when and why, and when it ends.
-func controlDetail(s *policy.State, c *policy.Control, now time.Time) string {
+// controlDetail says who made a control, when and why, and when it ends. now is by the cluster's clock, and wall by
+// the node's, which dates its break-glass drains.
+func controlDetail(s *policy.State, c *policy.Control, now, wall time.Time) string {
+	if c.Local() {
+		now = wall
+	}
+
 	who := wording.Actor(s, c.Actor)
 	if c.Drill != "" {
 		who = "drill " + c.Drill
@@ -133,7 +138,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	c := v.snap.State.Controls.Ref(f.Control)
 	p.Control, p.Target = c.ID, c.Target
 	p.Summary = controlSummary(c) + "; " + f.outcome(false)
-	p.Cause = controlDetail(v.snap.State, c, v.now)
+	p.Cause = controlDetail(v.snap.State, c, v.now, v.wall)
 	p.Since = clockTime(c.Since())
 	p.Command, p.Manual = liftCommand(c), manualDrain
 	if region, ok := strings.CutPrefix(c.Target, "region/"); ok {

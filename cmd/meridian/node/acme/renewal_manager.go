@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/acmecert"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -45,6 +46,8 @@ type Node struct {
 	Behind func(ctx context.Context, zone dnszone.Name) []string
 	// Use is called with each new certificate.
 	Use func(*tls.Certificate)
+	// Clock dates the leases and retries in the state.
+	Clock timing.ClusterClock
 }
 
 // Manager keeps one node's certificate current.
@@ -56,7 +59,7 @@ type Manager struct {
 	// readFiles reads the CA and EAB files. It is nil once that has succeeded.
 	readFiles func() error
 	// notBefore is the end of the CA's last Retry-After, for when the state cannot hold it. Only Run uses it.
-	notBefore time.Time
+	notBefore int64
 
 	mu      sync.Mutex
 	leaf    *x509.Certificate // in use; nil before the first
@@ -133,7 +136,8 @@ func (m *Manager) Problem() error {
 	}
 
 	err := cmp.Or(m.problem, errFailedElsewhere)
-	if next := time.Unix(0, stored.Until); stored.Holder == "" && next.After(time.Now()) {
+	if wait := m.node.Clock.Until(stored.Until); stored.Holder == "" && wait > 0 {
+		next := time.Now().Add(wait)
 		return fmt.Errorf("%w; the next attempt is after %s", err, next.UTC().Format(time.RFC3339))
 	}
 	return err
@@ -175,7 +179,7 @@ func (m *Manager) Run(ctx context.Context) {
 		switch err := m.LoadCertificate(s); {
 		case err != nil:
 			m.setProblem(err)
-		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, time.Now().UnixNano())):
+		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, m.node.Clock.Now())):
 			if m.readFiles != nil {
 				err = m.readFiles()
 			}
@@ -196,7 +200,7 @@ func (m *Manager) Run(ctx context.Context) {
 // renewalDue reports whether the certificate is missing or has less than a third of its lifetime left, and an order may
 // start.
 func (m *Manager) renewalDue(stored acmecert.Certificate, now int64) bool {
-	if (now < stored.Until && stored.Holder != m.node.Label) || time.Unix(0, now).Before(m.notBefore) {
+	if (now < stored.Until && stored.Holder != m.node.Label) || now < m.notBefore {
 		return false
 	}
 	m.mu.Lock()

@@ -153,7 +153,7 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
 	"cmd/meridian/node":         nil, // wires all the other packages together
 	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
-	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile"},
+	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile", component + "timing"},
 	"cmd/meridian/node/notify":  {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover", component + "paging"},
 	"cmd/meridian/node/metrics": {"policy/assess", "policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
@@ -205,7 +205,7 @@ var allowedImports = map[string][]string{
 	component + "paging":     {"policy"},
 	component + "publish":    {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/health", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
 	component + "reload":     {"policy", "policy/geo", "cmd/meridian/node/acme", component + "datadir", component + "nodeconfig", component + "timing"},
-	component + "requests":   {"policy", "policy/assess", "policy/snapshot", component + "find", component + "rpc"},
+	component + "requests":   {"policy", "policy/assess", "policy/snapshot", component + "find", component + "rpc", component + "timing"},
 	component + "restart":    {},
 	component + "rpc":        {"policy", "raftstore/peer"},
 	component + "timing":     {"cmd/meridian/node/cadence"},

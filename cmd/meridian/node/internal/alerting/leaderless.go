@@ -48,7 +48,7 @@ func (w *Watcher) ownView() (view notify.View) {
 		return view
 	}
 
-	a := assess.WithLogs(snap, time.Now().UnixNano(), w.Logs())
+	a := assess.WithLogs(snap, w.Clock.Now(), w.Logs())
 	view.Findings = a.Detected()
 	if w.ProberStalled() || w.Vantage.References.Abstaining() {
 		return view

@@ -36,6 +36,7 @@ type Watcher struct {
 	Initial  *policy.State          // that the node started with, or nil
 	Dir      *datadir.Dir
 	Log      *slog.Logger
+	Clock    timing.ClusterClock
 
 	Publisher *publish.Publisher
 	Peers     *rpc.Client

@@ -29,6 +29,7 @@ type Checker struct {
 	Dir       *datadir.Dir
 	Resolvers []string // for the names in NS records; if empty, the system's are used
 	Log       *slog.Logger
+	Clock     timing.ClusterClock
 
 	// The maps are by member ID. Only Run uses the first two.
 	answered map[string]string // the address that has answered; saved, because a reboot is when firewalls change
@@ -70,7 +71,7 @@ func (c *Checker) checkAll(ctx context.Context) {
 		if addr := dnsaddr.Of(m); addr != "" && c.answered[m.ID] == addr {
 			answered[m.ID] = addr
 		}
-		if s.Zones.Len() > 0 && c.Peers.Silence(m.ID) == 0 && !s.Silenced(m.Node, time.Now().UnixNano()) {
+		if s.Zones.Len() > 0 && c.Peers.Silence(m.ID) == 0 && !s.Silenced(m.Node, c.Clock.Now()) {
 			nodes = append(nodes, m)
 		}
 	}

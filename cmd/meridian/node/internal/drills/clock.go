@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -25,6 +26,9 @@ func (env *ClusterEnv) onStateClock() func(time.Time) time.Time {
 		return t.Add(-ahead)
 	}
 }
+
+// now returns the current time on the state's clock.
+func (env *ClusterEnv) now() int64 { return timing.ClusterClock{WallAhead: env.ClockAhead}.Now() }
 
 // LastPromotion is like the method of [Windows], but on the state's clock.
 func (env *ClusterEnv) LastPromotion() time.Time {

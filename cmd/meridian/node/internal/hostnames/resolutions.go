@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -29,6 +30,7 @@ type Service struct {
 	State    func() *policy.State
 	Peers    *rpc.Client
 	Resolver *Resolver // this node's own
+	Clock    timing.ClusterClock
 
 	latest atomic.Pointer[round]
 }
@@ -146,7 +148,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 		return apierr.Errorf(apierr.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
 	}
 
-	list := svc.changedResolutions(ctx, s, names, max(s.Clock, time.Now().UnixNano()))
+	list := svc.changedResolutions(ctx, s, names, max(s.Clock, svc.Clock.Now()))
 	var p apierr.Problems
 	for _, name := range names {
 		i := slices.IndexFunc(list, func(r policy.Resolution) bool { return r.Name == name })
@@ -176,7 +178,7 @@ func (svc *Service) WithResolutions(s *policy.State) *policy.State {
 		return s
 	}
 	s = s.Clone()
-	for _, r := range svc.changedResolutions(context.Background(), s, names[:min(len(names), maxResolved)], max(s.Clock, time.Now().UnixNano())) {
+	for _, r := range svc.changedResolutions(context.Background(), s, names[:min(len(names), maxResolved)], max(s.Clock, svc.Clock.Now())) {
 		s.Resolutions.Set(r.Name.Key(), r)
 	}
 	return s

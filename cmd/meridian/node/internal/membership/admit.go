@@ -5,6 +5,7 @@ import (
 	"crypto/hmac"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -16,7 +17,7 @@ import (
 func (m *Manager) joinKeys() [][]byte {
 	var keys [][]byte
 	s := m.State()
-	now := max(s.Clock, time.Now().Add(-m.ClockAhead()).UnixNano())
+	now := max(s.Clock, timing.ClusterClock{WallAhead: m.ClockAhead}.Now())
 	for id, sealed := range s.Cluster.JoinKeys {
 		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.AllowsJoin() {
 			continue

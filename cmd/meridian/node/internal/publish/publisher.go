@@ -31,6 +31,7 @@ type Publisher struct {
 	server       *dnsserver.Server
 	events       *events.Log
 	log          *slog.Logger
+	clock        timing.ClusterClock
 	base         *policy.State       // the journal's state, which the previous process served; may be nil
 	baseView     *dnsserver.View     // the view of base, until serving starts; owned by Run, like the next two
 	baseCompiled bool                // compiling base has been attempted
@@ -91,6 +92,9 @@ func New(node string, server *dnsserver.Server, ev *events.Log, log *slog.Logger
 
 // UseValidationCache speeds up the compilation of canaries. It must be called before Run.
 func (p *Publisher) UseValidationCache(c *change.ValidationCache) { p.trial.Validated = c }
+
+// UseClock sets the clock by which canaries and drills end. It must be called before Run.
+func (p *Publisher) UseClock(c timing.ClusterClock) { p.clock = c }
 
 // Resume prepares the publisher to continue from an earlier process, and holds back serving until Release. base is
 // the journal's state, or nil, and old serves DNS until this process does. It must be called before Run.
@@ -348,27 +352,27 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 	defer p.compiling.begin("compiling the change at index %d", state.Index)()
 	defer recoverAs(&err)
 
-	now := time.Now()
+	now := p.clock.Now()
 	if p.canaryTimer != nil {
 		p.canaryTimer.Stop()
 	}
 	if p.drillTimer != nil {
 		p.drillTimer.Stop()
 	}
-	if ends := change.CanaryDeadline(state, p.node); ends > now.UnixNano() { // a node that is cut off must end it by itself
-		p.canaryTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), p.recompile)
+	if ends := change.CanaryDeadline(state, p.node); ends > now { // a node that is cut off must end it by itself
+		p.canaryTimer = time.AfterFunc(time.Duration(ends-now), p.recompile)
 	}
-	if ends := change.NextDrillDeadline(state, now.UnixNano()); ends != 0 { // likewise
-		p.drillTimer = time.AfterFunc(time.Duration(ends-now.UnixNano()), p.recompile)
+	if ends := change.NextDrillDeadline(state, now); ends != 0 { // likewise
+		p.drillTimer = time.AfterFunc(time.Duration(ends-now), p.recompile)
 	}
 
-	state, err = p.trial.ServedState(state, p.node, now.UnixNano())
+	state, err = p.trial.ServedState(state, p.node, now)
 	if err != nil { // the leader will end the canary
 		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
 	}
 
-	silent := state.Silenced(p.node, now.UnixNano())
-	state = change.WithoutExpiredDrills(state, now.UnixNano())
+	silent := state.Silenced(p.node, now)
+	state = change.WithoutExpiredDrills(state, now)
 	if eager || p.alwaysEager {
 		p.large.prepared = nil
 		next, err = compileEagerly(old, state, local)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -47,6 +48,8 @@ type reply struct {
 
 // A Watcher keeps the cluster's view of the access logs.
 type Watcher struct {
+	Clock timing.ClusterClock // must be set before the first poll
+
 	peers    *rpc.Client
 	snapshot func() *snapshot.Snapshot
 	emit     func(notification.Event)
@@ -224,7 +227,7 @@ func usedBy(s *policy.State, service string, endpoints []string) (used []string)
 // judge finds the endpoints in logs that fail most of their requests. It continues from the earliest such result on any
 // node, so that all nodes agree.
 func (w *Watcher) judge(snap *snapshot.Snapshot, logs *assess.Logs) {
-	a, before := assess.Of(snap, time.Now().UnixNano()), w.Logs()
+	a, before := assess.Of(snap, w.Clock.Now()), w.Logs()
 	for id, l := range logs.Endpoints {
 		previous := before.Endpoints[id]
 		for _, r := range w.replies {

@@ -59,6 +59,7 @@ type BeaconAggregator struct {
 	State   func() *policy.State
 	Actor   string
 	Log     *slog.Logger
+	Clock   timing.ClusterClock
 
 	mu    sync.Mutex
 	paths map[networkPath]*list.Element
@@ -148,7 +149,7 @@ func (a *BeaconAggregator) flush(ctx context.Context) {
 	}
 
 	s := a.State()
-	m := changedLatencies(s, max(s.Clock, time.Now().UnixNano()), cells) // on a follower, s.Clock is the time of the last change
+	m := changedLatencies(s, max(s.Clock, a.Clock.Now()), cells) // on a follower, s.Clock is the time of the last change
 	a.requeue(m.deferred)
 	if m.dropped > 0 {
 		a.Log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", feed.MaxLatencies, "left out", m.dropped)

@@ -122,7 +122,7 @@ func TestOnlyLoadsReportedDuringADrillAreObserved(t *testing.T) {
 
 	for i, want := range []float64{-1, 900, 900} {
 		s.Loads.Set("region/eu", feed.Load{Value: []float64{1000, 900, 800}[i], At: int64(10 + i), MaxAge: units.Duration(time.Hour)})
-		svc.drills.record(s, time.Unix(1, 0))
+		svc.drills.record(s, int64(time.Second))
 		if got := svc.WithObserved("d1", checks)[0].Forecast.Loads[0].Observed; (got == nil) != (want < 0) || (got != nil && *got != want) {
 			t.Errorf("report %d: observed %v, want %v", i, got, want)
 		}

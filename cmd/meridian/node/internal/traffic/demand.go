@@ -44,6 +44,7 @@ type Demand struct {
 	DNS      *dnsserver.Server
 	Dir      *datadir.Dir
 	Log      *slog.Logger
+	Clock    timing.ClusterClock
 
 	census   census
 	observed atomic.Bool // a request has been counted; the first one outdates earlier merges
@@ -99,8 +100,8 @@ func (svc *Demand) Run(ctx context.Context) {
 	var loadsSum, retractionsSum uint64
 	var hour int64
 	collect := func() {
-		s, now := svc.State(), time.Now()
-		svc.drills.record(s, now)
+		s, now, clock := svc.State(), time.Now(), svc.Clock.Now()
+		svc.drills.record(s, clock)
 		c := svc.census.at(now)
 		defer c.mu.Unlock()
 
@@ -113,7 +114,7 @@ func (svc *Demand) Run(ctx context.Context) {
 		}
 		if s.Loads.Sum() != loadsSum || hourOf(now) != hour {
 			loadsSum, hour = s.Loads.Sum(), hourOf(now)
-			c.peaks.record(capacity.Peak{At: now.UTC().Truncate(time.Second), Loads: capacity.CurrentLoads(s, now.UnixNano())})
+			c.peaks.record(capacity.Peak{At: now.UTC().Truncate(time.Second), Loads: capacity.CurrentLoads(s, clock)})
 		}
 	}
 

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
@@ -18,7 +17,7 @@ type drillLoads struct {
 }
 
 // record updates the highest loads of the drills that are evacuating, and forgets drills that have their report.
-func (d *drillLoads) record(s *policy.State, now time.Time) {
+func (d *drillLoads) record(s *policy.State, now int64) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 
@@ -36,7 +35,7 @@ func (d *drillLoads) record(s *policy.State, now time.Time) {
 			continue
 		}
 
-		loads := capacity.CurrentLoads(s, now.UnixNano())
+		loads := capacity.CurrentLoads(s, now)
 		fresh := maps.Clone(loads) // a load from before the evacuation says nothing about it
 		maps.DeleteFunc(fresh, func(target string, _ float64) bool { return s.Loads.Ref(target).At <= r.Steps[first].StartedAt })
 

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -27,6 +28,7 @@ type Inspector struct {
 	Peers         *rpc.Client
 	Vantage       *Vantage
 	Store         *history.Store
+	Clock         timing.ClusterClock
 	Snapshot      func() *snapshot.Snapshot                // returns the served snapshot, or nil
 	Local         func() snapshot.Local                    // returns the node's local inputs
 	RecentChanges func(check string) []policy.VerdictEvent // returns a check's latest verdict changes
@@ -85,7 +87,7 @@ func (svc *Inspector) view() *healthView {
 	checks := svc.Vantage.Checks(s)
 	local := svc.Local()
 	return &healthView{
-		state: s, snap: svc.Snapshot(), forces: local.Apply(s).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, time.Now().UnixNano()),
+		state: s, snap: svc.Snapshot(), forces: local.Apply(s).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, svc.Clock.Now()),
 		opinions: sync.OnceValue(func() []health.VantageReport {
 			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool {
 				m, _ := s.Members.Get(v.Vantage)

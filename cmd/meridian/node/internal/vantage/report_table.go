@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -13,6 +14,8 @@ import (
 
 // ReportTable holds the latest report of every vantage, including this node.
 type ReportTable struct {
+	Clock timing.ClusterClock // by which drills stop silencing vantages
+
 	mu    sync.Mutex
 	last  map[string]*receivedReport // by member ID
 	fresh chan struct{}              // signalled when a report has a changed opinion
@@ -117,7 +120,7 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Vant
 	list := make([]health.VantageReport, 0, len(t.last))
 	var ignored []string
 	if s.Drills.Len() > 0 {
-		ignored = s.IgnoredVantages(time.Now().UnixNano())
+		ignored = s.IgnoredVantages(t.Clock.Now())
 	}
 
 	for id, v := range t.last {
@@ -166,7 +169,7 @@ func (t *ReportTable) Silence(id string) time.Duration {
 func (t *ReportTable) present(s *policy.State) (list []health.VantageReport) {
 	var ignored []string
 	if s.Drills.Len() > 0 {
-		ignored = s.IgnoredVantages(time.Now().UnixNano())
+		ignored = s.IgnoredVantages(t.Clock.Now())
 	}
 
 	t.mu.Lock()

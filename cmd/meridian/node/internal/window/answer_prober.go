@@ -36,6 +36,7 @@ const (
 type answerProber struct {
 	node   string
 	state  func() *policy.State
+	clock  timing.ClusterClock
 	onDone func(l *answerWatch) // called when a watch ends; only tests set it
 
 	todo chan *answerWatch
@@ -57,8 +58,8 @@ type answerWatch struct {
 }
 
 // NewAnswerProber returns a prober for the node with the given label.
-func NewAnswerProber(node string, state func() *policy.State) *answerProber {
-	return &answerProber{node: node, state: state, todo: make(chan *answerWatch, maxAnswerWatches)}
+func NewAnswerProber(node string, state func() *policy.State, clock timing.ClusterClock) *answerProber {
+	return &answerProber{node: node, state: state, clock: clock, todo: make(chan *answerWatch, maxAnswerWatches)}
 }
 
 // watchDepartures starts one watch for each decision behind the departures, on one of its services and endpoints. It
@@ -93,7 +94,7 @@ func (p *answerProber) watchDrills() {
 			continue
 		}
 		for id := range s.Services.All { // any service shows whether a node answers
-			p.enqueue(&answerWatch{AnswerObservation: policy.AnswerObservation{Service: id, By: by}, until: time.Unix(0, r.ExpiresAt)})
+			p.enqueue(&answerWatch{AnswerObservation: policy.AnswerObservation{Service: id, By: by}, until: time.Now().Add(p.clock.Until(r.ExpiresAt))})
 			break
 		}
 	}

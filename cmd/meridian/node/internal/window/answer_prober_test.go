@@ -10,6 +10,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -58,7 +59,7 @@ func TestAnswerProber(t *testing.T) {
 	s.Members.Set("1", policy.Member{ID: "1", Node: "slow", Cluster: "127.0.0.1:1", DNS: []string{slow}})
 	s.Members.Set("2", policy.Member{ID: "2", Node: "host", Cluster: "127.0.0.1:1", DNS: []string{startNameserver(t, func() string { return "CNAME A.example.net." })}})
 	s.Members.Set("3", policy.Member{ID: "3", Node: "mute", Cluster: "127.0.0.1:1", DNS: []string{startNameserver(t, func() string { return "" })}})
-	o := NewAnswerProber("slow", func() *policy.State { return s })
+	o := NewAnswerProber("slow", func() *policy.State { return s }, timing.ClusterClock{})
 	over := make(chan *answerWatch, 1)
 	o.onDone = func(l *answerWatch) { over <- l }
 	ctx, cancel := context.WithCancel(t.Context())

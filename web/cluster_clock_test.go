@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"testing"
 	"time"
 
@@ -45,5 +46,20 @@ func TestExpiryByClusterClock(t *testing.T) {
 		expect(http.StatusOK)
 		passed = 2 * time.Hour
 		expect(http.StatusUnauthorized)
+	}
+}
+
+// A new signal is fresh, however wrong the cluster's clock is.
+func TestSignalAgeByClusterClock(t *testing.T) {
+	const ahead = 48 * time.Hour
+	s := newTestServer()
+	s.cfg.Registry = nil
+	s.cfg.Now = func() time.Time { return webtest.Start.Add(ahead) }
+	s.cfg.ClockAhead = func() time.Duration { return ahead }
+
+	callAs(s, webtest.Token, "PUT", "/signals/ok", `{"status":"up"}`)
+	got := callAs(s, webtest.Token, "GET", "/signals/ok", "").Body.String()
+	if !strings.Contains(got, `"stale": false`) || !strings.Contains(got, `"age": "0s"`) {
+		t.Errorf("got %s, want a signal that was just set", got)
 	}
 }
