@@ -132,9 +132,10 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	// The control is published by now, so assessing it takes no CPU from that.
 	outages, gaveWay := s.outageWarnings(state, control.ID)
 	pages, unreliable := s.pageWarnings(state, control.ID), s.unreliableWarnings(state, control.ID)
+	leftovers := s.leftoverWarnings(state, control.ID, outages)
 
 	wg.Wait()
-	out.Warnings = slices.Concat(outages, pages, overloads, out.Warnings, unreliable, <-recordWarnings, state.WriterWarnings(control.ID))
+	out.Warnings = slices.Concat(outages, pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, state.WriterWarnings(control.ID))
 	r := s.newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)

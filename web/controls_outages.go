@@ -15,12 +15,21 @@ import (
 // maxOutages limits the services listed in a control's outages.
 const maxOutages = 10
 
+// troubledWith is like servedWith, but also returns nil if nothing has failed.
+func (s *server) troubledWith(state *policy.State, id string, fullEffect bool) *snapshot.Snapshot {
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil || (assess.Untroubled(snap) && len(s.loggedRequests().Failing) == 0) {
+		return nil
+	}
+	return s.servedWith(state, id, fullEffect)
+}
+
 // servedWith returns what this node serves with the control id, or would serve once that has taken full effect. It
-// returns nil if there is nothing to assess.
+// returns nil if there is no such control, or the node serves nothing.
 func (s *server) servedWith(state *policy.State, id string, fullEffect bool) *snapshot.Snapshot {
 	c, ok := state.WithControls(s.cfg.Local.Controls()).Controls.Get(id)
 	snap, err := s.cfg.Node.Snapshot()
-	if !ok || err != nil || (assess.Untroubled(snap) && len(s.loggedRequests().Failing) == 0) {
+	if !ok || err != nil {
 		return nil
 	}
 
@@ -39,7 +48,7 @@ func (s *server) servedWith(state *policy.State, id string, fullEffect bool) *sn
 
 // outagesWith returns the outages in which the control id has a part, now or once it has taken full effect.
 func (s *server) outagesWith(state *policy.State, id string, fullEffect bool) []safety.Outage {
-	if snap := s.servedWith(state, id, fullEffect); snap != nil {
+	if snap := s.troubledWith(state, id, fullEffect); snap != nil {
 		return s.reporter.Outages(snap, id)
 	}
 	return nil
@@ -78,11 +87,25 @@ func (s *server) predictOutages(state *policy.State, id string) []string {
 
 // pageWarnings warns of the pools that are down, and page, because of the control id once it has taken full effect.
 func (s *server) pageWarnings(state *policy.State, id string) []string {
-	snap := s.servedWith(state, id, true)
+	snap := s.troubledWith(state, id, true)
 	if snap == nil || !state.Controls.Has(id) {
 		return nil
 	}
 	return status.PageWarnings(snap, state.Controls.Ref(id))
+}
+
+// leftoverWarnings warns of the services that go on answering with what the control id drains, unless its outages
+// explain that.
+func (s *server) leftoverWarnings(state *policy.State, id string, outages []string) []string {
+	if len(outages) > 0 || !state.Controls.Has(id) {
+		return nil
+	}
+
+	snap := s.servedWith(state, id, true)
+	if snap == nil {
+		return nil
+	}
+	return status.LeftoverWarnings(snap, state.Controls.Ref(id))
 }
 
 // unreliableWarnings warns of the pools to which the control id may move clients, if they fail probes or requests.
@@ -92,7 +115,7 @@ func (s *server) unreliableWarnings(state *policy.State, id string) []string {
 		return nil
 	}
 
-	snap := s.servedWith(state, id, true)
+	snap := s.troubledWith(state, id, true)
 	if snap == nil {
 		return nil
 	}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
 func TestDrainOfLastHealthyRegion(t *testing.T) {
@@ -112,5 +113,80 @@ func TestRequireSafeNeedsAVerdict(t *testing.T) {
 	err := checkSafeToPowerOff(api.Control{Target: "pool/web"}, &drainWait{below: 0.01, requireSafe: true})
 	if want := "the node gives no verdict"; err == nil || !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want an error with %q", err, want)
+	}
+}
+
+// dualStack is a configuration that lacks the keys of its service. The pools main and other have IPv4 and IPv6.
+const dualStack = `
+pools:
+  - {name: main, region: us-east, monitor: web, endpoints: [{name: a, addresses: [192.0.2.31, "2001:db8::31"]}]}
+  - {name: other, region: eu-central, monitor: web, endpoints: [{name: a, addresses: [192.0.2.32, "2001:db8::32"]}]}
+  - {name: ipv4, region: eu-central, endpoints: [{name: a, address: 192.0.2.33}]}
+  - {name: mixed, region: eu-central, endpoints: [{name: a, address: 192.0.2.34}, {name: cdn, hostname: cdn.example.net}]}
+services:
+  - name: dual.example.com
+    `
+
+// dualStackNode returns a node with dualStack, whose service has the given keys, and its address.
+func dualStackNode(t *testing.T, service string) (node *webtest.Node, addr string) {
+	node = loadedNode(t)
+	addr = apiServer(t, node).URL
+	if out, code := runLine(t, addr, "apply -f - --yes", dualStack+service); code != 0 {
+		t.Fatal(out)
+	}
+
+	for _, check := range []string{"main/a@web", "other/a@web", "main/a@web#2001:db8::31", "other/a@web#2001:db8::32"} {
+		node.SetVerdict(check, policy.Up)
+	}
+	return node, addr
+}
+
+func TestDrainOntoDeadIPv6(t *testing.T) {
+	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
+	node.SetVerdict("other/a@web#2001:db8::32", policy.Down)
+
+	wantOutput(t, addr, "drain pool/main --reason x --dry-run", 0, "warning: service dual.example.com has no working IPv6 endpoint")
+	wantOutput(t, addr, "drain pool/main --reason x --wait", 1, "do not power off pool/main")
+	wantOutput(t, addr, "undrain pool/main", 0)
+
+	node.SetVerdict("main/a@web#2001:db8::31", policy.Down) // the drain now takes nothing from IPv6 clients
+	wantOutput(t, addr, "drain pool/main --reason x --wait", 0, "drained:")
+}
+
+func TestDrainWarnsOfClientsThatStay(t *testing.T) {
+	const warning = "service dual.example.com still answers with endpoint/main/a, because some clients have no other IPv6 endpoint"
+	for service, want := range map[string]bool{
+		"steer: {failover: [{pool: main}, {pool: other}]}":                                                                        false,
+		"steer: {pool: main}\n    lastResort: {pool: mixed}":                                                                      true,
+		"steer: {failover: [{pool: main}, {geo: [{match: {countries: [DE]}, pool: ipv4}], default: {pool: other}, fence: true}]}": true,
+	} {
+		_, addr := dualStackNode(t, service)
+		for _, flags := range []string{"--dry-run", "--in 1h", ""} {
+			out, code := runLine(t, addr, "drain pool/main --reason x "+flags, "")
+			if code != 0 || strings.Contains(out, warning) != want {
+				t.Errorf("%s, %s: got exit code %d, want 0 and the warning=%v:\n%s", service, flags, code, want, out)
+			}
+		}
+	}
+}
+
+// Servers that were switched off during their drain are replaced by others, which are still off.
+func TestPreviewOfDrainedServersThatAreOff(t *testing.T) {
+	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
+	spare := func(endpoint string) string {
+		return `
+regions: [{name: us-east, downWhen: {region: 10%}}]
+pools: [{name: spare, region: us-east, monitor: web, endpoints: [{name: ` + endpoint + `, address: 192.0.2.40}]}]
+services: [{name: spare.example.com, steer: {failover: [{pool: spare}, {pool: other}]}}]`
+	}
+
+	if out, code := runLine(t, addr, "apply -f - --yes", spare("a")); code != 0 {
+		t.Fatal(out)
+	}
+	wantOutput(t, addr, "drain pool/spare --reason x", 0)
+	node.SetVerdict("spare/a@web", policy.Down)
+
+	if out, _ := runLine(t, addr, "plan -f -", spare("b")); !strings.Contains(out, "No DNS answers change") {
+		t.Errorf("want no change of answers, got:\n%s", out)
 	}
 }
