@@ -81,13 +81,13 @@ func handoverBrief(h api.Handover) string {
 // promotionTimeout is how long drain --wait waits for a new primary to be promoted.
 const promotionTimeout = 15 * time.Minute
 
-// handoverProgress describes a control's handovers, or returns "" if it has none. The error is set once a handover has
-// waited for promotionTimeout.
-func handoverProgress(v api.Control, now time.Time) (text string, err error) {
+// handoverProgress describes a control's handovers, or returns "" if it has none. The error is set if one still awaits a
+// promotion after the command has waited for promotionTimeout.
+func handoverProgress(v api.Control, waited time.Duration) (text string, err error) {
 	var list []string
 	for _, h := range v.Handovers {
 		list = append(list, handoverText(h))
-		if h.Phase == policy.HandoverWaiting && now.Sub(h.At) >= promotionTimeout {
+		if h.Phase == policy.HandoverWaiting && waited >= promotionTimeout {
 			err = fmt.Errorf("no new primary was promoted in pool %s within %v, so database writes still go to the drained primary: promote a replica, or cancel the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
 		}
 	}

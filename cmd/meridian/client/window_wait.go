@@ -101,7 +101,7 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 			done, text = false, trafficWaitText(v, live)
 		}
 
-		handovers, late := handoverProgress(v, time.Now())
+		handovers, late := handoverProgress(v, time.Since(began))
 		text = cmp.Or(handovers, text)
 		if live {
 			fmt.Fprint(unescapedWriter(out), "\r\x1b[K"+escape(text))
@@ -241,7 +241,7 @@ func printWindow(w io.Writer, v api.Control) {
 		printTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
 	}
 
-	handovers, _ := handoverProgress(v, time.Now())
+	handovers, _ := handoverProgress(v, 0)
 	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, false)))
 	printTail(w, v)
 }
