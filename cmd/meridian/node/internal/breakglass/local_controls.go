@@ -197,6 +197,10 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 	c.ExpiresAt = ctl.Now().Add(time.Duration(duration)).UnixNano()
 	local := snapshot.Local{Suspended: ctl.Suspended()}
 	state := local.Apply(ctl.State())
+	for _, other := range state.Controls.Refs { // the newest control wins, and the cluster's clock may be ahead
+		c.CreatedAt = max(c.CreatedAt, other.CreatedAt+1)
+	}
+
 	before := state.WithControls(list)
 	next := append(list, c)
 

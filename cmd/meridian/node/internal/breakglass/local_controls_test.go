@@ -207,3 +207,17 @@ func TestRepeatedDrainIsCreatedOnce(t *testing.T) {
 		}
 	}
 }
+
+func TestBreakGlassDrainWinsIfTheClusterClockIsAhead(t *testing.T) {
+	g := newTestController(t, t.TempDir())
+	forced := policy.Control{ID: "c1", Target: "endpoint/web/a", Action: policy.ForceUp, CreatedAt: g.at.Add(time.Hour).UnixNano()}
+	g.State().Controls.Set(forced.ID, forced)
+
+	drain, err := g.drain(forced.Target, 0)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if drain.ComparePrecedence(&forced) <= 0 {
+		t.Errorf("the earlier force-up wins over the drain %+v", drain)
+	}
+}
