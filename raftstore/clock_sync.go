@@ -181,15 +181,20 @@ func (s *Store) resumeClock() {
 	}
 }
 
-// WallClockAhead returns how far this machine's wall clock is ahead of the State clock, or 0 if that is not known. After
-// a reboot, it goes by what the previous process saved until it is in sync.
+// WallClockAhead returns how far this machine's wall clock is ahead of the State clock, or 0 if that is not known.
 func (s *Store) WallClockAhead() time.Duration {
 	now := s.holder.clocks()
-	switch r := s.holder.timekeeper.Report(now); {
-	case r.InStep:
+	if r := s.holder.timekeeper.Report(now); r.InStep {
 		return time.Duration(now.Wall - r.Clock)
-	case r.Measured:
-		return time.Duration(now.Wall - r.Wall)
 	}
 	return 0
+}
+
+// SavedClockAhead returns the last result of [Store.WallClockAhead] that was saved in Raft's directory, or 0.
+func SavedClockAhead(dir string) time.Duration {
+	mark, err := readCheckpoint(dir, wallFile)
+	if err != nil {
+		return 0 // resumeClock reports a damaged file
+	}
+	return time.Duration(mark.Clock)
 }

@@ -211,34 +211,21 @@ func TestSingleNodeDowntime(t *testing.T) {
 	}
 }
 
-// A node that has rebooted knows the error of the State clock before it finds a leader.
-func TestWallClockAheadAfterReboot(t *testing.T) {
-	list, clocks := newFakeClocks(3)
-	for _, m := range list {
-		m.wallError.Store(int64(-2 * time.Hour))
-	}
+// The next process knows the error of the State clock before it has started Raft.
+func TestSavedClockAhead(t *testing.T) {
+	for _, ahead := range []time.Duration{2 * time.Hour, -2 * time.Hour} {
+		list, clocks := newFakeClocks(1)
+		list[0].wallError.Store(int64(-ahead))
+		store := newCluster(t, 1, clocks).nodes[0].store
+		list[0].wallError.Store(0)
 
-	nodes := newCluster(t, 3, clocks).nodes
-	for i, nd := range nodes {
-		list[i].wallError.Store(0)
-		if err := nd.store.SyncClock(t.Context()); err != nil {
+		if err := store.SyncClock(t.Context()); err != nil {
 			t.Fatal(err)
 		}
+		if got := SavedClockAhead(store.cfg.Dir); (got - ahead).Abs() > time.Minute {
+			t.Errorf("the wall clock was saved as %v ahead, want %v", got, ahead)
+		}
 	}
-
-	for _, nd := range nodes {
-		nd.stop()
-	}
-
-	first := slices.IndexFunc(nodes, func(nd *testNode) bool {
-		_, err := readCheckpoint(nd.store.cfg.Dir, wallFile)
-		return err == nil
-	})
-	list[first].boots.Add(1)
-	nodes[first].start()
-	eventually(t, "the node finds its wall clock two hours ahead", func() bool {
-		return (nodes[first].store.WallClockAhead() - 2*time.Hour).Abs() < time.Minute
-	})
 }
 
 // The wall clock of a new cluster is corrected by two hours. Later reboots count only the time that the machine was off.

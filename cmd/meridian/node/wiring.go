@@ -36,6 +36,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/probes"
+	"github.com/meridian-gtm/meridian/raftstore"
 )
 
 // newNode returns a Node with the components that need no files or sockets. Their callbacks refer to components that
@@ -98,7 +99,8 @@ func (n *Node) connectCluster() {
 		Config: n.cfg, Token: n.opts.Token, Notify: n.opts.Notify, Terminal: n.opts.Terminal, CheckStopped: n.dnsReach.CheckStopped,
 		Began: n.created, ID: &n.id, State: n.State, Dir: n.dir, Journal: n.journal, Port: n.port, Peers: n.peers,
 		Publisher: &n.gate, Reports: n.vantage.Reports, Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
-		OnState: n.applyState, OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
+		SavedAhead: raftstore.SavedClockAhead(n.dir.Path(datadir.RaftDir)),
+		OnState:    n.applyState, OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes, Lead: n.lead,
 	})
 
 	n.connectIsland()
@@ -120,7 +122,7 @@ func (n *Node) connectReporting() {
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
 		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.stateAge, Started: n.started, ClockAhead: n.members.ClockAhead,
 	}
-	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started}
+	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started, Clock: n.clock}
 	n.traffic = traffic.NewQueries(traffic.QueryDeps{
 		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served, Logs: n.requests.Logs, Log: n.log,
 	}, n.started)
@@ -156,12 +158,13 @@ func (n *Node) connectZones() {
 	}, n.port, n.registry)
 	n.incoming = &transfers.Incoming{
 		ID: n.id.Get, State: n.State, Peers: n.peers, Leaders: n.leaders, AddressOf: n.members.AddressOf, SetLocal: n.publisher.UpdateLocal, Wall: wall,
-		TSIGKey: n.tsigKey, Secret: n.secret, Guard: guard, Crashes: n.crashes, Memory: n.opts.Memory, Log: n.log,
+		TSIGKey: n.tsigKey, Secret: n.secret, Guard: guard, Crashes: n.crashes, Memory: n.opts.Memory, Log: n.log, Clock: n.clock,
 	}
 	n.incoming.Register(n.port, n.registry)
 	n.signing = &dnssec.Service{
 		Config: n.cfg, State: n.State, Peers: n.peers, Others: n.members.OtherNodes, Keys: n.dir, DNS: n.dns, Wall: wall,
 		Settle: n.Settle, SecondariesBehind: n.outgoing.SecondariesBehind, QueryFailed: n.resolver.Failures.Inc, Log: n.log,
+		SavedAhead: n.members.SavedAhead,
 	}
 	n.delegations = &delegation.Checker{
 		State: n.State, Guard: guard, Listen: n.cfg.DNS.Listen, Resolvers: n.cfg.Probing.Resolvers, QueryFailed: n.resolver.Failures.Inc,

@@ -29,6 +29,8 @@ type Service struct {
 	SecondariesBehind func(ctx context.Context, s *policy.State, zone dnszone.Name) []string
 	QueryFailed       func() // called for each query that no server answers
 	Log               *slog.Logger
+
+	SavedAhead time.Duration // how far the wall clock was ahead of the state's in the previous process
 }
 
 // Server is the part of the DNS server that signs answers.

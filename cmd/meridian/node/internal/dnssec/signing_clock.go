@@ -30,7 +30,7 @@ func (svc *Service) RunClock(ctx context.Context) error {
 		}
 
 		ahead := svc.clocksAhead(ctx)
-		known := time.Unix(0, s.Clock)
+		known := time.Unix(0, s.Clock).Add(svc.SavedAhead)
 		if measured {
 			known = svc.DNS.SigningTime()
 		}

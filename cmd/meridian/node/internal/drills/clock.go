@@ -14,11 +14,7 @@ import (
 // onStateClock returns a function that converts times from this node's wall clock to the state's, and keeps the zero
 // time.
 func (env *ClusterEnv) onStateClock() func(time.Time) time.Time {
-	var ahead time.Duration
-	if env.ClockAhead != nil {
-		ahead = env.ClockAhead().Round(time.Millisecond) // so that a time converts alike on each poll
-	}
-
+	ahead := env.clock().Lag().Round(time.Millisecond) // so that a time converts alike on each poll
 	return func(t time.Time) time.Time {
 		if t.IsZero() {
 			return t
@@ -27,8 +23,10 @@ func (env *ClusterEnv) onStateClock() func(time.Time) time.Time {
 	}
 }
 
-// now returns the current time on the state's clock.
-func (env *ClusterEnv) now() int64 { return timing.ClusterClock{WallAhead: env.ClockAhead}.Now() }
+// clock returns the state's clock.
+func (env *ClusterEnv) clock() timing.ClusterClock {
+	return timing.ClusterClock{WallAhead: env.ClockAhead}
+}
 
 // LastPromotion is like the method of [Windows], but on the state's clock.
 func (env *ClusterEnv) LastPromotion() time.Time {

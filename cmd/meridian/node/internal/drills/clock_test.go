@@ -38,3 +38,20 @@ func TestDeparturesIgnoreTheLeadersWallClock(t *testing.T) {
 		}
 	}
 }
+
+func TestWaitAfterARestoreIsOnTheStateClock(t *testing.T) {
+	published := time.Now().Add(-time.Minute)
+	for _, ahead := range []time.Duration{2 * time.Hour, -2 * time.Hour} {
+		env := &ClusterEnv{
+			ClockAhead: func() time.Duration { return ahead },
+			Settle: func(context.Context, uint64) []policy.Publication {
+				return []policy.Publication{{PublishedAt: published}}
+			},
+		}
+
+		got, _, err := env.windowEnd(t.Context(), policy.NewState(), new(policy.Drill), 1, true)
+		if want := published.Add(time.Second - ahead); err != nil || !got.Equal(want) {
+			t.Errorf("%v ahead: got %v and error %v, want %v", ahead, got, err, want)
+		}
+	}
+}

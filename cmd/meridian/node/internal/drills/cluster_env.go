@@ -84,12 +84,12 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 		return until, nil, errors.New("waiting for any node to publish the change")
 	}
 
-	if now := env.onStateClock()(time.Now()); until.After(now) { // a node's own clock is ahead
+	if now := time.Now(); until.After(now) { // a node's own clock is ahead
 		until = now
 	}
 
 	slices.Sort(lost)
-	return until.Add(time.Duration(drill.Window(s, &r.Plan))), lost, nil
+	return env.onStateClock()(until).Add(time.Duration(drill.Window(s, &r.Plan))), lost, nil
 }
 
 // callStepWebhook calls the webhook of a step. Its idempotency key is the same for every leader and every attempt.
@@ -97,12 +97,12 @@ func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, ste
 	return env.CallWebhook(ctx, drill.Webhook(r, step))
 }
 
-// residual returns the clients observed at endpoints between two times of the state's clock, which is close to the wall
-// clock that logs use.
+// residual returns the clients observed at endpoints between two times of the state's clock.
 func (env *ClusterEnv) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
-	q := policy.ResidualQuery{Since: time.Unix(0, from)}
+	lag := env.clock().Lag() // logs use the wall clock
+	q := policy.ResidualQuery{Since: time.Unix(0, from).Add(lag)}
 	if to != 0 {
-		q.Until = time.Unix(0, to)
+		q.Until = time.Unix(0, to).Add(lag)
 	}
 	s := env.State()
 	for _, id := range endpoints {

@@ -49,7 +49,7 @@ func (env *ClusterEnv) forecastCapacity(ctx context.Context, s *policy.State, pl
 	if err == nil {
 		var after *snapshot.Snapshot
 		if after, err = env.Compile(drill.Evacuated(s, plan)); err == nil {
-			return checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(env.now()))
+			return checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(env.clock().Now()))
 		}
 	}
 	return cannotCompile(drill.CheckCapacity, err)
@@ -58,7 +58,7 @@ func (env *ClusterEnv) forecastCapacity(ctx context.Context, s *policy.State, pl
 // Preflight runs every check of a drill plan, without starting the drill.
 func (env *ClusterEnv) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
 	s := env.State()
-	return append(drill.Preflight(s, plan, "", env.now()), env.CheckCluster(ctx, s, plan)...)
+	return append(drill.Preflight(s, plan, "", env.clock().Now()), env.CheckCluster(ctx, s, plan)...)
 }
 
 // checkQuorum fails without a majority of reachable voters, and warns if any voter is unreachable.

@@ -1,6 +1,7 @@
 package membership
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -59,6 +60,8 @@ type Deps struct {
 	Terminal bool              // the token itself may be shown, not only its path
 	Began    time.Time         // when the node began to start
 
+	SavedAhead time.Duration // the previous process's result of ClockAhead
+
 	Validated *change.ValidationCache // passed to the Raft store; may be nil
 
 	ID        *ID // set by the Manager
@@ -109,12 +112,13 @@ func New(deps Deps) *Manager {
 // RaftStore returns the Raft store, or nil while Raft is not running.
 func (m *Manager) RaftStore() *raftstore.Store { return m.store.Load() }
 
-// ClockAhead returns how far this node's wall clock is ahead of the state's clock, or 0 if that is not known.
+// ClockAhead returns how far this node's wall clock is ahead of the state's clock. Until that is measured, it returns
+// SavedAhead.
 func (m *Manager) ClockAhead() time.Duration {
 	if store := m.store.Load(); store != nil {
-		return store.WallClockAhead()
+		return cmp.Or(store.WallClockAhead(), m.SavedAhead)
 	}
-	return 0
+	return m.SavedAhead
 }
 
 // Remedy returns the recorded explanation of why the node is not taking part, if there is one.

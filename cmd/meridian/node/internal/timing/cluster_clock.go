@@ -9,14 +9,16 @@ type ClusterClock struct {
 	WallAhead func() time.Duration
 }
 
-// Now returns the current time, in the form that the state uses.
-func (c ClusterClock) Now() int64 {
-	now := time.Now()
-	if c.WallAhead != nil {
-		now = now.Add(-c.WallAhead())
+// Lag returns how far the clock is behind the wall clock.
+func (c ClusterClock) Lag() time.Duration {
+	if c.WallAhead == nil {
+		return 0
 	}
-	return now.UnixNano()
+	return c.WallAhead()
 }
+
+// Now returns the current time, in the form that the state uses.
+func (c ClusterClock) Now() int64 { return time.Now().Add(-c.Lag()).UnixNano() }
 
 // Until returns how long it is until a time of the cluster's clock.
 func (c ClusterClock) Until(at int64) time.Duration { return time.Duration(at - c.Now()) }

@@ -110,7 +110,7 @@ func (svc *Demand) Run(ctx context.Context) {
 		}
 		if s.Retractions.Sum() != retractionsSum {
 			retractionsSum, loadsSum = s.Retractions.Sum(), 0 // a dropped peak may have covered the current loads
-			c.peaks.retract(s)
+			c.peaks.retract(s, svc.Clock.Lag())
 		}
 		if s.Loads.Sum() != loadsSum || hourOf(now) != hour {
 			loadsSum, hour = s.Loads.Sum(), hourOf(now)
@@ -252,7 +252,7 @@ func (svc *Demand) Merged(ctx context.Context, week bool) *capacity.Demand {
 			own.record(p)
 		}
 
-		own.retract(svc.State()) // the node may be behind
+		own.retract(svc.State(), svc.Clock.Lag()) // the node may be behind
 		for _, p := range own.list() {
 			all.record(p)
 		}

@@ -105,11 +105,13 @@ func shortfall(a, b capacity.Loads) (sum float64) {
 	return sum
 }
 
-// retract drops the moments with a load that an operator has withdrawn.
-func (all peaks) retract(s *policy.State) {
+// retract drops the moments with a load that an operator has withdrawn. lag is how far the state's clock is behind the wall
+// clock, which dates the peaks.
+func (all peaks) retract(s *policy.State, lag time.Duration) {
 	for _, r := range s.Retractions.All {
+		at := time.Unix(0, r.At).Add(lag)
 		for hour, moments := range all {
-			all[hour] = slices.DeleteFunc(moments, func(p capacity.Peak) bool { return p.At.UnixNano() <= r.At && p.Loads[r.Target] > r.Above })
+			all[hour] = slices.DeleteFunc(moments, func(p capacity.Peak) bool { return !p.At.After(at) && p.Loads[r.Target] > r.Above })
 		}
 	}
 }

@@ -50,8 +50,8 @@ func TestRetractedPeaksAreDropped(t *testing.T) {
 	}
 
 	s := policy.NewState()
-	s.Retractions.Set("r", feed.Retraction{Target: "region/us", Above: 5000, At: int64(90 * time.Minute)})
-	all.retract(s)
+	s.Retractions.Set("r", feed.Retraction{Target: "region/us", Above: 5000, At: int64(10 * time.Minute)})
+	all.retract(s, 80*time.Minute)
 	if got := worstPair(all); got != 7000 || len(all.list()) != 2 {
 		t.Errorf("the peaks are %v", all.list())
 	}

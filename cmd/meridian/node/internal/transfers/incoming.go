@@ -49,6 +49,7 @@ type Incoming struct {
 	Crashes   *crashloop.Guard
 	Memory    int64 // bytes that the process may use; 0 if unknown
 	Log       *slog.Logger
+	Clock     timing.ClusterClock
 
 	inbox   secondary.Inbox
 	metrics *fetchMetrics
@@ -158,7 +159,7 @@ func (in *Incoming) RunRelay(ctx context.Context) error {
 // monotonic time, and uses the wall clock only for the time that the process was not running.
 func (in *Incoming) RunExpiry(ctx context.Context) error {
 	seen, seenAt := in.State().Clock, time.Now()
-	clock := max(seen, in.Wall().UnixNano())
+	clock := max(seen, in.Wall().Add(-in.Clock.Lag()).UnixNano())
 	var published []string
 	return timing.Every(ctx, leader.SlowTick, func() {
 		s := in.State()

@@ -30,7 +30,7 @@ func (svc *Residual) Run(ctx context.Context) error {
 		svc.rates.follow(svc.State())
 		if time.Since(pruned) >= observationPruneInterval {
 			pruned = time.Now()
-			svc.rates.prune(pruned)
+			svc.rates.prune(pruned.Add(-max(0, svc.Clock.Lag()))) // loads are dated by the cluster's clock
 		}
 	})
 }
@@ -51,12 +51,17 @@ func (svc *Residual) localSeries(q seriesQuery) []tail.Series {
 }
 
 // Tails asks every node for its traffic data, and returns a curve for each query, or nil if no source has reported.
+// Queries, curves and loads are dated by the cluster's clock, and logs by the wall clock.
 func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*tail.Curve) {
+	lag := int64(svc.Clock.Lag().Round(time.Second) / time.Second)
 	q := seriesFor(list)
+	q.Since += min(0, lag)
+
 	all, missing := svc.gather(ctx, q)
+	backdateLogs(all, lag)
 	all = withSilent(all, svc.State(), q)
 	for _, one := range list {
-		c := tail.Measure(one, all, time.Now().Unix())
+		c := tail.Measure(one, all, time.Now().Unix()-lag)
 		if c != nil && len(missing) > 0 {
 			c.Distrust(missing)
 		}
@@ -65,10 +70,26 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 	return curves
 }
 
+// backdateLogs moves the series of logs back by some seconds.
+func backdateLogs(all []tail.Series, seconds int64) {
+	for i := range all {
+		s := &all[i]
+		if s.Load {
+			continue
+		}
+
+		s.Expires -= seconds
+		for k := range s.Samples {
+			s.Samples[k].From -= seconds
+			s.Samples[k].To -= seconds
+		}
+	}
+}
+
 // gather returns the series that q selects, merged from all nodes, and the nodes that did not answer.
 func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Series, missing []string) {
 	remote := q
-	if svc.Started.Unix() < q.Since { // loads are replicated, so this node has seen them all
+	if svc.Started.Add(-svc.Clock.Lag()).Unix() < q.Since { // loads are replicated, so this node has seen them all
 		remote.Loads = nil
 	}
 

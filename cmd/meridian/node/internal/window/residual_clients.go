@@ -24,6 +24,7 @@ type Residual struct {
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
 	Started  time.Time                 // when this node began to record loads
 	Commit   func(context.Context, change.Body) error
+	Clock    timing.ClusterClock
 
 	observed observationStore
 	rates    rateStore
