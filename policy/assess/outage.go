@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/internal/grade"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -274,7 +275,7 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		o.Code = NoAnswer
 	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, got.someDead, !got.hopeful:
 		o.Code = NothingWorks
-	case got.deadIPv6 && a.drainsWorkingIPv6(offer):
+	case got.deadIPv6 && a.drainsWorkingIPv6(svc, offer):
 		o.Code = NothingWorks
 	case got.panicking != "":
 		o.Code = InPanic
@@ -314,11 +315,19 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 
 // drainsWorkingIPv6 reports whether a drain keeps a working IPv6 address from the clients of an offer. Without such a drain,
 // a dead IPv6 address is only the finding AddressDown.
-func (a *Assessment) drainsWorkingIPv6(offer *snapshot.Offer) bool {
-	held := func(m *steer.Member) bool {
-		return m.Drained != "" && m.Has[policy.IPv6] && works(m) && !m.HasDeadIPv6()
+func (a *Assessment) drainsWorkingIPv6(svc *snapshot.Service, offer *snapshot.Offer) bool {
+	held := map[string]bool{}
+	for _, m := range membersWith(a.snap.Choices(offer), works) {
+		held[m.ID] = m.Drained != "" && !m.HasDeadIPv6()
 	}
-	return len(membersWith(a.snap.Choices(offer), held)) > 0
+
+	isHeld := func(p *steer.Pool, i int) bool { return held[p.Members[i].ID] }
+	for answer := range a.snap.Assuming(svc, whatif.Restored(isHeld)) {
+		if answer.Kind == policy.IPv6 && answer.Inside == offer.Inside && answer.Has(isHeld) {
+			return true
+		}
+	}
+	return false
 }
 
 // strandedWriters returns the pool whose missing primary leaves clients unable to write, or nil. served lists the pools
