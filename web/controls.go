@@ -132,7 +132,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	// The control is published by now, so assessing it takes no CPU from that.
 	outages, gaveWay := s.outageWarnings(state, control.ID)
 	pages, unreliable := s.pageWarnings(state, control.ID), s.unreliableWarnings(state, control.ID)
-	leftovers := s.leftoverWarnings(state, control.ID, outages)
+	leftovers := s.leftoverWarnings(state, control.ID)
 
 	wg.Wait()
 	out.Warnings = slices.Concat(outages, pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, state.WriterWarnings(control.ID))

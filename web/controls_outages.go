@@ -94,15 +94,10 @@ func (s *server) pageWarnings(state *policy.State, id string) []string {
 	return status.PageWarnings(snap, state.Controls.Ref(id))
 }
 
-// leftoverWarnings warns of the services that go on answering with what the control id drains, unless its outages
-// explain that.
-func (s *server) leftoverWarnings(state *policy.State, id string, outages []string) []string {
-	if len(outages) > 0 || !state.Controls.Has(id) {
-		return nil
-	}
-
+// leftoverWarnings warns of the services that go on answering with what the control id drains.
+func (s *server) leftoverWarnings(state *policy.State, id string) []string {
 	snap := s.servedWith(state, id, true)
-	if snap == nil {
+	if snap == nil || !state.Controls.Has(id) {
 		return nil
 	}
 	return status.LeftoverWarnings(snap, state.Controls.Ref(id))

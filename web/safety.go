@@ -80,7 +80,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	state := s.cfg.Node.State()
 	setVersionHeaders(c, state, state.Revision)
 	outages, pages := s.predictOutages(next, out.Made), s.pageWarnings(next, out.Made)
-	leftovers := s.leftoverWarnings(next, out.Made, outages)
+	leftovers := s.leftoverWarnings(next, out.Made)
 	forecast := comparison.Forecast(s.stateClock())
 	assess.MarkOverloaded(forecast)
 	out.Warnings = slices.Concat(outages, pages, leftovers, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)

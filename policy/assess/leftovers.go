@@ -15,17 +15,17 @@ type Leftover struct {
 	Endpoint string
 }
 
-// Leftovers returns one of some endpoints that is still served although it is drained, for each group of identically
-// steered services that has any. It leaves out drains that give way, and primaries, which wait for their successors.
-func Leftovers(snap *snapshot.Snapshot, endpoints []string) (list []Leftover) {
-	covered := map[string]bool{}
-	for _, id := range endpoints {
-		covered[id] = true
-	}
+// Leftovers returns one endpoint that is still served although a control drains it, for each group of identically steered
+// services that has any. It leaves out primaries, which wait for their successors, and services with an unplanned outage.
+func (a *Assessment) Leftovers(c *policy.Control) (list []Leftover) {
+	isDrained := func(m *steer.Member) bool { return m.Drained == c.ID && !m.GivesWay && !m.Primary }
+	for _, svc := range a.snap.ServicesOf(Endpoints(a.state, c)) {
+		found, ok := findServed(svc, isDrained)
+		if !ok {
+			continue
+		}
 
-	isDrained := func(m *steer.Member) bool { return covered[m.ID] && m.Drained != "" && !m.GivesWay && !m.Primary }
-	for _, svc := range snap.ServicesOf(endpoints) {
-		if found, ok := findServed(svc, isDrained); ok {
+		if o := a.steeringOutage(svc); o == nil || o.Planned {
 			list = append(list, found)
 		}
 	}

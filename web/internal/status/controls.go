@@ -69,7 +69,7 @@ func PageWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string
 // LeftoverWarnings returns a warning for each service that still answers with an endpoint that a control in snap drains.
 // Services beyond maxNames are not named.
 func LeftoverWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
-	list := assess.Leftovers(snap, assess.Endpoints(snap.State, c))
+	list := assess.Of(snap, 0).Leftovers(c)
 	for _, l := range list[:min(len(list), maxNames)] {
 		warnings = append(warnings, fmt.Sprintf("with this %s, service %s still answers with %s, because some clients have no other %s endpoint; "+
 			"add one before you power it off (see meridian explain %[2]s)", c.Action, l.Service, l.Endpoint, l.Kind))
