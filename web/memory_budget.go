@@ -100,7 +100,7 @@ func (b *requestBudget) enter(ctx context.Context, class *routeClass) (leave fun
 	}
 
 	leave, err = q.Enter(ctx, b.caller, b.route, cost)
-	if err != nil && b.ctx.Err() != nil { // or else the client is gone
+	if err != nil && b.ctx.Err() != nil { // the node is stopping, or the client is gone and reads no response
 		return nil, apierr.Errorf(apierr.Unavailable, "this node is stopping; use another node")
 	}
 	if err != nil {

@@ -189,8 +189,7 @@ func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteR
 	return r
 }
 
-// withoutRepeats removes from the warnings after a write those that are given only once, and so were given
-// before: about TTLs and empty answers.
+// withoutRepeats removes from the warnings after a write those about TTLs and fences that an earlier write has had.
 func withoutRepeats(c *gin.Context, warnings []string) []string {
 	if before := servedBefore(c); before != nil {
 		return before.WithoutTTLWarnings(warnings)
