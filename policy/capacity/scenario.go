@@ -143,6 +143,7 @@ func (w *World) Assuming(statuses map[string]policy.Status) *World {
 		}
 	}
 
+	whatif.AddSuccessors(w.state, next.assumed, nil) // those in domains that are down are assumed down already
 	assume := whatif.Statuses(next.assumed)
 	next.resolve = func(key poolKey) *steer.Pool {
 		if p := w.pool(key); p != nil {

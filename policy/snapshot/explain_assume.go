@@ -28,6 +28,7 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 	unnoticed := whatif.RemoveUnnoticed(state, assumed)
 	by := s.poolInputs()
 	by.Service, by.Domains = svc.ID, health.DownDomainsAssuming(state, s.local.Down, assumed)
+	whatif.AddSuccessors(state, assumed, by.Domains)
 
 	pools := map[string]*steer.Pool{}
 	for name := range state.PoolsOf(svc.Spec()) {

@@ -190,3 +190,25 @@ services: [{name: spare.example.com, steer: {failover: [{pool: spare}, {pool: ot
 		t.Errorf("want no change of answers, got:\n%s", out)
 	}
 }
+
+func TestExplainFailsOverToExclusiveStandby(t *testing.T) {
+	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
+	const pair = `
+monitors: [{name: active, tcp: {port: 80}, exclusive: true}]
+pools: [{name: pair, region: us-east, monitor: active, endpoints: [{name: a, address: 192.0.2.41}, {name: b, address: 192.0.2.42}]}]
+services: [{name: pair.example.com, steer: {failover: [{pool: pair}, {pool: other}]}}]`
+	if out, code := runLine(t, addr, "apply -f - --yes", pair); code != 0 {
+		t.Fatal(out)
+	}
+
+	node.SetVerdict("pair/a@active", policy.Up)
+	standby := policy.Verdict{Check: "pair/b@active", Status: policy.Down, Ramp: 100, Waits: policy.WaitsForRival, Rivals: []string{"endpoint/pair/a"}}
+	node.RecordVerdicts(policy.VerdictChange{Verdict: standby})
+
+	for assumed, want := range map[string]string{"endpoint/pair/a": "192.0.2.42", "pool/pair": "192.0.2.32"} {
+		out, _ := runLine(t, addr, "explain pair.example.com A -o json --assume down:"+assumed, "")
+		if !strings.Contains(out, want) {
+			t.Errorf("without %s: want the answer %s in\n%s", assumed, want, out)
+		}
+	}
+}
