@@ -196,7 +196,7 @@ func TestExplainFailsOverToExclusiveStandby(t *testing.T) {
 	const pair = `
 monitors: [{name: active, tcp: {port: 80}, exclusive: true}]
 pools: [{name: pair, region: us-east, monitor: active, endpoints: [{name: a, address: 192.0.2.41}, {name: b, address: 192.0.2.42}]}]
-services: [{name: pair.example.com, steer: {failover: [{pool: pair}, {pool: other}]}}]`
+services: [{name: pair.example.com, steer: {failover: [{pool: pair}, {pool: ipv4}]}}]`
 	if out, code := runLine(t, addr, "apply -f - --yes", pair); code != 0 {
 		t.Fatal(out)
 	}
@@ -205,10 +205,7 @@ services: [{name: pair.example.com, steer: {failover: [{pool: pair}, {pool: othe
 	standby := policy.Verdict{Check: "pair/b@active", Status: policy.Down, Ramp: 100, Waits: policy.WaitsForRival, Rivals: []string{"endpoint/pair/a"}}
 	node.RecordVerdicts(policy.VerdictChange{Verdict: standby})
 
-	for assumed, want := range map[string]string{"endpoint/pair/a": "192.0.2.42", "pool/pair": "192.0.2.32"} {
-		out, _ := runLine(t, addr, "explain pair.example.com A -o json --assume down:"+assumed, "")
-		if !strings.Contains(out, want) {
-			t.Errorf("without %s: want the answer %s in\n%s", assumed, want, out)
-		}
+	for assumed, want := range map[string]string{"endpoint/pair/a": "192.0.2.42", "pool/pair": "192.0.2.33"} {
+		wantOutput(t, addr, "explain pair.example.com A --assume down:"+assumed, 0, "100.0 %  "+want)
 	}
 }
