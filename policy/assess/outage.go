@@ -313,17 +313,16 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	return o
 }
 
-// drainsWorkingIPv6 reports whether a drain keeps a working IPv6 address from the clients of an offer. Without such a drain,
-// a dead IPv6 address is only the finding AddressDown.
+// drainsWorkingIPv6 reports whether some clients of an offer get a dead IPv6 address only because of drains. Otherwise
+// that address is only the finding AddressDown.
 func (a *Assessment) drainsWorkingIPv6(svc *snapshot.Service, offer *snapshot.Offer) bool {
-	held := map[string]bool{}
-	for _, m := range membersWith(a.snap.Choices(offer), works) {
-		held[m.ID] = m.Drained != "" && !m.HasDeadIPv6()
-	}
+	isDead := func(p *steer.Pool, i int) bool { return p.Members[i].HasDeadIPv6() }
+	isHeld := func(p *steer.Pool, i int) bool { return whatif.Drained(p, i) && works(&p.Members[i]) && !isDead(p, i) }
 
-	isHeld := func(p *steer.Pool, i int) bool { return held[p.Members[i].ID] }
-	for answer := range a.snap.Assuming(svc, whatif.Restored(isHeld)) {
-		if answer.Kind == policy.IPv6 && answer.Inside == offer.Inside && answer.Has(isHeld) {
+	undrained := slices.Collect(a.snap.Assuming(svc, whatif.Restored(isHeld)))
+	for i, now := range slices.Collect(a.snap.Assuming(svc, nil)) {
+		inOffer := now.Kind == offer.Kind && now.Inside == offer.Inside && now.Tier == offer.Tier
+		if inOffer && now.Has(isDead) && !undrained[i].Has(isDead) {
 			return true
 		}
 	}
