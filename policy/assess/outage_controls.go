@@ -45,7 +45,8 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 
 	// Once no drained endpoint works, only a last resort or IPv4 keeps maintenance from being an outage.
 	served := o.Code == OnLastResort || (o.Code == NoAnswer && offer.Kind == policy.IPv6)
-	intended := len(o.Detail.Holding) > 0 || (maintenance && served) || (configured && o.Code == OnLastResort)
+	inResort := configured && (o.Code == OnLastResort || o.Code == OnDrained)
+	intended := len(o.Detail.Holding) > 0 || (maintenance && served) || inResort
 	o.Planned = switchedOff || (intended && !failure)
 	o.Detail.GaveWay = o.Detail.GaveWay && slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.GiveWay })
 }
