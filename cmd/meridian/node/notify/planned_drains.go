@@ -31,6 +31,17 @@ func (conds conditions) outdated(old, next *policy.State) bool {
 			}
 		}
 	}
+	return controls && hasDeadAddress(next)
+}
+
+// hasDeadAddress reports whether one address of an endpoint is down. That has no condition, but a drain can send clients
+// to it.
+func hasDeadAddress(s *policy.State) bool {
+	for id, v := range s.Verdicts.Refs {
+		if v.Status == policy.Down && policy.IsAddressCheck(id) {
+			return true
+		}
+	}
 	return false
 }
 

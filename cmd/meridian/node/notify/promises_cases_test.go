@@ -167,6 +167,18 @@ func TestDrainOntoAMixedLastResortPagesNobody(t *testing.T) {
 	w.require(w.pages() == nil && !w.failsCheck(), "the drain pages nobody")
 }
 
+// The clients that match no branch have only the last resort, and its only IPv6 address is drained.
+func TestDrainInALastResortWarnsAndPagesNobody(t *testing.T) {
+	const service = "steer: {geo: [{match: {cidrs: [10.1.0.0/16]}, pool: dual}], fence: true}, families: independent, " +
+		"lastResort: {failover: [{pool: us}, {pool: dual-eu}]}"
+	w := fleetWorld(t, feature.Latest, service, "")
+	warnings := w.dryRun(policy.Control{Target: "pool/dual-eu", Action: policy.Drain}).Warnings
+	w.require(strings.Contains(jsonOf(warnings), "still answers with endpoint/dual-eu/a"), "the drain warns")
+
+	w = w.must(drainOf("pool/dual-eu"))
+	w.require(w.pages() == nil && !w.failsCheck(), "the drain pages nobody")
+}
+
 // A server that replaces a drained one is given time to start.
 func TestBootingServerDesertsNoPool(t *testing.T) {
 	w := fleetWorld(t, feature.Latest, "steer: {failover: [{pool: eu}, {pool: us}]}", "").must(drainOf("endpoint/eu/a"))

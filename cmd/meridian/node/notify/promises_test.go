@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/miekg/dns"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -53,11 +55,12 @@ func TestPromises(t *testing.T) {
 				tr.step()
 			}
 			tr.preview(doc)
+			tr.drainBesideDeadIPv6(w)
 		})
 	}
 
 	t.Log(seen)
-	for _, situation := range []string{"refused", "newly accepted", "unhealthy", "deserted", "dead answers", "drain pages", "drain harms", "power off", "no change"} {
+	for _, situation := range []string{"refused", "newly accepted", "unhealthy", "deserted", "dead answers", "drain pages", "drain harms", "power off", "no change", "dead IPv6"} {
 		if seen[situation] == 0 && seen["world"] >= worlds {
 			t.Errorf("no world has the situation %q", situation)
 		}
@@ -94,8 +97,18 @@ func (tr *trial) plannedWork() {
 	w := tr.world
 	for range 2 {
 		target := w.target()
-		drained, err := w.tell("drain " + target).apply(put(policy.Control{Target: target, Action: policy.Drain}))
-		if err != nil || !w.isPlain() || drained.got.has(among(w.covered(target))) {
+		c := policy.Control{Target: target, Action: policy.Drain}
+		drained, err := w.tell("drain " + target).apply(put(c))
+		if err != nil || !w.isPlain() {
+			continue
+		}
+
+		if drained.got.has(among(w.covered(target))) {
+			tr.seen["clients stay"]++
+			warned := w.dryRun(c)
+			stays := strings.Contains(jsonOf(warned.Warnings), "still answers with")
+			drained.require(stays || len(warned.Outages) > 0, "a drain warns if clients stay on its servers")
+			drained.checkNotifier(w)
 			continue
 		}
 
@@ -105,6 +118,41 @@ func (tr *trial) plannedWork() {
 		w.require(w.got.equal(drained.got), "switching off drained servers changes no answer")
 		w.require(w.pages() == nil && !w.failsCheck(), "switching off drained servers pages nobody")
 	}
+}
+
+// drainBesideDeadIPv6 has the IPv6 addresses of one pool fail in a healthy world, and drains each of the others.
+func (tr *trial) drainBesideDeadIPv6(w world) {
+	for _, broken := range w.pools {
+		before, dead := w.stopIPv6(broken)
+		if len(dead) == 0 || !w.isPlain() {
+			continue
+		}
+
+		for _, pool := range w.pools {
+			c := policy.Control{Target: "pool/" + pool, Action: policy.Drain}
+			after, err := before.tell("drain " + c.Target).apply(put(c))
+			if err != nil {
+				continue
+			}
+
+			after.checkNotifier(before)
+			if after.got.equal(before.got) {
+				after.require(slices.Equal(after.pages(), before.pages()), "a drain that moves nobody pages nobody")
+			}
+			if after.got.only(dns.TypeAAAA).newlyGives(before.got, among(dead)) {
+				tr.seen["dead IPv6"]++
+				after.require(len(before.dryRun(c).Outages) > 0, "a drain that gives clients dead IPv6 addresses warns")
+				after.require(after.pages() != nil && after.failsCheck(), "a drain that gives clients dead IPv6 addresses pages")
+			}
+		}
+		return
+	}
+}
+
+// checkNotifier checks that the notifier looks again if a change from an earlier world alters the pages.
+func (w world) checkNotifier(before world) {
+	looks := evaluate(before.snap, nil).conds.outdated(before.state, w.state)
+	w.require(looks || slices.Equal(w.pages(), before.pages()), "the notifier notices a control that pages")
 }
 
 // step has something fail, or puts a control on it.
@@ -153,6 +201,7 @@ func (tr *trial) control(c policy.Control) {
 	tr.world, tr.healthy = after, tr.healthy.with(tr.healthy.state.WithControls(controlsOf(after.state)))
 	maps.Copy(tr.out, tr.covered(c.Target))
 
+	after.checkNotifier(before)
 	harms := after.got.newlyGives(before.got, after.isKnownDead)
 	if harms && after.isPlain() {
 		tr.seen["unhealthy"]++

@@ -155,6 +155,26 @@ func (w world) stop(target string) world {
 	return w.tell("stop " + target).settle()
 }
 
+// stopIPv6 returns the world after the IPv6 addresses of a pool's dual-stack servers have failed, and those servers by
+// endpoint.
+func (w world) stopIPv6(pool string) (world, map[string]int) {
+	dead := map[string]int{}
+	for _, id := range w.state.AddressCheckIDs(&w.state.Pools.Ref(pool).Spec) {
+		check, address := policy.SplitCheckID(id)
+		if !address.Is6() {
+			continue
+		}
+
+		endpoint, _, _ := strings.Cut(check, "@")
+		dead["endpoint/"+endpoint] = serverOf(address.String())
+		for _, status := range []policy.Status{policy.Up, policy.Down} { // an address must pass once to count
+			v := policy.Verdict{Check: id, Status: status, Ramp: 100}
+			w = w.must(change.RecordVerdicts{Edges: []policy.VerdictChange{{Verdict: v}}})
+		}
+	}
+	return w.tell("stop IPv6 in pool/" + pool), dead
+}
+
 // settle records the verdicts on one probe of every check. Under an exclusive monitor only the first endpoint passes, and a
 // database has it as its primary.
 func (w world) settle() world {
@@ -240,6 +260,13 @@ func (r replies) has(match func(server int) bool) bool {
 		}
 	}
 	return false
+}
+
+// only returns the replies to the questions of one type.
+func (r replies) only(typ uint16) replies {
+	kept := maps.Clone(r)
+	maps.DeleteFunc(kept, func(q question, _ map[int]int) bool { return q.typ != typ })
+	return kept
 }
 
 // gives reports whether some answer to a question has a server that matches.
