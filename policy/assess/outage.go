@@ -96,7 +96,7 @@ func (a *Assessment) SteeringOutages() (list []*Outage) {
 // mayIgnoreHealth reports whether a service may answer with dead addresses from its usual tiers: in panic mode, for lack of a
 // primary, in the part of its answers that is not a hostname, or over IPv6.
 func (a *Assessment) mayIgnoreHealth(svc *snapshot.Service) bool {
-	var alias, down, deadIPv6, drained bool
+	var alias, down, deadIPv6, controlled bool
 	for _, p := range svc.Pools() {
 		if p.Panic != "" || a.lostPrimary(p) != 0 {
 			return true
@@ -107,10 +107,10 @@ func (a *Assessment) mayIgnoreHealth(svc *snapshot.Service) bool {
 			alias = alias || m.Alias
 			down = down || m.Status == policy.Down
 			deadIPv6 = deadIPv6 || m.HasDeadIPv6()
-			drained = drained || m.Drained != ""
+			controlled = controlled || m.Drained != "" || m.Forced != ""
 		}
 	}
-	return (alias && down) || (deadIPv6 && drained)
+	return (alias && down) || (deadIPv6 && controlled)
 }
 
 // nameOutage returns the outage of a service that queries for one of its names do not reach, or nil. reached holds
@@ -275,7 +275,7 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 		o.Code = NoAnswer
 	case offer.Tier == steer.DrainedDown, offer.Tier == steer.LastResort && got.someDown, got.someDead, !got.hopeful:
 		o.Code = NothingWorks
-	case got.deadIPv6 && a.drainsWorkingIPv6(svc, offer):
+	case got.deadIPv6 && a.withholdsIPv6(svc, offer):
 		o.Code = NothingWorks
 	case got.panicking != "":
 		o.Code = InPanic
@@ -313,16 +313,19 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	return o
 }
 
-// drainsWorkingIPv6 reports whether some clients of an offer get a dead IPv6 address only because of drains. Otherwise
-// that address is only the finding AddressDown.
-func (a *Assessment) drainsWorkingIPv6(svc *snapshot.Service, offer *snapshot.Offer) bool {
+// withholdsIPv6 reports whether some clients of an offer get a dead IPv6 address only because controls take out a working
+// one. Otherwise the dead address is only the finding AddressDown.
+func (a *Assessment) withholdsIPv6(svc *snapshot.Service, offer *snapshot.Offer) bool {
 	isDead := func(p *steer.Pool, i int) bool { return p.Members[i].HasDeadIPv6() }
-	isHeld := func(p *steer.Pool, i int) bool { return whatif.Drained(p, i) && works(&p.Members[i]) && !isDead(p, i) }
+	isHeld := func(p *steer.Pool, i int) bool {
+		m := &p.Members[i]
+		return (m.Drained != "" || m.Forced != "") && works(m) && !m.HasDeadIPv6()
+	}
 
-	undrained := slices.Collect(a.snap.Assuming(svc, whatif.Restored(isHeld)))
+	lifted := slices.Collect(a.snap.Assuming(svc, whatif.Restored(isHeld)))
 	for i, now := range slices.Collect(a.snap.Assuming(svc, nil)) {
 		inOffer := now.Kind == offer.Kind && now.Inside == offer.Inside && now.Tier == offer.Tier
-		if inOffer && now.Has(isDead) && !undrained[i].Has(isDead) {
+		if inOffer && now.Has(isDead) && !lifted[i].Has(isDead) {
 			return true
 		}
 	}

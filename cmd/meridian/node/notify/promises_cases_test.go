@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
@@ -177,6 +178,16 @@ func TestDrainInALastResortWarnsAndPagesNobody(t *testing.T) {
 
 	w = w.must(drainOf("pool/dual-eu"))
 	w.require(w.pages() == nil && !w.failsCheck(), "the drain pages nobody")
+}
+
+// A drill's preflight refuses what leaves clients stranded, and a simulation pages nobody.
+func TestSimulatedOutageOntoDeadIPv6(t *testing.T) {
+	w, _ := fleetWorld(t, feature.Latest, "steer: {failover: [{pool: dual}, {pool: dual-eu}]}", "").stopIPv6("dual-eu")
+	outage := &policy.SimulatedOutage{Detected: []string{"endpoint/dual/a"}}
+	w = w.with(w.state.WithControls([]policy.Control{{ID: "d", Target: "pool/dual", Action: policy.ForceDown, Outage: outage}}))
+
+	w.require(slices.Contains(assess.Of(w.snap, 0).Evacuation(outage.Detected, false).Stranded, www), "the IPv6 clients are stranded")
+	w.require(w.pages() == nil, "the simulation pages nobody")
 }
 
 // A server that replaces a drained one is given time to start.
