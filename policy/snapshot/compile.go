@@ -32,6 +32,7 @@ type Local struct {
 	Reach     map[string]policy.Reach   // of checks that are down, where this node's differs from the verdict's
 	Overdue   []string                  // IDs of expired drains, which give way, and of simulated outages, which end
 	Suspended []string                  // IDs of drains that do not apply on this node
+	CutOff    bool                      // this node would not learn that a drill has ended, so none silences it
 
 	Frozen map[string]bool // endpoints, and checks of addresses, that too few vantages can probe; it changes no answer
 }

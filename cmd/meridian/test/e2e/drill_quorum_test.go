@@ -43,7 +43,12 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 		killed.Wait()
 		d.survivors = []int{d.node} // the only survivor
 		d.refresh(d.node)
-		took = append(took, d.awaitExpiryAlone(silent))
+		harness.Eventually(t, time.Until(d.run.ExpiresAt), "the last nameserver answers although the drill has not ended", func() error {
+			_, err := c.QueryWWW(d.node, d.region.ClientSubnet)
+			return err
+		})
+
+		took = append(took, d.awaitExpiryAlone())
 		c.Start(d.dead)
 		c.Start(3 - d.dead - d.node)
 		d.awaitEnd()
@@ -56,9 +61,9 @@ func TestE2EDrillWithoutQuorum(t *testing.T) {
 	harness.LogPercentiles(t, "hard end of a drill to the only node that is left answering as without it", took)
 }
 
-// awaitExpiryAlone checks that the drill stays in force on the surviving node until it expires, and returns how long
+// awaitExpiryAlone checks that the drain stays in force on the surviving node until it expires, and returns how long
 // after that the node answered normally.
-func (d *drillRun) awaitExpiryAlone(silent bool) time.Duration {
+func (d *drillRun) awaitExpiryAlone() time.Duration {
 	c, t := d.c, d.c.T
 	t.Helper()
 	end := d.run.ExpiresAt
@@ -67,9 +72,9 @@ func (d *drillRun) awaitExpiryAlone(silent bool) time.Duration {
 			asked := time.Now()
 			a, err := c.QueryWWW(d.node, r.ClientSubnet)
 			switch {
-			case err != nil && !silent:
+			case err != nil:
 				t.Errorf("it does not answer for %s: %v", r.Name, err)
-			case err == nil && asked.Before(end) && (silent || r == d.region) && (silent || len(a) != 1 || a[0] == r.Host()):
+			case asked.Before(end) && r == d.region && (len(a) != 1 || a[0] == r.Host()):
 				t.Fatalf("it answers %v for %s %v before the hard end of the drill", a, r.Name, time.Until(end))
 			}
 

@@ -373,19 +373,49 @@ func TestPublisherPassesSlowReaders(t *testing.T) {
 	}
 }
 
-// A state marked as corrupt is never served again, whatever else changes, and the next view reuses nothing from it.
-func TestCorruptStateIsNotServed(t *testing.T) {
+// startServing runs a publisher and its server, and returns a function that asks for the address of a name.
+func startServing(t *testing.T) (p *Publisher, ask func(name string) (*dns.Msg, error)) {
 	cfg := dnsserver.Config{Listen: []string{"127.0.0.1:0"}}
 	sockets, err := dnsserver.Listen(cfg)
 	nodetest.Must(t, err)
 	server, err := dnsserver.New(cfg, sockets, nodetest.DiscardLog(), nil)
 	nodetest.Must(t, err)
-	p := New("ns1", server, events.New("ns1"), nodetest.DiscardLog())
+
+	p = New("ns1", server, events.New("ns1"), nodetest.DiscardLog())
 	nodetest.RunInBackground(t, server)
 	nodetest.RunInBackground(t, p)
+
 	client := &dns.Client{Timeout: 100 * time.Millisecond}
+	return p, func(name string) (*dns.Msg, error) {
+		m, _, err := client.Exchange(new(dns.Msg).SetQuestion(name, dns.TypeA), sockets.Addrs()[0].String())
+		return m, err
+	}
+}
+
+func TestSilencedNodeAnswersOnceItIsCutOff(t *testing.T) {
+	p, ask := startServing(t)
+	answers := func() bool {
+		_, err := ask("ns1.example.test.")
+		return err == nil
+	}
+
+	p.SetState(nodetest.StateWithZone(t, 10))
+	nodetest.Eventually(t, "it answers", answers)
+
+	s := nodetest.StateWithZone(t, 11)
+	s.Drills.Set("d1", policy.Drill{ID: "d1", Silent: []string{"ns1"}, ExpiresAt: time.Now().Add(time.Hour).UnixNano()})
+	p.SetState(s)
+	nodetest.Eventually(t, "it is silent", func() bool { return !answers() })
+
+	p.UpdateLocal(func(l *snapshot.Local) { l.CutOff = true })
+	nodetest.Eventually(t, "it answers again", answers)
+}
+
+// A state marked as corrupt is never served again, whatever else changes, and the next view reuses nothing from it.
+func TestCorruptStateIsNotServed(t *testing.T) {
+	p, ask := startServing(t)
 	req := func() string {
-		m, _, err := client.Exchange(new(dns.Msg).SetQuestion("www.example.test.", dns.TypeA), sockets.Addrs()[0].String())
+		m, err := ask("www.example.test.")
 		if err != nil || len(m.Answer) == 0 {
 			return ""
 		}
