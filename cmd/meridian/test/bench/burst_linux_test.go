@@ -95,7 +95,11 @@ func (b *burstTarget) resetPeak() {
 
 func (b *burstTarget) peakBytes() int64 { return procStatusBytes(b.pid(), "VmHWM") }
 
-// drainDuringBurst drains a region while some copies of each request are in progress, and returns the drain's ID.
+// drainedID captures the ID in the output of meridian drain.
+var drainedID = regexp.MustCompile(`Drained \S+ \((c\d+)\)`)
+
+// drainDuringBurst drains a region with the CLI while some copies of each request are in progress, and returns the
+// drain's ID.
 func (b *burstTarget) drainDuringBurst(copies int) string {
 	var control struct{ ID string }
 	forced := object{"target": "region/" + harness.TestRegions[2].Name, "action": "force-up", "reason": "to be read"}
@@ -112,10 +116,13 @@ func (b *burstTarget) drainDuringBurst(copies int) string {
 	var responded time.Duration
 	var drain sync.WaitGroup
 	drain.Go(func() {
-		if err := b.send(http.MethodPost, "/controls", drainRequest, &control); err != nil {
-			b.T.Errorf("the drain failed: %v", err)
-		}
+		out, err := b.RunCLI(0, "drain", harness.TestRegions[home].Name, "--reason", "to measure")
 		responded = time.Since(began)
+		if id := drainedID.FindStringSubmatch(out); err == nil && id != nil {
+			control.ID = id[1]
+		} else {
+			b.T.Errorf("meridian drain failed: %v\n%s", err, out)
+		}
 	})
 
 	harness.Eventually(b.T, 5*time.Minute, "the drain is in the answers", func() error {
@@ -127,7 +134,11 @@ func (b *burstTarget) drainDuringBurst(copies int) string {
 	served := time.Since(began)
 	drain.Wait()
 
-	status := timed(func() { b.Must(b.get("/controls/" + control.ID)) })()
+	status := timed(func() {
+		if out, err := b.RunCLI(0, "get", "control", control.ID); err != nil {
+			b.T.Errorf("meridian get control failed: %v\n%s", err, out)
+		}
+	})()
 	burst.stop()
 
 	b.T.Logf("| every route at once | %d MiB at the peak | %v |", b.peakBytes()>>20, burst.statuses)
