@@ -27,12 +27,12 @@ type Local struct {
 	Expired    []string                  // secondary zones, by key, that expired while this node had no leader
 	Generation uint64                    // increases when any other field changes at the same index
 
-	DownSince map[string]int64          // the state's clock when each check in Down failed
-	Recovered map[string]policy.Verdict // checks that a quorum has voted up while this node is behind
-	Reach     map[string]policy.Reach   // of checks that are down, where this node's differs from the verdict's
-	Overdue   []string                  // IDs of expired drains, which give way, and of simulated outages, which end
-	Suspended []string                  // IDs of drains that do not apply on this node
-	CutOff    bool                      // this node would not learn that a drill has ended, so none silences it
+	DownSince  map[string]int64          // the state's clock when each check in Down failed
+	Recovered  map[string]policy.Verdict // checks that a quorum has voted up while this node is behind
+	Reach      map[string]policy.Reach   // of checks that are down, where this node's differs from the verdict's
+	Overdue    []string                  // IDs of expired drains, which give way, and of simulated outages, which end
+	Suspended  []string                  // IDs of drains that do not apply on this node
+	Unsilenced bool                      // this node answers although a drill silences it, because it is cut off
 
 	Frozen map[string]bool // endpoints, and checks of addresses, that too few vantages can probe; it changes no answer
 }

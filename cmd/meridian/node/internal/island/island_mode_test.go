@@ -289,3 +289,21 @@ func TestIslandSignals(t *testing.T) {
 		t.Errorf("it takes out %v", down)
 	}
 }
+
+func TestSilenceEndsOnNodeThatIsCutOff(t *testing.T) {
+	for silent, want := range map[string]bool{"ns1": true, "ns2": false} {
+		s := stateWith("UUU", nil)
+		s.Drills.Set("d1", policy.Drill{ID: "d1", Silent: []string{silent}, ExpiresAt: s.Clock + int64(time.Hour)})
+		n := newTestNode(t, "m1", s)
+
+		n.run(1, 2*grace, "UUU")
+		if got := n.view.local.Unsilenced; got != want {
+			t.Errorf("with %s silenced: Unsilenced is %v, want %v", silent, got, want)
+		}
+
+		n.run(1, 0, "UUU")
+		if n.view.local.Unsilenced {
+			t.Errorf("with %s silenced: the node ignores the drill although it is up to date", silent)
+		}
+	}
+}

@@ -35,14 +35,15 @@ func (v *localView) step(in *inputs) bool {
 	v.local = v.island.result
 	v.local.Writers = v.writers.byPool
 	v.local.Overdue = overdueDrains(in, was.Overdue)
-	v.local.CutOff = in.lag.For > v.writers.grace
-	if v.local.CutOff { // it would not learn of an abort
+	if in.lag.For > v.writers.grace { // it would not learn of an abort
+		self, _ := in.state.Members.Get(in.self)
+		v.local.Unsilenced = in.state.Silenced(self.Node, in.clock)
 		v.local.Overdue = append(v.local.Overdue, in.state.OutageControls()...)
 	}
 
 	sameVerdict := func(a, b policy.Verdict) bool { return a.Ramp == b.Ramp && a.Standing == b.Standing }
 	return moved || !maps.Equal(was.DownSince, v.local.DownSince) || !maps.Equal(was.Passing, v.local.Passing) ||
-		!maps.Equal(was.Reach, v.local.Reach) || was.CutOff != v.local.CutOff ||
+		!maps.Equal(was.Reach, v.local.Reach) || was.Unsilenced != v.local.Unsilenced ||
 		!maps.EqualFunc(was.Recovered, v.local.Recovered, sameVerdict) || !slices.Equal(was.Overdue, v.local.Overdue)
 }
 
@@ -67,7 +68,7 @@ func (v *localView) apply(l *snapshot.Local) {
 	l.Reach = v.local.Reach
 	l.Writers = v.local.Writers
 	l.Overdue = v.local.Overdue
-	l.CutOff = v.local.CutOff
+	l.Unsilenced = v.local.Unsilenced
 }
 
 // events describes how the view differs from an earlier value of local.

@@ -371,7 +371,7 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 		p.log.Warn("the canary draft on this node no longer applies; publishing the state without it", "index", state.Index, "error", err)
 	}
 
-	silent := state.Silenced(p.node, now) && !local.CutOff // it may be the last nameserver
+	silent := state.Silenced(p.node, now) && !local.Unsilenced // it may be the last nameserver
 	state = change.WithoutExpiredDrills(state, now)
 	if eager || p.alwaysEager {
 		p.large.prepared = nil

@@ -407,7 +407,7 @@ func TestSilencedNodeAnswersOnceItIsCutOff(t *testing.T) {
 	p.SetState(s)
 	nodetest.Eventually(t, "it is silent", func() bool { return !answers() })
 
-	p.UpdateLocal(func(l *snapshot.Local) { l.CutOff = true })
+	p.UpdateLocal(func(l *snapshot.Local) { l.Unsilenced = true })
 	nodetest.Eventually(t, "it answers again", answers)
 }
 
