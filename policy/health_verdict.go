@@ -117,7 +117,7 @@ type Verdict struct {
 	// Penalty is how long a recovery must wait; it doubles with each flap and halves with time.
 	Penalty   units.Duration `json:"penalty,omitempty"`
 	PenaltyAt int64          `json:"penaltyAt,omitempty"` // state clock when Penalty was last set
-	// Ramp is the percentage of its weight that the endpoint has regained. It is 100 once recovery is complete.
+	// Ramp is the percentage of its clients that the endpoint has regained. It is 100 once recovery is complete.
 	Ramp int `json:"ramp"`
 	// Waits is why the verdict stays down although the vantages agree that the target is up.
 	Waits string `json:"waits,omitempty"`
@@ -161,7 +161,7 @@ type VerdictChange struct {
 // Health is an endpoint's health, combined from the verdicts on all its checks.
 type Health struct {
 	Status Status
-	Ramp   int      // percentage of its weight that it has regained
+	Ramp   int      // percentage of its clients that it has regained
 	Since  int64    // state clock at the latest change of any of the verdicts
 	Checks []string // check IDs; empty if the endpoint has no monitor
 	Down   []string // the checks that are down

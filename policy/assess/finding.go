@@ -15,7 +15,7 @@ type Code string
 const (
 	Working    Code = "working"
 	Standby    Code = "standby"    // it works, but its monitor selects another server
-	Recovering Code = "recovering" // it regains its weight, or is still down just after its drain
+	Recovering Code = "recovering" // it regains its clients, or is still down just after its drain
 	Controlled Code = "control"
 )
 

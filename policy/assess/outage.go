@@ -304,10 +304,11 @@ func (a *Assessment) offerOutage(svc *snapshot.Service, offer *snapshot.Offer) *
 	}
 
 	o.Severity = o.Code.Kind().Severity
-	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
+	o.Detail = safety.Outage{Inside: offer.Inside, Fenced: offer.Partly && !offer.Moving, Moving: offer.Moving, Resort: o.Code == OnLastResort, GaveWay: o.Code == GaveWay}
 	a.addControls(o, svc.ID, offer, choices, got)
 	if o.Code == InPanic {
-		o.Detail.Panic, o.Detail.Fenced, o.Planned = got.panicking, false, !got.unplanned
+		o.Detail.Panic, o.Planned = got.panicking, !got.unplanned
+		o.Detail.Fenced, o.Detail.Moving = false, false
 		a.narrowToPanic(o, svc)
 	}
 	return o

@@ -31,6 +31,9 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 
 		o.Since = max(o.Since, m.Fell)
 		switchedOff = o.addRemoving(controls.Removing(a.spec(m.pool, m.index)), m.Member) || switchedOff
+		if offer.Moving && m.Shared != "" && works(m.Member) {
+			o.addRemoving([]*policy.Control{a.state.Controls.Ref(m.Shared)}, m.Member)
+		}
 	}
 
 	if o.Down() {

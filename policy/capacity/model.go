@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"iter"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -257,18 +258,12 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 
 		if kind >= 0 {
 			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
-			parts := []steer.Overflow{{Part: 1, Class: steer.Class{Orders: orders}}}
-			if sheds {
-				parts = shedParts(w.state, tree, orders, k, together)
-			}
-
-			for _, part := range parts {
-				result := tree.Evaluate(k, part.Class, together, nil)
+			for part, result := range partsOf(w.state, tree, orders, k, together, sheds) {
 				lastResort := result.Tier == steer.LastResort || result.Tier == steer.DrainedDown
 				for _, p := range spread(result.Picks, spec.Spec.Answers) {
 					member := &p.Pool.Members[p.Member]
 					if _, gone := lost[member.ID]; !gone && !(lastResort && member.Status == policy.Down) {
-						share := float64(part.Part * p.Probability)
+						share := float64(part * p.Probability)
 						byClass[class] = addShare(byClass[class], m.siteIndex[siteKey{p.Pool.Name, member.Region}], share)
 						left -= share
 					}
@@ -282,6 +277,27 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 	}
 
 	return byClass
+}
+
+// partsOf yields the size and the result of each part into which gradual moves and shedding divide a class.
+func partsOf(s *policy.State, tree *steer.Tree, orders [][]uint8, k policy.AnswerKind, together, sheds bool) iter.Seq2[float64, steer.Result] {
+	return func(yield func(float64, steer.Result) bool) {
+		var few [2]steer.Band
+		for _, band := range tree.AppendBands(few[:0], k, steer.Class{Orders: orders}, together) {
+			if !sheds {
+				if !yield(band.Part(), band.Result) {
+					return
+				}
+				continue
+			}
+
+			for _, part := range shedParts(s, band.Tree, orders, k, together) {
+				if !yield(float64(band.Part()*part.Part), band.Tree.Evaluate(k, part.Class, together, nil)) {
+					return
+				}
+			}
+		}
+	}
 }
 
 // shedParts divides a class into the parts that s sheds now, and the rest. Reported loads include shed clients, so the

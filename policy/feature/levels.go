@@ -82,6 +82,8 @@ const (
 	RelayedKeys     = 16 // a node that relays a PagerDuty event adds the routing key
 	NAT64           = 16 // flattening leaves out NAT64 addresses, also those in the cluster's own zones
 	LiveEndpoints   = 16 // a restore leaves registered endpoints as they are
+	GradualMoves    = 16 // shares, steps and ramps divide the clients, instead of being weights inside a pool
+	LiveHints       = 16 // the hints in an endpoint's SVCB and HTTPS records leave out its dead addresses
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

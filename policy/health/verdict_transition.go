@@ -9,7 +9,7 @@ import (
 )
 
 // advanceVerdict moves a verdict one step towards the majority's status. It works like a circuit breaker: closed (up),
-// open (down until the hold-down and penalty are over) and half open (up with part of its weight during the ramp).
+// open (down until the hold-down and penalty are over) and half open (up with part of its clients during the ramp).
 //
 // majority is Unknown only for a stale signal. An unknown endpoint may be served, so going from down to unknown has the
 // same conditions as going up.
@@ -37,7 +37,7 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 		v.Status = policy.Down
 		v.Since = now
 		v.PenaltyAt = now
-		v.Ramp = 100 // unused while down, but fallback tiers must not see a weight of zero
+		v.Ramp = 100 // a fallback tier may serve it while it is down, and then without a ramp
 	case v.Status == policy.Down && majority != policy.Down:
 		switch {
 		case elapsed(v.Since, now) < max(m.HoldDown, v.Penalty):
@@ -93,7 +93,7 @@ func RemainingPenalty(v policy.Verdict, now int64) units.Duration {
 	return p
 }
 
-// rampPercent returns the percentage of its weight that an endpoint has at the time since after its recovery. It starts
+// rampPercent returns the percentage of its clients that an endpoint has at the time since after its recovery. It starts
 // at 10, rises in steps of 10, and reaches 100 after the duration over.
 func rampPercent(over, since units.Duration) int {
 	if over <= 0 || since >= over {

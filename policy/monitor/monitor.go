@@ -45,7 +45,7 @@ type Monitor struct {
 	Rise     int            `json:"rise,omitempty"`     // consecutive successes before a vantage votes up again; 1 to 100, default 2
 	Quorum   Quorum         `json:"quorum,omitzero"`    // the votes needed for a down verdict; default "majority"
 	HoldDown units.Duration `json:"holdDown,omitempty"` // minimum time that a verdict stays down; 0 to 24h, default 0
-	Ramp     units.Duration `json:"ramp,omitempty"`     // time over which the weight returns after recovery; 0 to 24h, default 0
+	Ramp     units.Duration `json:"ramp,omitempty"`     // time over which the clients return after recovery; 0 to 24h, default 0
 
 	// MaxFailureRate is the share of failed probes above which clients leave; 1% to 90%. Without it, they stay.
 	MaxFailureRate *units.Percent `json:"maxFailureRate,omitempty"`

@@ -18,6 +18,7 @@ type Outage struct {
 	Service string
 	Kind    string // such as "IPv6", if other kinds of answer still work
 	Fenced  bool   // it affects only the clients of a fenced branch
+	Moving  bool   // it affects only the clients that a share or a gradual drain has moved
 	Inside  bool   // it affects only inside sources
 	Resort  bool   // the clients get a working last resort
 	Panic   string // a pool that has working endpoints, but is in panic mode, so that some clients get dead ones
@@ -58,6 +59,9 @@ func (o *Outage) Summary() string {
 	}
 	if o.Fenced {
 		text += " for the clients of a fenced branch"
+	}
+	if o.Moving {
+		text += " for some of its clients"
 	}
 	if o.Resort && !o.GaveWay {
 		text += ", apart from its last resort"

@@ -43,7 +43,7 @@ func (t Tiers) Has(tier steer.Tier) bool { return t&(1<<tier) != 0 }
 
 func tiersIn(list []outcome) (tiers Tiers) {
 	for i := range list {
-		tiers |= 1 << list[i].tier
+		tiers |= list[i].tiers()
 	}
 	return tiers
 }

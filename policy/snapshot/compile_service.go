@@ -142,7 +142,9 @@ func (s *Snapshot) evaluatedSide(last *Service, pool func(name string) *steer.Po
 func (s *Snapshot) fullTree(svc *Service) *steer.Tree {
 	pools, _ := svc.poolsAssuming(nil)
 	tree := s.rebuildTree(svc, pools)
-	tree.Kept = svc.tree.Kept
+	if svc.tree.Kept != nil {
+		tree.ApplySafetyRules(s.State, svc.Spec())
+	}
 	return tree
 }
 
@@ -169,6 +171,7 @@ type evalScratch struct {
 	known   map[setKey]int32
 	sets    []AnswerSet
 	classes []steer.WeightedClass
+	bands   []steer.Band
 	table   outcomeTable
 }
 
@@ -181,17 +184,31 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 	clear(w.known)
 	b := outcomeBuilder{svc: svc, known: w.known}
 	svc.Sets = append(w.sets[:0], earlier...)
-	w.classes = s.appendWeightedClasses(w.classes[:0], svc)
+	w.classes = s.appendWeightedClasses(w.classes[:0], svc, svc.tree)
+
+	// Each band sheds as it would if it had all clients.
+	bandsShed := svc.tree.HasMoves() && svc.tree.HasCapacity() && svc.tree.Sheds(s.State)
+	classesOf := map[*steer.Tree][]steer.WeightedClass{svc.tree: w.classes}
+
 	for k := range policy.AnswerKinds {
 		list := w.table[k][:0]
 		for i := 0; i < len(w.classes) && svc.tree.Serves[k]; i++ {
-			if first := int(svc.classifier.firstAlike[i]); first < i && !sheds(&w.classes[i]) && !sheds(&w.classes[first]) {
+			shed := bandsShed || sheds(&w.classes[i])
+			if first := int(svc.classifier.firstAlike[i]); first < i && !shed && !sheds(&w.classes[first]) {
 				list = append(list, list[first])
 				continue
 			}
 
-			o := b.outcome(svc.tree.Evaluate(k, w.classes[i].Class, svc.familiesTogether(), nil), k)
-			list = append(list, b.withOverflows(o, w.classes[i].Overflows, svc.tree, k))
+			w.bands = svc.tree.AppendBands(w.bands[:0], k, w.classes[i].Class, svc.familiesTogether())
+			list = append(list, b.classOutcome(w.bands, k, func(tree *steer.Tree) []steer.Overflow {
+				if !shed {
+					return nil
+				}
+				if classesOf[tree] == nil {
+					classesOf[tree] = s.appendWeightedClasses(nil, svc, tree)
+				}
+				return classesOf[tree][i].Overflows
+			}))
 		}
 		w.table[k] = list
 	}
@@ -215,24 +232,20 @@ func (s *Snapshot) hasAutomationRule(svc *policy.Service) bool {
 	return false
 }
 
-// weightedClasses returns a service's client classes, with the share of each that overloaded pools shed.
-func (s *Snapshot) weightedClasses(svc *Service) []steer.WeightedClass {
-	return s.appendWeightedClasses(nil, svc)
-}
-
-// appendWeightedClasses is like weightedClasses, but appends to list, which must be empty.
-func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Service) []steer.WeightedClass {
+// appendWeightedClasses appends a service's client classes to list, which must be empty, with the share of each that the
+// overloaded pools of a tree shed. If the tree has moves, that is left to the trees of its bands.
+func (s *Snapshot) appendWeightedClasses(list []steer.WeightedClass, svc *Service, tree *steer.Tree) []steer.WeightedClass {
 	g := svc.classifier
 	for i := range g.orders {
 		list = append(list, steer.WeightedClass{Class: steer.Class{Orders: g.orders[i]}, Weight: g.weight[i], Extra: g.extraCost[i]})
 	}
 
 	switch {
-	case !svc.tree.HasCapacity():
+	case !tree.HasCapacity() || tree.HasMoves():
 	case s.State.Feature >= feature.Shedding:
-		svc.tree.AddOverflows(s.State, list, firstKind(svc.tree), svc.familiesTogether())
+		tree.AddOverflows(s.State, list, firstKind(tree), svc.familiesTogether())
 	default:
-		svc.tree.Shed(list, firstKind(svc.tree), svc.familiesTogether(), s.demand(svc.ID))
+		tree.Shed(list, firstKind(tree), svc.familiesTogether(), s.demand(svc.ID))
 	}
 	return list
 }

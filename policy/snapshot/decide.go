@@ -1,8 +1,6 @@
 package snapshot
 
 import (
-	"cmp"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/prefetch"
@@ -31,7 +29,7 @@ var defaultSticky = policy.Sticky{}.WithDefaults()
 // decideSplit decides between aliases and addresses by the client's network alone. A resolver uses a cached CNAME for
 // every type, so a draw for each query would move far more clients to the aliases than their weight says.
 func (svc *Service) decideSplit(q *Query, src *clientSource, o *outcome, scope uint8) Decision {
-	client, length := stickyHash(cmp.Or(svc.sticky, &defaultSticky), src.addr, src.bits)
+	client, length := svc.networkOf(src)
 	d := Decision{Set: -1, TTL: o.ttl, Scope: max(scope, src.scope(length))}
 	form := rendezvous(o.choices[:o.topLevel], client)
 	if form.n == 0 {
@@ -60,8 +58,8 @@ func (svc *Service) Decide(q *Query) Decision {
 	class, scope := svc.classifier.lookup(src.addr, src.bits)
 
 	o := &svc.outcomes[q.Kind][class]
-	if d := o.division; d != nil {
-		i, length := svc.shedChoice(d.choices, &src)
+	for d := o.division; d != nil; d = o.division {
+		i, length := svc.partOf(d, &src, q.Rand)
 		o, scope = &d.outcomes[i], max(scope, length)
 	}
 

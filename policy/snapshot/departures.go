@@ -33,13 +33,7 @@ func (svc *Service) servedSets(yield func(set *AnswerSet, ttl uint32) bool) {
 	for side := range svc.sides {
 		for k := range side.outcomes {
 			for i := range side.outcomes[k] {
-				if o := &side.outcomes[k][i]; o.division == nil {
-					add(o)
-				} else {
-					for j := range o.division.outcomes {
-						add(&o.division.outcomes[j])
-					}
-				}
+				side.outcomes[k][i].eachPart(add)
 			}
 		}
 	}

@@ -46,7 +46,7 @@ func (s *Snapshot) Diversions(svc *Service, impaired func(*steer.Pool, *steer.Me
 
 // shedsClients reports whether part of any class of one side of a service is shed.
 func (svc *Service) shedsClients() bool {
-	return svc.tree.HasCapacity() && slices.ContainsFunc(svc.outcomes[firstKind(svc.tree)], func(o outcome) bool { return o.division != nil })
+	return svc.tree.HasCapacity() && slices.ContainsFunc(svc.outcomes[firstKind(svc.tree)], func(o outcome) bool { return o.sheds() })
 }
 
 // compareWith adds to found the sites that have fewer clients in one side of a service than they would under tree.
@@ -61,6 +61,7 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 	ideal := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
 	b := outcomeBuilder{svc: ideal, known: map[setKey]int32{}}
 	gains := map[Site]float64{}
+	var bands []steer.Band
 	for k := range policy.AnswerKinds {
 		list := svc.outcomes[k]
 		for class := range list {
@@ -69,12 +70,13 @@ func (svc *Service) compareWith(tree *steer.Tree, found map[Site]*Diversion) {
 				continue
 			}
 
-			would := b.outcome(tree.Evaluate(k, steer.Class{Orders: svc.classifier.orders[class]}, svc.familiesTogether(), nil), k)
+			bands = tree.AppendBands(bands[:0], k, steer.Class{Orders: svc.classifier.orders[class]}, svc.familiesTogether())
+			would := b.classOutcome(bands, k, nil)
 			clear(gains)
 			now.addShares(gains, svc.Sets, sites, 1)
 			served := slices.Collect(maps.Keys(gains))
 			would.addShares(gains, ideal.Sets, sites, -1)
-			svc.addDiversions(found, class, gains, served, now.division != nil)
+			svc.addDiversions(found, class, gains, served, now.sheds())
 		}
 	}
 }

@@ -237,19 +237,19 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 		s.explainOrder(x, svc, n, &svc.classifier.rankers[i], &cl)
 	}
 
-	class, overflows := s.explainShedding(x, svc, tree, &cl, q)
-	r := tree.Evaluate(k, class, svc.familiesTogether(), &x.Branches)
+	tmp := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
+	b := outcomeBuilder{svc: tmp, known: map[setKey]int32{}}
+	class := s.explainBands(x, &b, svc, tree, k, &cl, q)
+	r, o := class.result, class.whole
+
 	x.Result, x.Tier = "answer", r.Text()
-	if r.Tier >= steer.Nothing {
+	if r.Tier >= steer.Nothing && len(o.sets) == 0 {
 		x.Result = "nodata"
 	}
 	if r.Declined {
 		x.Result = "servfail"
 	}
 
-	tmp := &Service{compiled: compiled{TTL: svc.TTL, minTTL: svc.minTTL, spec: svc.spec}}
-	b := outcomeBuilder{svc: tmp, known: map[setKey]int32{}}
-	o := b.withOverflows(b.outcome(r, k), overflows, tree, k)
 	x.TTL = o.ttl
 	for i, at := range o.sets {
 		set := tmp.Sets[at]
@@ -285,12 +285,12 @@ func (s *Snapshot) explainSteered(x *Explanation, svc *Service, tree *steer.Tree
 
 	x.addReasons(svc, r, o.ttl, cl.place)
 	if r.Split {
-		x.explainSplit(svc, tmp, &o, q)
+		x.explainSplit(svc, tmp, &class.band, q)
 	} else if q.Somebody.Country == "" && q.Somebody.ASN == 0 {
 		x.addScopeReason(svc)
 	}
 
-	if svc.sticky != nil && len(r.Picks) > 1 && !r.Split {
+	if svc.sticky != nil && len(r.Picks) > 0 && len(o.sets) > 1 && !r.Split {
 		x.explainSticky(svc, tmp, &b, r, k, q)
 	}
 	s.explainFlattened(x, tree)

@@ -25,6 +25,7 @@ type reasonKey struct {
 	tree  *steer.Tree
 	kind  policy.AnswerKind
 	class uint16
+	draw  int   // for gradual moves, if the client's network decides it; otherwise 0
 	part  int32 // of a class that is partly shed: 0 if the client stays, or else its overflow's index + 1
 }
 
@@ -41,27 +42,38 @@ func (r *Reasons) For(s *Snapshot, svc *Service, typ uint16, q Query) string {
 	src := svc.clientSource(&q)
 	class, _ := svc.classifier.lookup(src.addr, src.bits)
 	key := reasonKey{tree: svc.tree, kind: kind, class: class}
-	if d := svc.outcomes[kind][class].division; d != nil {
-		key.part, _ = svc.shedChoice(d.choices, &src)
+	d := svc.outcomes[kind][class].division
+	switch {
+	case d == nil || d.by == byShedding:
+	case d.by == byNetworkDraw:
+		network, _ := svc.networkOf(&src)
+		key.draw, d = drawOf(network), d.outcomes[d.part(network)].division
+	default:
+		d = d.outcomes[0].division
 	}
+	if d != nil {
+		key.part, _ = svc.partOf(d, &src, 0)
+	}
+
 	if r.known[key] == "" {
-		r.known[key] = s.reason(svc, kind, class, key.part)
+		r.known[key] = s.reason(svc, key)
 	}
 	return r.known[key]
 }
 
 // reason evaluates a service's tree for one part of a class with a trace, and summarizes it in one line.
-func (s *Snapshot) reason(svc *Service, kind policy.AnswerKind, class uint16, part int32) string {
-	whole := svc.cloneAs(svc.ID, svc.spec)
-	whole.tree = s.fullTree(svc)
-	var x Explanation
-	c := s.weightedClasses(whole)[class]
-	if part > 0 {
-		c.Class = c.Overflows[part-1].Class
+func (s *Snapshot) reason(svc *Service, key reasonKey) string {
+	whole := s.fullTree(svc)
+	bands := whole.AppendBands(nil, key.kind, steer.Class{Orders: svc.classifier.orders[key.class]}, svc.familiesTogether())
+	tree := bandOf(bands, key.draw).Tree
+	c := s.appendWeightedClasses(nil, svc, tree)[key.class]
+	if key.part > 0 {
+		c.Class = c.Overflows[key.part-1].Class
 	}
 
-	result := whole.tree.Evaluate(kind, c.Class, svc.familiesTogether(), &x.Branches)
-	x.addPoolReasons(whole.tree, kind)
+	x := Explanation{Reasons: whole.MoveReasons(bands)}
+	result := tree.Evaluate(key.kind, c.Class, svc.familiesTogether(), &x.Branches)
+	x.addPoolReasons(tree, key.kind)
 	x.addBranchReasons()
 	if more := len(x.Reasons) - maxReasonSteps; more > 0 {
 		x.Reasons = append(x.Reasons[:maxReasonSteps], fmt.Sprintf("and %d more", more))

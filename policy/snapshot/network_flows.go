@@ -78,7 +78,13 @@ func unsampledFlows(d distribution) (moves flows, total float64) {
 }
 
 // followsNetwork reports whether the answer depends on the client's network within its class.
-func (o *outcome) followsNetwork() bool { return o.division != nil || o.choices != nil }
+func (o *outcome) followsNetwork() bool {
+	d := o.division
+	if d != nil && d.by == byQueryDraw {
+		return slices.ContainsFunc(d.outcomes, func(band outcome) bool { return band.followsNetwork() })
+	}
+	return d != nil || o.choices != nil
+}
 
 // networkLength returns the length of the prefixes that count as one client in an address family.
 func (svc *Service) networkLength(ipv6 bool) int {
@@ -96,10 +102,11 @@ type lot struct {
 	choice  *choice
 }
 
-// lotOf returns the lot of the network with a hash, as [Service.Decide] finds it.
+// lotOf returns the lot of the network with a hash, as [Service.Decide] finds it. Where each query draws its band, the
+// hash stands for that draw too.
 func (svc *Service) lotOf(o *outcome, client uint64) lot {
-	if d := o.division; d != nil {
-		o = &d.outcomes[rendezvous(d.choices, client).set]
+	for d := o.division; d != nil; d = o.division {
+		o = &d.outcomes[d.part(client)]
 	}
 	if o.choices == nil {
 		return lot{outcome: o}
@@ -158,8 +165,8 @@ func (svc *Service) outcomeHash(o *outcome, k policy.AnswerKind) uint64 {
 	}
 
 	switch d := o.division; {
-	case d != nil:
-		return levelHash(d.choices, true, func(c *choice) uint64 { return svc.outcomeHash(&d.outcomes[c.set], k) })
+	case d != nil && o.followsNetwork():
+		return levelHash(d.choices, d.by != byQueryDraw, func(c *choice) uint64 { return svc.outcomeHash(&d.outcomes[c.set], k) })
 	case o.choices != nil:
 		return levelHash(o.choices[:o.topLevel], true, choiceHash)
 	}
@@ -167,6 +174,9 @@ func (svc *Service) outcomeHash(o *outcome, k policy.AnswerKind) uint64 {
 	var level []choice
 	for i, set := range o.sets {
 		level = append(level, choice{weight: o.probs[i], set: set})
+	}
+	if rest := 1 - totalWeight(level); level != nil && rest > 1e-9 { // some band gets no answer
+		level = append(level, choice{weight: rest, set: -1})
 	}
 	return levelHash(level, false, choiceHash)
 }

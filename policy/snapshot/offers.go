@@ -15,6 +15,7 @@ type Offer struct {
 	Tier   steer.Tier
 	Sets   []int32 // indexes into Service.Sets; empty if the clients get no endpoint
 	Partly bool    // other clients of the side are served from another tier
+	Moving bool    // a share or a gradual drain divides some class between this tier and another
 
 	side *Service
 }
@@ -28,21 +29,24 @@ func (svc *Service) Offers() (list []Offer) {
 			clear(listed)
 
 			for class := range side.outcomes[k] {
-				o := &side.outcomes[k][class]
-				at := first
-				for at < len(list) && list[at].Tier != o.tier {
-					at++
-				}
-				if at == len(list) {
-					list = append(list, Offer{Inside: side.isInside, Kind: k, Tier: o.tier, side: side})
-				}
-
-				for _, set := range o.sets {
-					if !listed[set].Has(o.tier) {
-						listed[set] |= 1 << o.tier
-						list[at].Sets = append(list[at].Sets, set)
+				whole := &side.outcomes[k][class]
+				whole.eachPart(func(o *outcome) {
+					at := first
+					for at < len(list) && list[at].Tier != o.tier {
+						at++
 					}
-				}
+					if at == len(list) {
+						list = append(list, Offer{Inside: side.isInside, Kind: k, Tier: o.tier, side: side})
+					}
+
+					list[at].Moving = list[at].Moving || (o != whole && whole.tiers() != 1<<o.tier)
+					for _, set := range o.sets {
+						if !listed[set].Has(o.tier) {
+							listed[set] |= 1 << o.tier
+							list[at].Sets = append(list[at].Sets, set)
+						}
+					}
+				})
 			}
 
 			for i := first; i < len(list); i++ {
@@ -73,7 +77,7 @@ func (s *Snapshot) Choices(o *Offer) (leaves []*steer.Node) {
 
 	fenced := slices.ContainsFunc(tree.Ordered, func(n *steer.Node) bool { return n.Fence })
 	for class, orders := range o.side.classifier.orders {
-		if tree.Root != nil && o.side.outcomes[o.Kind][class].tier == o.Tier && (fenced || leaves == nil) {
+		if tree.Root != nil && o.side.outcomes[o.Kind][class].tiers().Has(o.Tier) && (fenced || leaves == nil) {
 			visit(tree.Root, orders)
 		}
 	}

@@ -19,7 +19,7 @@ type outcome struct {
 	only    int32  // index + 1 of the set that all clients get; 0 if there are several or none; Declined+1 if the query is refused
 	onlyTTL uint32 // the TTL of that set
 
-	division *division // if the class is partly shed, the outcomes that Decide uses instead of this one
+	division *division // if the class is divided by moves or shedding, the outcomes that Decide uses instead of this one
 
 	sets       []int32
 	thresholds []uint64 // sets[i] is picked if Query.Rand < thresholds[i]; the last is MaxUint64
@@ -94,7 +94,7 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 		reached += v.probability / total
 		until := uint64(math.MaxUint64)
 		if i < len(variants)-1 {
-			until = uint64(min(reached, 1-0x1p-53) * 0x1p64)
+			until = thresholdAt(reached)
 		}
 		o.sets = append(o.sets, b.setIndex(v.picks, k))
 		o.thresholds = append(o.thresholds, until)
@@ -109,6 +109,9 @@ func (b *outcomeBuilder) outcome(r steer.Result, k policy.AnswerKind) outcome {
 	}
 	return o
 }
+
+// thresholdAt returns the number that Query.Rand is below with a probability.
+func thresholdAt(probability float64) uint64 { return uint64(min(probability, 1-0x1p-53) * 0x1p64) }
 
 // choices flattens a tree of shares into a list, level by level.
 func (b *outcomeBuilder) choices(shares []steer.Share, k policy.AnswerKind) []choice {

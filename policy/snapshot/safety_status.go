@@ -24,7 +24,7 @@ func (s *Snapshot) AutomationRuleStatus() map[string][]steer.RuleStatus {
 					if kept.Text == "" {
 						continue
 					}
-					kept.Acts = kept.Acts && slices.ContainsFunc(side.outcomes[k], func(o outcome) bool { return o.tier == steer.LastResort })
+					kept.Acts = kept.Acts && slices.ContainsFunc(side.outcomes[k], func(o outcome) bool { return o.tiers().Has(steer.LastResort) })
 					kept.Text = "service " + name + ": " + kept.Text
 					if !slices.Contains(seen, kept) {
 						seen = append(seen, kept)

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"cmp"
 	"fmt"
 	"maps"
 	"math"
@@ -15,18 +14,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// A division assigns each network of a class that is partly shed to one outcome. A draw for each query would move large
-// resolvers back and forth, and the load would never settle.
-type division struct {
-	choices  []choice  // set is an index into outcomes; the first is for the networks that stay
-	outcomes []outcome // none has a division
-}
-
-// sameDivision reports whether a and b assign networks to the same outcomes. Either may be nil.
-func sameDivision(a, b *division) bool {
-	return a == b || (a != nil && b != nil && slices.Equal(a.choices, b.choices) && slices.EqualFunc(a.outcomes, b.outcomes, sameOutcome))
-}
-
 // divisionChoices returns the choices between staying and each of the overflows.
 func divisionChoices(overflows []steer.Overflow) []choice {
 	list := []choice{{seed: hashName("not shed"), weight: 1}}
@@ -37,12 +24,6 @@ func divisionChoices(overflows []steer.Overflow) []choice {
 	return list
 }
 
-// shedChoice returns the index of a client's choice, and the length of the prefix that decides it. It does not allocate.
-func (svc *Service) shedChoice(choices []choice, src *clientSource) (index int32, length uint8) {
-	client, length := stickyHash(cmp.Or(svc.sticky, &defaultSticky), src.addr, src.bits)
-	return rendezvous(choices, client).set, length
-}
-
 // withOverflows returns the outcome of a whole class, given that of the networks that stay. Its sets and probabilities
 // cover the overflows too.
 func (b *outcomeBuilder) withOverflows(stay outcome, overflows []steer.Overflow, tree *steer.Tree, k policy.AnswerKind) outcome {
@@ -50,26 +31,12 @@ func (b *outcomeBuilder) withOverflows(stay outcome, overflows []steer.Overflow,
 		return stay
 	}
 
-	d := &division{choices: divisionChoices(overflows), outcomes: []outcome{stay}}
+	d := &division{by: byShedding, choices: divisionChoices(overflows), outcomes: []outcome{stay}}
 	for _, o := range overflows {
 		d.outcomes = append(d.outcomes, b.outcome(tree.Evaluate(k, o.Class, b.svc.familiesTogether(), nil), k))
 	}
 
-	whole := outcome{division: d, tier: stay.tier}
-	for i, o := range d.outcomes {
-		whole.ttl = max(whole.ttl, o.ttl)
-		for j, set := range o.sets {
-			at := slices.Index(whole.sets, set)
-			if at < 0 {
-				at = len(whole.sets)
-				whole.sets = append(whole.sets, set)
-				whole.probs = append(whole.probs, 0)
-			}
-			whole.probs[at] += d.choices[i].weight * o.probs[j]
-		}
-	}
-
-	return whole
+	return d.whole()
 }
 
 // firstKind returns the kind of answer that decides who is shed. One decides for all, so that they stay together.
@@ -107,7 +74,7 @@ func (s *Snapshot) explainShedding(x *Explanation, svc *Service, tree *steer.Tre
 		at = int(c)
 	}
 
-	class := s.weightedClasses(&Service{compiled: compiled{ID: svc.ID, spec: svc.spec, classifier: g, tree: tree}})[at]
+	class := s.appendWeightedClasses(nil, svc, tree)[at]
 	if len(class.Overflows) == 0 {
 		return class.Class, nil
 	}
@@ -119,7 +86,7 @@ func (s *Snapshot) explainShedding(x *Explanation, svc *Service, tree *steer.Tre
 		return class.Class, class.Overflows
 	}
 
-	i, length := svc.shedChoice(choices, &src)
+	i, length := svc.partOf(&division{by: byShedding, choices: choices}, &src, 0)
 	x.Scope = max(x.Scope, src.scope(length))
 	if i == 0 {
 		x.Reasons = append(x.Reasons, fmt.Sprintf("%s; the client's /%d stays", text, length))

@@ -44,12 +44,7 @@ func (t *Tree) HasAddresses(family policy.AnswerKind) bool { return t.addresses[
 // the share of the aliases must not depend on the family: a client that gets addresses gets no alias for a family they
 // lack.
 func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
-	// Panic thresholds and safety rules count per family, so one family decides for both.
-	deciding := policy.IPv4
-	if !t.addresses[policy.IPv4] {
-		deciding = policy.IPv6
-	}
-
+	deciding := t.decidingFamily()
 	all := t.evaluate(deciding, anyFamily, class, false, nil)
 	aliases, part := filterShares(all.Shares, func(m *Member) bool { return m.Alias })
 	_, rest := filterShares(all.Shares, func(m *Member) bool { return !m.Alias })
@@ -81,6 +76,15 @@ func (t *Tree) evaluateMixed(k policy.AnswerKind, class Class, together bool, tr
 	r.Shares = []Share{{Name: "aliases", Part: part, Of: aliases}, {Name: "addresses", Part: rest, Of: addresses}}
 	flatten(r.Shares, 1, &r.Picks)
 	return r
+}
+
+// decidingFamily returns the family that decides between aliases and addresses for both, because panic thresholds and
+// safety rules count per family.
+func (t *Tree) decidingFamily() policy.AnswerKind {
+	if t.addresses[policy.IPv4] {
+		return policy.IPv4
+	}
+	return policy.IPv6
 }
 
 // mustUseAliases reports whether all clients move to the aliases because one family has no working address left. Far

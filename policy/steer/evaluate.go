@@ -130,9 +130,19 @@ type Class struct {
 // If together is set and the service has both families, A and AAAA answers are restricted to regions that have both.
 // Other kinds follow them where they can, but never move them. If trace is not nil, the steps that led to the result
 // are appended to it.
+//
+// If the tree has moves, the result is the mixture of its bands, and the trace is that of the first. See [Tree.AppendBands].
 func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *[]Step) Result {
 	if !t.Serves[k] {
 		return Result{Tier: Nothing}
+	}
+
+	if t.moves != nil {
+		bands := t.AppendBands(nil, k, class, together)
+		if trace != nil {
+			bands[0].Tree.Evaluate(k, class, together, trace)
+		}
+		return combine(bands)
 	}
 
 	if len(t.failing) > 0 {
@@ -276,15 +286,18 @@ func flatten(shares []Share, by float64, picks *[]Pick) {
 	for _, s := range shares {
 		if s.Of != nil {
 			flatten(s.Of, by*s.Part, picks)
-			continue
-		}
-
-		i := slices.IndexFunc(*picks, func(q Pick) bool { return q.Pool == s.Pool && q.Member == s.Member })
-		if i >= 0 {
-			(*picks)[i].Probability += by * s.Part
 		} else {
-			*picks = append(*picks, Pick{s.Pool, s.Member, by * s.Part})
+			addPick(picks, s.Pool, s.Member, by*s.Part)
 		}
+	}
+}
+
+// addPick adds to the probability of a member in picks, or appends it.
+func addPick(picks *[]Pick, pool *Pool, member int, probability float64) {
+	if i := slices.IndexFunc(*picks, func(p Pick) bool { return p.Pool == pool && p.Member == member }); i >= 0 {
+		(*picks)[i].Probability += probability
+	} else {
+		*picks = append(*picks, Pick{pool, member, probability})
 	}
 }
 

@@ -146,6 +146,10 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return lacksText(k)
 	case n.followsPrimary():
 		return n.whyNotInRole(m)
+	case e.drained(m) && m.Drained == byRamp:
+		return "has recovered, and its ramp has not reached this client"
+	case e.drained(m) && m.moving:
+		return fmt.Sprintf("limited to %d%% by control %s, and this client is not among them", m.Share, m.Drained)
 	case e.drained(m):
 		return "drained by control " + m.Drained
 	case !e.tier.asIfHealthy() && down && m.Why != "":

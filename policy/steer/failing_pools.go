@@ -199,6 +199,9 @@ func (t *Tree) avoidFailing(k policy.AnswerKind, class Class, together bool) Cla
 
 		leaving := 1 - float64(p.Regained)/100
 		why := fmt.Sprintf("%d%% of these clients leave", 100-p.Regained)
+		if p.Regained > 0 && !p.legacyMoves {
+			leaving = 0 // these clients have returned, and the others are in a band where it has regained none
+		}
 		if !p.leaves && sharesByPool(t.evaluateKind(k, Class{Orders: class.Orders, flakyIsUp: true}, together, nil))[p.Name] > negligible {
 			leaving, why = keepsItsOwn, "takes no clients from other pools"
 		}
@@ -287,15 +290,17 @@ func (n *Node) withReserves(shares []Share, order []int, children []childResult)
 // rates take any of the class away from the pool.
 func (t *Tree) FullyServed(pool string, orders [][]uint8, k policy.AnswerKind, together bool) (served []string, ok bool) {
 	class := Class{Orders: orders}
-	is := t.Evaluate(k, class, together, nil)
-	if sharesByPool(is)[pool] < sharesByPool(t.evaluateKind(k, class, together, nil))[pool]-negligible {
-		return nil, false
+	bands := t.AppendBands(nil, k, class, together)
+	for _, band := range bands {
+		if sharesByPool(band.Result)[pool] < sharesByPool(band.Tree.evaluateKind(k, class, together, nil))[pool]-negligible {
+			return nil, false
+		}
 	}
 
-	picks := slices.DeleteFunc(is.Picks, func(p Pick) bool { return p.Pool.Name != pool })
+	picks := slices.DeleteFunc(combine(bands).Picks, func(p Pick) bool { return p.Pool.Name != pool })
 	besideReliable := slices.ContainsFunc(picks, func(p Pick) bool { return !p.Pool.Members[p.Member].Failures.Avoided })
 	for _, p := range picks {
-		if m := &p.Pool.Members[p.Member]; m.Failures.Regained == 0 || !besideReliable { // otherwise a ramp lowers its weight
+		if m := &p.Pool.Members[p.Member]; m.Failures.Regained == 0 || !besideReliable { // otherwise its ramp holds clients back
 			served = append(served, m.ID)
 		}
 	}

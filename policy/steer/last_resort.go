@@ -36,6 +36,10 @@ func (t *Tree) ApplySafetyRules(s *policy.State, svc *policy.Service) {
 			}
 		}
 	}
+
+	if t.Kept != nil && t.moves != nil {
+		t.moves.applyRules = func(band *Tree) { band.ApplySafetyRules(s, svc) }
+	}
 }
 
 // ruleStatus evaluates the minimum of one safety rule for a kind of answer.

@@ -39,7 +39,8 @@ func (t *Tree) Sheds(s *policy.State) bool {
 }
 
 // AddOverflows divides the shares in s.Sheds among the classes, and stores the result in their Overflows. It replaces
-// [Tree.Shed] from feature.Shedding, and uses neither loads nor the classes' weights.
+// [Tree.Shed] from feature.Shedding, and uses neither loads nor the classes' weights. If the tree has moves, call it for
+// the tree of each band.
 func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.AnswerKind, together bool) {
 	if !t.Sheds(s) {
 		return
@@ -88,18 +89,20 @@ func (t *Tree) AddOverflows(s *policy.State, classes []WeightedClass, k policy.A
 // Alternatives returns the pools that a class would use if the given pools shed it, and those after them if they were
 // full. served is false if the class does not use the given pools.
 func (t *Tree) Alternatives(orders [][]uint8, k policy.AnswerKind, together bool, from []string) (pools []string, served bool) {
-	r := t.route(orders, k, together)
-	if sumOf(r.home, from) <= negligible {
-		return nil, false
-	}
-
-	for {
-		_, gains := r.without(slices.Concat(from, pools))
-		if len(gains) == 0 {
-			return pools, true
+	for _, band := range t.AppendBands(nil, k, Class{Orders: orders}, together) {
+		r := route{band.Tree, orders, k, together, sharesByPool(band.Result)}
+		if sumOf(r.home, from) <= negligible {
+			continue
 		}
-		pools = slices.AppendSeq(pools, maps.Keys(gains))
+
+		served = true
+		for _, name := range r.alternatives(from) {
+			if !slices.Contains(pools, name) {
+				pools = append(pools, name)
+			}
+		}
 	}
+	return pools, served
 }
 
 // A route finds out where one class goes when it skips some pools.
@@ -114,6 +117,17 @@ type route struct {
 // route returns the route of the client class that ranks branches by orders.
 func (t *Tree) route(orders [][]uint8, k policy.AnswerKind, together bool) route {
 	return route{t, orders, k, together, sharesByPool(t.Evaluate(k, Class{Orders: orders}, together, nil))}
+}
+
+// alternatives returns the pools that the class uses if it skips those in from, and then those too, until none is left.
+func (r *route) alternatives(from []string) (pools []string) {
+	for {
+		_, gains := r.without(slices.Concat(from, pools))
+		if len(gains) == 0 {
+			return pools
+		}
+		pools = slices.AppendSeq(pools, maps.Keys(gains))
+	}
 }
 
 // without returns the class that skips the given pools, and the probability that each other pool gains. There are no
@@ -186,7 +200,7 @@ func leftToDivert(earlier []Overflow, part float64, from []string) float64 {
 }
 
 // intakeLimits tracks how many diverted clients the alternatives accept. A limit is named after its capacity target,
-// or after its pool if it comes from a share control.
+// or, below feature.GradualMoves, after its pool if it comes from a share control.
 type intakeLimits struct {
 	room   map[string]float64  // by limit: the part of the shedding pools' clients that it still accepts
 	byPool map[string][]string // the limits that apply to each pool
@@ -203,7 +217,7 @@ func (r *route) intakeLimits(e *policy.Shedding, part float64, from []string, ta
 			}
 		}
 
-		if kept := p.keptShare(); kept < 1 { // a share control holds for shed clients too
+		if kept := p.keptShare(); p.legacyMoves && kept < 1 { // a share control holds for shed clients too
 			l.room[p.Name] = part * kept
 			l.byPool[p.Name] = append(l.byPool[p.Name], p.Name)
 		}
@@ -238,15 +252,6 @@ func (l intakeLimits) fill(pools []*Pool, gains map[string]float64, atHome, want
 // full reports whether any limit on the pool is used up.
 func (l intakeLimits) full(pool string) bool {
 	return slices.ContainsFunc(l.byPool[pool], func(id string) bool { return l.room[id] <= negligible })
-}
-
-// keptShare returns the fraction of its usual clients that share controls leave to the pool.
-func (p *Pool) keptShare() float64 {
-	most := 0
-	for i := range p.Members {
-		most = max(most, p.Members[i].Share)
-	}
-	return float64(most) / 100
 }
 
 // sumOf returns the total probability of the named pools.

@@ -24,7 +24,7 @@ type Member struct {
 	*Remarks                // shared: replace it instead of modifying it
 	Weight   int            // as configured
 	Share    int            // percentage of its usual clients that it keeps
-	Ramp     int            // percentage of its weight that it has regained
+	Ramp     int            // percentage of its usual clients that it has regained
 	Since    int64          // state clock at the last change of Measured
 	Fell     int64          // state clock at which it went down or was forced down
 	Need     units.Duration // minimum time until its verdict can change; 0 if it cannot
@@ -44,6 +44,7 @@ type Member struct {
 
 	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
 	flaky       bool // it is down only by chance; see policy.FailureVerdict
+	takesOver   bool // it is up in place of another, as a primary or under an exclusive monitor, so a ramp would delay a failover
 	hasHold     bool // it is flaky, but its monitor has holdDown or resume: manual
 }
 
@@ -59,6 +60,8 @@ type Remarks struct {
 
 	addresses     addressFaults
 	measuredReach policy.Reach
+	shareGivesWay bool // Shared is a gradual drain that gives way
+	moving        bool // it is drained only for the clients of a band
 }
 
 var (
@@ -97,19 +100,6 @@ func sameMember(a, b Member) bool {
 	return a == b
 }
 
-// weight returns the effective weight, scaled by the ramp in percent. A ramp never reduces it to 0.
-func (m *Member) weight() int {
-	switch {
-	case m.Weight == 0:
-		return 0
-	case m.Forced != "": // as if fully recovered
-		return 100 * m.Weight
-	case m.Failures.Avoided && m.Failures.Regained > 0:
-		return max(1, m.Weight*min(m.Ramp, m.Failures.Regained))
-	}
-	return max(1, m.Weight*m.Ramp)
-}
-
 // failed reports whether the member is forced down or, if it is not forced, measured as down.
 func (m *Member) failed() bool {
 	if m.Forced != "" {
@@ -144,6 +134,8 @@ type Pool struct {
 	onlyPrimary          bool // its monitor requires the primary, so all its clients are writers
 	recovers             bool // it is in panic mode, but would meet the threshold with the members that wait for a penalty
 	legacyRates          bool // the state is below feature.ServerRates
+	legacyMoves          bool // the state is below feature.GradualMoves
+	legacyHints          bool // the state is below feature.LiveHints
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
 	Place                geo.Candidate // weighted centroid of its members' regions
@@ -227,6 +219,9 @@ func (p *Pool) Renew(s *policy.State, spec *policy.Pool, answers []Answers, inpu
 func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, inputs PoolInputs) {
 	*p = Pool{Name: spec.Name, Min: spec.MinAvailable.Of(len(spec.Endpoints)), Threshold: spec.PanicThreshold, Answers: answers, Members: p.Members[:0]}
 	p.legacyRates = s.Feature < feature.ServerRates
+	p.legacyMoves = s.Feature < feature.GradualMoves
+	p.legacyHints = s.Feature < feature.LiveHints
+
 	var center centroid
 	forces := s.ActiveControls(inputs.Service)
 	primary, _ := s.Primaries.Get(spec.Name)
@@ -259,6 +254,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			if o := s.Monitors.Ref(name); o != nil {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
 				m.Unfit = m.Unfit || o.Spec.RequiresPrimary()
+				m.takesOver = m.takesOver || o.Spec.RequiresPrimary() || o.Spec.Exclusive
 				m.hasHold = m.hasHold || (m.flaky && (o.Spec.HoldDown > 0 || o.Spec.Resume == monitor.ResumeManual))
 			}
 			m.Doubt = sooner(m.Doubt, inputs.Near[policy.CheckID(spec, e, name)])
@@ -304,6 +300,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		}
 
 		m.applyControls(&remarks, forces.EffectOn(spec, e))
+		remarks.shareGivesWay = remarks.Shared != "" && s.Controls.Ref(remarks.Shared).GiveWay
 		m.Remarks = remarks.intern()
 		p.Members = append(p.Members, m)
 		if r := s.Region(region); r != nil {
@@ -366,7 +363,8 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 // Equal reports whether p and q evaluate identically.
 func (p *Pool) Equal(q *Pool) bool {
 	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
-		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary && p.legacyRates == q.legacyRates &&
+		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
+		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyHints == q.legacyHints &&
 		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }

@@ -82,7 +82,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need un
 	}
 
 	for i := range p.Members {
-		if m := &p.Members[i]; e.considers(m, k) && !e.drained(m) {
+		if m := &p.Members[i]; e.considers(m, k) && (!e.drained(m) || m.moving) {
 			need = sooner(need, m.minTimeToChange())
 		}
 	}
@@ -119,38 +119,26 @@ func (e *evaluation) primary(n *Node, k policy.AnswerKind, members []int, at *in
 	return shares, n.Pool.minTimeToFailover()
 }
 
-// memberParts divides a pool's clients among the serving members, by weight and by their share controls. kept is the
-// fraction of clients that stays in the pool, which is the largest share of any member.
+// memberParts divides a pool's clients among the serving members by weight, or evenly if all are reserves. kept is the
+// fraction of clients that stays in the pool.
 func (e *evaluation) memberParts(p *Pool, k policy.AnswerKind, members []int) (parts []float64, kept float64) {
-	weight := (*Member).weight
-	if e.tier.asIfHealthy() || p.Panics(k) {
-		weight = func(m *Member) int { return m.Weight } // ramps apply only to recovered members
+	if p.legacyMoves {
+		return e.legacyParts(p, k, members)
 	}
 
-	total, most := 0, 0
+	total := 0
 	for _, i := range members {
-		total += weight(&p.Members[i])
-		most = max(most, p.Members[i].Share)
+		total += p.Members[i].Weight
 	}
 
 	parts = make([]float64, len(members))
-	sum := 0.0
 	for j, i := range members {
-		m := &p.Members[i]
-		parts[j] = 1
+		parts[j] = 1 / float64(len(members))
 		if total > 0 {
-			parts[j] = float64(weight(m))
+			parts[j] = float64(p.Members[i].Weight) / float64(total)
 		}
-		if m.Share != most {
-			parts[j] *= float64(m.Share) / float64(most)
-		}
-		sum += parts[j]
 	}
-
-	for j := range parts {
-		parts[j] /= sum
-	}
-	return parts, float64(most) / 100
+	return parts, 1
 }
 
 // lastGoodSpan is how long before the most recent failure an endpoint may have gone down and still be among the last

@@ -6,6 +6,13 @@ import "slices"
 // have the same members as the pool that it replaces, apart from their health. It is several times faster than Build,
 // because it shares the names and places of the branches with t.
 func (t *Tree) WithPools(pools []*Pool) *Tree {
+	c := t.copyWith(pools)
+	c.moves = c.findMoves()
+	return c
+}
+
+// copyWith is like WithPools, but the copy has no moves.
+func (t *Tree) copyWith(pools []*Pool) *Tree {
 	c := &Tree{Pools: pools, Ordered: slices.Clone(t.Ordered), leaves: slices.Clone(t.leaves), LegacyIPv6: t.LegacyIPv6}
 	c.Root = c.copyNode(t, t.Root)
 	c.summarizeMembers()

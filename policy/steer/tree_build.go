@@ -2,8 +2,8 @@
 // class of clients prefers the branches, it returns a distribution of endpoints and optionally a trace of the reasons.
 //
 // It knows nothing of client addresses, queries or the clock: package snapshot maps clients to classes. Package edition
-// stores its results in the state, so changing those needs a feature level. Start reading at tree_build.go, then pool_members.go and
-// evaluate.go.
+// stores its results in the state, so changing those needs a feature level. Start reading at tree_build.go, then
+// pool_members.go, evaluate.go and moves.go.
 package steer
 
 import (
@@ -71,6 +71,8 @@ type Tree struct {
 	failing   []failingPool      // in the order in which they are left
 	rates     map[*Pool]Failures // of the pools outside last resorts
 	tolerated int                // see toleratedRate
+
+	moves *moveSet // nil if there are none
 }
 
 // Bare returns a copy of the tree without its branches, which take most of its memory. The copy cannot be evaluated.
@@ -105,6 +107,7 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 	}
 
 	t.summarizeMembers()
+	t.moves = t.findMoves()
 	return t, nil
 }
 

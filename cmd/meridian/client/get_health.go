@@ -85,7 +85,7 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 			fmt.Fprintf(w, ", circuit %s", colourStatus(w, string(c.Circuit)))
 		}
 		if v.Status == "up" && v.Ramp < 100 {
-			fmt.Fprintf(w, " with %d %% of its weight", v.Ramp)
+			fmt.Fprintf(w, " with %d %% of its clients", v.Ramp)
 		}
 		if v.Penalty != "" {
 			fmt.Fprintf(w, ", flap penalty %s", v.Penalty)

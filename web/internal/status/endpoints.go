@@ -117,7 +117,7 @@ func (v *survey) describe(f *finding) problem {
 		}
 	case assess.Recovering:
 		p.sample = ""
-		p.Cause = fmt.Sprintf("it has regained %d%% of its weight", sample.Ramp)
+		p.Cause = fmt.Sprintf("it has regained %d%% of its clients", sample.Ramp)
 		p.addRemedy(assess.Down.Kind(), sample.ID)
 		p.Next = "Wait for its ramp to end. To follow it"
 		if sample.Status == policy.Down {

@@ -24,6 +24,12 @@ const worlds = 250
 // defaultWorlds is the number that are tried, unless MERIDIAN_WORLDS asks for more.
 var defaultWorlds = worlds
 
+// worldCount returns the number of configurations to try.
+func worldCount() int {
+	more, _ := strconv.Atoi(os.Getenv("MERIDIAN_WORLDS"))
+	return max(defaultWorlds, more)
+}
+
 // A trial puts one world through failures and controls.
 type trial struct {
 	world
@@ -36,11 +42,8 @@ type trial struct {
 
 // TestPromises holds what Meridian says about its answers against the answers themselves.
 func TestPromises(t *testing.T) {
-	more, _ := strconv.Atoi(os.Getenv("MERIDIAN_WORLDS"))
-	count := max(defaultWorlds, more)
-
 	seen := map[string]int{}
-	for seed := range uint64(count) {
+	for seed := range uint64(worldCount()) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			seen["world"]++
 			w, doc, ok := newWorld(t, seed)

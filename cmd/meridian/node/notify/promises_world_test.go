@@ -206,31 +206,42 @@ func (w world) settle() world {
 	return next
 }
 
-// draws is how many queries ask each question. They come from different networks, with evenly spaced random numbers.
+// draws is how many queries ask each question.
 const draws = 48
 
 // ask sends DNS queries for www to a snapshot.
 func (w world) ask(snap *snapshot.Snapshot) replies {
+	got := replies{}
+	for q, answers := range w.sample(snap, draws) {
+		got[q] = map[int]int{}
+		for _, server := range slices.Concat(answers...) {
+			got[q][server]++
+		}
+	}
+	return got
+}
+
+// sample asks each question n times, and returns the servers in each answer. The queries come from different networks, with
+// evenly spaced random numbers.
+func (w world) sample(snap *snapshot.Snapshot, n uint64) map[question][][]int {
 	view, responder := answer.NewView(nil, snap), answer.Responder{Options: answer.Options{UDPSize: 1232}}
-	got, parsed := replies{}, map[string][]int{}
+	got, parsed := map[question][][]int{}, map[string][]int{}
 	for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeTXT} {
 		packet, _ := new(dns.Msg).SetQuestion(www+".", typ).Pack()
 		for _, from := range []netip.Prefix{homes[0].network, homes[1].network, homes[2].network, nowhere, office} {
-			counts := map[int]int{}
-			for i := range uint64(draws) {
+			answers := make([][]int, n)
+			for i := range n {
 				client := from.Addr().As4()
 				client[2] = byte(i)
-				request := answer.Request{Packet: packet, Client: netip.AddrFrom4(client), Mono: 1, Rand: math.MaxUint64 / (2 * draws) * (2*i + 1)}
+				request := answer.Request{Packet: packet, Client: netip.AddrFrom4(client), Mono: 1, Rand: math.MaxUint64 / (2 * n) * (2*i + 1)}
 
 				response := string(responder.Respond(view, nil, &request))
 				if parsed[response] == nil {
 					parsed[response] = w.serversIn(response)
 				}
-				for _, server := range parsed[response] {
-					counts[server]++
-				}
+				answers[i] = parsed[response]
 			}
-			got[question{from, typ}] = counts
+			got[question{from, typ}] = answers
 		}
 	}
 	return got

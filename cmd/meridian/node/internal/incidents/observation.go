@@ -109,6 +109,8 @@ func clientsOf(o *assess.Outage) string {
 		return "inside clients"
 	case d.Fenced:
 		return "the clients of a fenced branch"
+	case d.Moving:
+		return "some clients"
 	case d.Kind != "":
 		return d.Kind + " clients"
 	}

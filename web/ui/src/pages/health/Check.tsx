@@ -18,7 +18,7 @@ export function Check({ check }: { check: Schemas['CheckHealth'] }) {
   const v = check.verdict
   const notes = [
     v.failures?.state === 'unreliable' && `unreliable: ${v.failures.rate} % of probes failed`,
-    check.circuit && `circuit ${check.circuit}`, v.ramp < 100 && `${v.ramp} % of weight restored`, v.penalty && parseDuration(v.penalty) > 0 && `recovery delayed by ${v.penalty}`,
+    check.circuit && `circuit ${check.circuit}`, v.ramp < 100 && `${v.ramp} % of clients back`, v.penalty && parseDuration(v.penalty) > 0 && `recovery delayed by ${v.penalty}`,
     v.waits === 'rival' && `conflicts with another endpoint: ${v.rivals?.join(', ')}`, v.waits === 'operator' && 'waiting for an operator', v.resumed && 'resumed by an operator',
     v.waits === 'penalty' && 'passes its health checks again, but for now gets traffic only if no other endpoint is available',
   ].filter(Boolean).join(' · ')

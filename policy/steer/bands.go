@@ -1,0 +1,189 @@
+package steer
+
+import (
+	"fmt"
+	"math"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// A Band is the part of a class whose draw is in one range. The same members are out for all of its clients.
+type Band struct {
+	From, To int   // it has the draws from From up to, but not including, To
+	Tree     *Tree // steers its clients, and has no moves
+	Result
+
+	out selection
+}
+
+// Part returns the band's share of its class, from 0 to 1.
+func (b *Band) Part() float64 { return float64(b.To-b.From) / 100 }
+
+// AppendBands is like [Tree.Evaluate], but appends the result for each band of the class to list, in the order of the
+// draws. The first band is steered as if there were no moves. A tree without moves has only that one.
+//
+// A move that would harm the clients is left out. Controls go first, the lowest percentage first, so that a ramp never
+// holds up an operator.
+func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class, together bool) []Band {
+	if t.moves == nil {
+		return append(list, Band{To: 100, Tree: t, Result: t.Evaluate(k, class, together, nil)})
+	}
+
+	d := divider{t, k, class, together}
+	controlled := d.band(selection{})
+	list = append(list, controlled)
+
+	ramps := 0
+	for _, percent := range t.moves.percents {
+		if t.moves.controls.has(percent) {
+			out := controlled.out
+			out.controls.add(percent)
+			if b := d.band(out); !d.harms(&b, &controlled) {
+				controlled = b
+			}
+		}
+		if t.moves.ramps.has(percent) {
+			ramps = percent
+		}
+
+		next := controlled
+		if ramps > 0 {
+			next = d.withRamps(&controlled, ramps)
+		}
+
+		if last := &list[len(list)-1]; next.out != last.out {
+			last.To, next.From = percent, percent
+			list = append(list, next)
+		}
+	}
+	return list
+}
+
+// A divider finds the bands of one class for one kind of answer.
+type divider struct {
+	tree     *Tree
+	kind     policy.AnswerKind
+	class    Class
+	together bool
+}
+
+// band returns a band of all draws, in which the members of the selected moves are out.
+func (d divider) band(out selection) Band {
+	tree := d.tree.treeWithout(out)
+	r := tree.Evaluate(d.kind, d.class, d.together, nil)
+	for i := range r.Picks { // callers must see each member as it really is
+		r.Picks[i].Pool = d.tree.Pools[slices.Index(tree.Pools, r.Picks[i].Pool)]
+	}
+	return Band{To: 100, Tree: tree, Result: r, out: out}
+}
+
+// withRamps returns the band in which the ramps up to a percentage apply too. If that leaves nowhere to go, the pools that
+// recovered first are exempt, since they have had all clients meanwhile. If all are equally cold, none of the ramps applies,
+// so that they share the load.
+func (d divider) withRamps(controlled *Band, percent int) Band {
+	out := selection{controls: controlled.out.controls, ramps: percent}
+	for limits := d.tree.moves.warmth; ; limits = limits[1:] {
+		if b := d.band(out); !d.harms(&b, controlled) {
+			return b
+		}
+		if len(limits) == 0 {
+			return *controlled
+		}
+		out.warm = limits[0]
+	}
+}
+
+// harms reports whether clients are worse off in one band than they were in another.
+func (d divider) harms(is, was *Band) bool {
+	ramp := is.out.ramps > 0
+	if !d.tree.Mixed() || !d.kind.IsAddress() {
+		return is.answersFewer(&was.Result) || is.servesWorse(&was.Result, d.kind, ramp)
+	}
+
+	// A CNAME applies to both families, so they must agree. Addresses that lack the other family are still an answer.
+	return slices.ContainsFunc([]policy.AnswerKind{policy.IPv4, policy.IPv6}, func(k policy.AnswerKind) bool {
+		family := divider{d.tree, k, d.class, d.together}
+		after, before := family.band(is.out), family.band(was.out)
+		return (k == d.tree.decidingFamily() && after.answersFewer(&before.Result)) || after.servesWorse(&before.Result, k, ramp)
+	})
+}
+
+// answersFewer reports whether more clients get no answer from r than from was.
+func (r *Result) answersFewer(was *Result) bool {
+	all := func(*Member) bool { return true }
+	return r.shareOf(all) < was.shareOf(all)-negligible
+}
+
+// servesWorse reports whether r serves more that is down or drained than was does. A ramp is only a precaution, so it must not
+// keep clients on a last resort either, or on members that are unreliable or await their first verdict.
+func (r *Result) servesWorse(was *Result, k policy.AnswerKind, ramp bool) bool {
+	switch {
+	case r.Tier.servesDrained() && !was.Tier.servesDrained(), r.GaveWay && !was.GaveWay:
+		return true
+	case ramp && r.Tier == LastResort && was.Tier != LastResort:
+		return true
+	}
+
+	// A member may be marked down and still work: while it waits for a penalty, or because its failure domain is down.
+	dead := func(m *Member) bool {
+		failsProbes := m.Status == policy.Down && m.Measured == policy.Down && m.Fallback == NoFallback && !m.flaky
+		return failsProbes || (k == policy.IPv6 && m.HasDeadIPv6())
+	}
+	unfit := func(m *Member) bool {
+		doubtful := m.Pending || (m.Failures.Avoided && m.Failures.Regained == 0)
+		return dead(m) || m.Status == policy.Down || m.Drained != "" || (ramp && doubtful)
+	}
+	return r.shareOf(dead) > was.shareOf(dead)+negligible || r.shareOf(unfit) > was.shareOf(unfit)+negligible
+}
+
+// shareOf returns the probability that the answer is a member that matches.
+func (r *Result) shareOf(match func(*Member) bool) (share float64) {
+	for _, p := range r.Picks {
+		if match(&p.Pool.Members[p.Member]) {
+			share += p.Probability
+		}
+	}
+	return share
+}
+
+// combine returns the result for the whole class of some bands. It has the worst tier that any endpoint is served from.
+func combine(bands []Band) Result {
+	worst := &bands[0]
+	for i := range bands {
+		if b := &bands[i]; len(b.Picks) > 0 && (len(worst.Picks) == 0 || b.Tier > worst.Tier) {
+			worst = b
+		}
+	}
+
+	whole := worst.Result
+	if len(bands) == 1 {
+		return whole
+	}
+
+	whole.Picks, whole.Shares, whole.Split = nil, nil, false
+	for _, b := range bands {
+		whole.Need = sooner(whole.Need, b.Need)
+		for _, p := range b.Picks {
+			addPick(&whole.Picks, p.Pool, p.Member, float64(b.Part()*p.Probability))
+		}
+		if len(b.Shares) > 0 {
+			whole.Shares = append(whole.Shares, Share{Name: fmt.Sprint("draw ", b.From), Part: b.Part(), Of: b.Shares})
+		}
+	}
+	return whole
+}
+
+// SplitsAliases reports whether a client's band may decide between an alias and addresses. Its network must then always
+// get the same band, as with [Result.Split].
+func SplitsAliases(bands []Band) bool {
+	tree := bands[0].Tree
+	if !tree.Mixed() {
+		return false
+	}
+
+	isAlias := func(m *Member) bool { return m.Alias }
+	differs := func(b Band) bool { return math.Abs(b.shareOf(isAlias)-bands[0].shareOf(isAlias)) > negligible }
+	sheds := func(p *Pool) bool { return p.Pressure.poolShed != nil || p.Pressure.regionShed != nil }
+	return slices.ContainsFunc(bands, differs) || slices.ContainsFunc(tree.Pools, sheds)
+}

@@ -1,0 +1,79 @@
+package steer
+
+import (
+	"fmt"
+	"slices"
+)
+
+// MoveReasons describes, for explanations, the moves on the members that some bands of the tree serve.
+func (t *Tree) MoveReasons(bands []Band) (list []string) {
+	if t.moves == nil {
+		return nil
+	}
+
+	var effects []moveEffect
+	members := map[moveEffect][]string{}
+	for _, p := range combine(bands).Picks {
+		if !t.divides(p.Pool) {
+			continue
+		}
+
+		for _, e := range effectsOn(p, bands) {
+			if members[e] == nil {
+				effects = append(effects, e)
+			}
+			members[e] = append(members[e], p.Pool.Members[p.Member].ID)
+		}
+	}
+
+	for _, e := range effects {
+		list = append(list, e.describe(members[e]))
+	}
+
+	onResort := func(b Band) bool { return b.Tier == LastResort }
+	if !onResort(bands[0]) && slices.ContainsFunc(bands, onResort) {
+		list = append(list, "some of these clients therefore get the last resort")
+	}
+	return list
+}
+
+// A moveEffect is what a control or a ramp does to one class.
+type moveEffect struct {
+	control string // "" for a ramp
+	percent int
+	moved   int // the percentage of the class for which its member is out
+}
+
+// effectsOn returns the effects of the control and the ramp on a picked member, as far as it has them.
+func effectsOn(p Pick, bands []Band) []moveEffect {
+	m := &p.Pool.Members[p.Member]
+	on := m.percentages()
+	control, ramp := moveEffect{control: m.Shared, percent: on.control}, moveEffect{percent: min(on.recovery, on.regained)}
+	for _, b := range bands {
+		if b.out.controls.has(control.percent) {
+			control.moved += b.To - b.From
+		}
+		if b.out.in(p.Pool).ramps >= ramp.percent {
+			ramp.moved += b.To - b.From
+		}
+	}
+	return slices.DeleteFunc([]moveEffect{control, ramp}, func(e moveEffect) bool { return e.percent == 100 })
+}
+
+// describe says what the move does to the clients of its members.
+func (e moveEffect) describe(members []string) string {
+	subject := members[0]
+	if len(members) > 1 {
+		subject += fmt.Sprintf(" (with %d more)", len(members)-1)
+	}
+
+	cause := fmt.Sprintf("%s has recovered, and its ramp is at %d%%", subject, e.percent)
+	if e.control != "" {
+		cause = fmt.Sprintf("control %s limits %s to %d%%", e.control, subject, e.percent)
+	}
+
+	if e.moved == 0 {
+		return cause + ", but these clients stay, because they would be worse off elsewhere"
+	}
+	return fmt.Sprintf("%s, so %d%% of these clients are steered without it", cause, e.moved)
+}
