@@ -1,9 +1,6 @@
 package snapshot
 
 import (
-	"bytes"
-	"slices"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -81,7 +78,7 @@ func (svc *Service) OutsideRecords() map[string]bool {
 
 // addServedHosts adds to hosts those that the service may answer with, and their largest TTLs.
 func (svc *Service) addServedHosts(hosts map[EndpointHost]uint32) {
-	var answers map[string]*steer.Answers // by endpoint
+	var picks map[string]steer.Pick // by endpoint
 	for set, ttl := range svc.servedSets {
 		add := func(endpoint, host string) {
 			h := EndpointHost{endpoint, host}
@@ -93,14 +90,15 @@ func (svc *Service) addServedHosts(hosts map[EndpointHost]uint32) {
 			continue
 		}
 
-		if len(set.Endpoints) > 1 && answers == nil {
-			answers = svc.answersByEndpoint()
+		if len(set.Endpoints) > 1 && picks == nil {
+			picks = svc.picksByEndpoint()
 		}
 
 		for _, endpoint := range set.Endpoints {
 			own := dnszone.RRset{Type: set.Type, Data: set.Data}
 			if len(set.Endpoints) > 1 {
-				own.Data = recordsIn(set, answers[endpoint])
+				kind, _ := policy.AnswerKindOf(set.Type)
+				own.Data = picks[endpoint].Records(kind).Data
 			}
 			for host := range own.Hosts {
 				add(endpoint, host)
@@ -109,25 +107,13 @@ func (svc *Service) addServedHosts(hosts map[EndpointHost]uint32) {
 	}
 }
 
-// answersByEndpoint returns the records of each of the service's endpoints.
-func (svc *Service) answersByEndpoint() map[string]*steer.Answers {
-	answers := map[string]*steer.Answers{}
+// picksByEndpoint returns each of the service's endpoints, by ID.
+func (svc *Service) picksByEndpoint() map[string]steer.Pick {
+	picks := map[string]steer.Pick{}
 	for _, p := range svc.Pools() {
 		for i := range p.Members {
-			answers[p.Members[i].ID] = &p.Answers[i]
+			picks[p.Members[i].ID] = steer.Pick{Pool: p, Member: i}
 		}
 	}
-	return answers
-}
-
-// recordsIn returns those of an endpoint's records that an answer set has.
-func recordsIn(set *AnswerSet, own *steer.Answers) (data [][]byte) {
-	for _, records := range own.Sets {
-		for _, d := range records.Data {
-			if records.Type == set.Type && slices.ContainsFunc(set.Data, func(other []byte) bool { return bytes.Equal(d, other) }) {
-				data = append(data, d)
-			}
-		}
-	}
-	return data
+	return picks
 }

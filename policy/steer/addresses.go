@@ -69,23 +69,28 @@ func familyOf(address netip.Addr) policy.AnswerKind {
 	return policy.IPv6
 }
 
+// leavesOut reports whether an address has a better one of its family.
+func (f addressFaults) leavesOut(address netip.Addr) bool {
+	return strings.Contains(" "+f.leftOut+" ", " "+address.String()+" ")
+}
+
 // Records returns the records that the picked endpoint answers a kind with, or nil. It leaves out dead addresses while
-// the endpoint has a working one of their family.
+// the endpoint has a working one of their family, and the hints at dead addresses.
 func (p Pick) Records(k policy.AnswerKind) *dnszone.RRset {
 	set, m := p.Pool.Answers[p.Member].Find(k), &p.Pool.Members[p.Member]
-	if set == nil || !k.IsAddress() || m.addresses.leftOut == "" {
+	switch {
+	case set == nil || m.addresses == (addressFaults{}):
 		return set
-	}
-
-	leftOut := map[string]bool{}
-	for address := range strings.FieldsSeq(m.addresses.leftOut) {
-		leftOut[address] = true
+	case (k == policy.SVCB || k == policy.HTTPS) && !p.Pool.legacyHints:
+		return m.withoutDeadHints(set)
+	case !k.IsAddress() || m.addresses.leftOut == "":
+		return set
 	}
 
 	working := *set
 	working.Data = slices.DeleteFunc(slices.Clone(set.Data), func(data []byte) bool {
 		address, _ := netip.AddrFromSlice(data)
-		return leftOut[address.String()]
+		return m.addresses.leavesOut(address)
 	})
 	return &working
 }
