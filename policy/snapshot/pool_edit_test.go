@@ -102,7 +102,7 @@ func TestPoolWarningsCheckEachName(t *testing.T) {
 			p.Endpoints[0].Addresses = append(p.Endpoints[0].Addresses, netip.AddrFrom4([4]byte{192, 0, 2, byte(i)}))
 		}
 	}))
-	got := slices.DeleteFunc(s.PoolWarnings("shared0-eu"), func(text string) bool { return !strings.HasPrefix(text, "service ") })
+	got := slices.DeleteFunc(s.PoolWarnings("shared0-eu"), func(text string) bool { return !strings.Contains(text, "fragmented") })
 	if want := s.ServiceWarnings(o.Spec.ID()); len(got) != 1 || !slices.Equal(got, want) {
 		t.Errorf("%q, want one: %q", got, want)
 	}

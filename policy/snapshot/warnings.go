@@ -143,7 +143,7 @@ func (s *Snapshot) ServiceWarnings(id string) []string {
 
 // treeWarnings returns the warnings that apply equally to all services with the same tree.
 func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
-	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.standbyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.ttlWarnings(svc), s.insideWarnings(svc))
+	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.standbyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.weightWarnings(svc), s.ttlWarnings(svc), s.insideWarnings(svc))
 }
 
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
@@ -412,25 +412,4 @@ func (s *Snapshot) repeatsTTLWarning(text string) bool {
 // a fence has a warning of its own.
 func (s *Snapshot) repeatsFenceWarning(text string) bool {
 	return s.State.Feature >= feature.Codes && strings.HasSuffix(text, fenceWarning)
-}
-
-// fitsUDPUnderAnyName reports whether sizeWarnings would be empty even for the longest name.
-func (svc *Service) fitsUDPUnderAnyName() bool {
-	return !slices.ContainsFunc(svc.Sets, func(set AnswerSet) bool {
-		return dnszone.MaxNameLength+zonefile.AnswerSize("", "", dnszone.RRset{Type: set.Type, Data: set.Data}) > zonefile.MaxSafeResponse
-	})
-}
-
-// sizeWarnings warns of answers that are too large for one unfragmented UDP response.
-func (svc *Service) sizeWarnings() (list []string) {
-	for _, n := range svc.spec.Spec.Owners() {
-		for _, set := range svc.Sets {
-			rr := dnszone.RRset{Type: set.Type, Data: set.Data}
-			if size := zonefile.AnswerSize("", n, rr); size > zonefile.MaxSafeResponse {
-				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
-					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), zonefile.TypeString(set.Type), size, n, zonefile.MaxSafeResponse))
-			}
-		}
-	}
-	return list
 }
