@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/async"
 )
@@ -35,6 +36,22 @@ func (s *server) GetStats(c *gin.Context) {
 	stats := s.cfg.Node.Stats(c.Request.Context())
 	c.Header("X-Index", strconv.FormatUint(stats.Index, 10))
 	s.writeJSON(c, http.StatusOK, stats)
+}
+
+// PreviewUpgrade responds with the controls whose clients UpgradeCluster would move.
+func (s *server) PreviewUpgrade(c *gin.Context) {
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	warnings, err := snap.UpgradeWarnings(feature.Latest)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, api.UpgradePreview{Level: feature.Latest, Warnings: append([]string{}, warnings...)})
 }
 
 // UpgradeCluster raises the cluster's feature level to that of this version.

@@ -2821,6 +2821,17 @@ paths:
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Refused'}
   /cluster/upgrade:
+    get:
+      operationId: previewUpgrade
+      tags: [seeing]
+      summary: See which clients this version's feature level would move
+      responses:
+        '200':
+          description: What `POST /cluster/upgrade` would change now.
+          content:
+            application/json:
+              schema: {$ref: '#/components/schemas/UpgradePreview'}
+        default: {$ref: '#/components/responses/Refused'}
     post:
       operationId: upgradeCluster
       tags: [seeing]
@@ -7220,7 +7231,7 @@ components:
     EndpointState:
       type: string
       enum: [up, degraded, down, drained, unknown]
-      description: A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+      description: A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
     HealthCounts:
       type: object
       description: How many endpoints are in each state.
@@ -7592,7 +7603,7 @@ components:
         penalty: {$ref: '#/components/schemas/Duration', description: How long a recovery must wait.}
         penaltyAt: {type: integer, format: int64, description: 'The cluster''s clock when the penalty was last set, in nanoseconds. `penaltySetAt` is the same.'}
         penaltySetAt: {type: string, format: date-time, description: 'The cluster''s clock when the penalty was last set.'}
-        ramp: {type: integer, minimum: 0, maximum: 100, description: The percentage of its weight that the endpoint has regained.}
+        ramp: {type: integer, minimum: 0, maximum: 100, description: The percentage of its usual clients that the endpoint has regained.}
         waits:
           type: string
           enum: [operator, rival, penalty]
@@ -7923,6 +7934,14 @@ components:
         behind: {type: array, items: {type: string}, description: Members that support a lower level than this node.}
         raisedIn: {$ref: '#/components/schemas/Duration', description: 'The time until the leader activates `able` automatically. Absent if no upgrade is pending or no leader reports one.'}
       examples: [{"level": 7, "able": 8, "raisedIn": "23h59m"}]
+    UpgradePreview:
+      type: object
+      description: The effect of raising the feature level.
+      required: [level, warnings]
+      properties:
+        level: {type: integer, description: The level that would be active.}
+        warnings: {type: array, items: {type: string}, description: One for each share or gradual drain in force whose clients would move.}
+      examples: [{"level": 16, "warnings": []}]
     MemberStatus:
       type: object
       description: A member as this node sees it.

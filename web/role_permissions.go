@@ -20,7 +20,7 @@ var requiredRoles = func() map[string]string {
 		policy.RoleViewer: {
 			"GET /zones", "GET /zones/:zone", "GET /zones/:zone/signed", "GET /zones/:zone/delegation", "GET /zones/:zone/rrsets", "GET /zones/:zone/rrsets/:name/:type",
 			"GET /status", "GET /config", "GET /explain", "POST /explain", "GET /answers", "GET /capacity", "POST /capacity", "GET /stats", "GET /queries", "GET /geo/lookup", "GET /controls", "GET /controls/:id", "GET /safety", "GET /windows", "GET /residual", "GET /switches", "GET /primaries", "GET /latency", "GET /load",
-			"GET /signals", "GET /signals/:name", "GET /health", "GET /pool-health", "GET /certificates", "GET /health/:endpoint", "GET /health/:endpoint/history", "GET /cluster", "GET /events", "GET /secrets",
+			"GET /signals", "GET /signals/:name", "GET /health", "GET /pool-health", "GET /certificates", "GET /health/:endpoint", "GET /health/:endpoint/history", "GET /cluster", "GET /cluster/upgrade", "GET /events", "GET /secrets",
 			"GET /revisions", "GET /revisions/:revision", "GET /revisions/:revision/config", "GET /audit", "GET /tsig-keys",
 			"GET /pools/:name/endpoints/:endpoint", "GET /controls/:id/verdict", "GET /ended-drains", "GET /targets", "GET /sources",
 			"GET /incidents", "GET /incidents/:id", "GET /services/:name/availability",

@@ -62,7 +62,7 @@ var declaredRoutes = map[*routeClass][]string{
 	},
 	planClass: {
 		"POST /changes/plan", "POST /changes/probe", "GET /capacity", "POST /capacity", "POST /explain", "POST /suggestions/nameservers",
-		"GET /zones/:zone/signed", "POST /restore", "POST /revisions/:revision/rollback",
+		"GET /zones/:zone/signed", "GET /cluster/upgrade", "POST /restore", "POST /revisions/:revision/rollback",
 	},
 	clusterClass: {
 		"GET /cluster", "GET /status", "GET /stats", "GET /queries", "GET /transfers", "GET /notifications", "GET /notifications/deliveries",

@@ -158,6 +158,7 @@ var examples = map[string]example{
 	"getStats":       {path: "/stats"},
 	"getCluster":     {path: "/cluster"},
 	"upgradeCluster": {path: "/cluster/upgrade"},
+	"previewUpgrade": {path: "/cluster/upgrade"},
 	"stepDown":       {path: "/cluster/step-down?from=ns1&to=ns2"},
 	"removeMember":   {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
 

@@ -3691,7 +3691,7 @@ type EndpointHealth struct {
 	// Since When the measured status last changed.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// State A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state"`
 
 	// Unreliable `endpoint` or `pool` while the cluster finds that unreliable, and until it has all its clients back.
@@ -3772,7 +3772,7 @@ type EndpointRef struct {
 	Pool string `json:"pool"`
 }
 
-// EndpointState A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+// EndpointState A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 type EndpointState string
 
 // Event An event in the cluster.
@@ -6078,19 +6078,19 @@ type PoolHealth struct {
 	// Pool The pool.
 	Pool string `json:"pool"`
 
-	// PoolState A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// PoolState A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	PoolState EndpointState `json:"poolState,omitempty,omitzero"`
 
 	// Region The region. Empty if there is none.
 	Region string `json:"region"`
 
-	// RegionState A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// RegionState A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	RegionState EndpointState `json:"regionState,omitempty,omitzero"`
 
 	// Since The latest status change among endpoints that are not up.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// State A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state,omitempty,omitzero"`
 
 	// Unchecked The number of unknown endpoints that have no monitor.
@@ -8136,7 +8136,7 @@ type ServerSummary struct {
 	// Services All services that use one of its addresses, whatever the filter.
 	Services []string `json:"services"`
 
-	// State A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// State A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	State EndpointState `json:"state"`
 
 	// Why Why it is not up.
@@ -8615,7 +8615,7 @@ type StatusCluster struct {
 	// Summary One line for people.
 	Summary string `json:"summary"`
 
-	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// Tone A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 }
 
@@ -8674,7 +8674,7 @@ type StatusProblem struct {
 	// Examples: region/us-east
 	Target string `json:"target,omitempty,omitzero"`
 
-	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// Tone A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 
 	// Urgent Users are affected or on a fallback, or that cannot be ruled out.
@@ -8733,7 +8733,7 @@ type StatusReport struct {
 	// Examples: {"all":2,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":1}
 	Services StatusServices `json:"services"`
 
-	// Tone A more detailed form of `effective`. degraded means up, but regaining weight, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
+	// Tone A more detailed form of `effective`. degraded means up, but regaining its clients, unreliable, failing a monitor or most requests, or with a dead address. A healthy replica is up, even if its monitor requires the primary and answers exclude it.
 	Tone EndpointState `json:"tone"`
 
 	// Work Up to 50 running drills, and drains and other controls, oldest first.
@@ -9558,6 +9558,17 @@ type Update struct {
 // UpdateOp add: add records to an RRset and set its TTL; an SOA, CNAME or DNAME replaces the existing one. replace: replace the whole RRset. deleteName: delete all RRsets of the name, except SOA and NS at the apex. deleteRecords: delete these records, ignoring TTL. Deleting something that does not exist is not an error.
 type UpdateOp string
 
+// UpgradePreview The effect of raising the feature level.
+//
+// Examples: {"level":16,"warnings":[]}
+type UpgradePreview struct {
+	// Level The level that would be active.
+	Level int `json:"level"`
+
+	// Warnings One for each share or gradual drain in force whose clients would move.
+	Warnings []string `json:"warnings"`
+}
+
 // User A user who logs in with a password.
 //
 // Examples: {"createdAt":"2026-01-02T03:04:05Z","createdBy":"0a1b2c3d","disabled":false,"name":"anna","passwordAt":"2026-01-02T03:04:05Z","role":"editor","scopes":["zone/example.com"],"sessions":1}
@@ -9761,7 +9772,7 @@ type Verdict struct {
 	// PenaltySetAt The cluster's clock when the penalty was last set.
 	PenaltySetAt time.Time `json:"penaltySetAt,omitempty,omitzero"`
 
-	// Ramp The percentage of its weight that the endpoint has regained.
+	// Ramp The percentage of its usual clients that the endpoint has regained.
 	Ramp int `json:"ramp"`
 
 	// Reach How far the probes get while the check is down, for `lastResort: responsive`. 3: too slow, or another response than expected. 2: the same, within two minutes of `reachFellAt`. 1: connected, and then an error. Absent: not connected, or not known.
@@ -9849,7 +9860,7 @@ type VerdictEdge struct {
 	// PenaltySetAt The cluster's clock when the penalty was last set.
 	PenaltySetAt time.Time `json:"penaltySetAt,omitempty,omitzero"`
 
-	// Ramp The percentage of its weight that the endpoint has regained.
+	// Ramp The percentage of its usual clients that the endpoint has regained.
 	Ramp int `json:"ramp"`
 
 	// Reach How far the probes get while the check is down, for `lastResort: responsive`. 3: too slow, or another response than expected. 2: the same, within two minutes of `reachFellAt`. 1: connected, and then an error. Absent: not connected, or not known.
@@ -12773,6 +12784,11 @@ type ClientInterface interface {
 	// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
 	StepDown(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PreviewUpgrade See which clients this version's feature level would move
+	//
+	// Corresponds with GET /cluster/upgrade (the `PreviewUpgrade` operationId).
+	PreviewUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// UpgradeCluster Activate this version's feature level
 	//
 	// Enables the features of this version.
@@ -15479,6 +15495,21 @@ func (c *Client) RemoveMember(ctx context.Context, node string, params *RemoveMe
 // Corresponds with POST /cluster/step-down (the `StepDown` operationId).
 func (c *Client) StepDown(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewStepDownRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PreviewUpgrade See which clients this version's feature level would move
+//
+// Corresponds with GET /cluster/upgrade (the `PreviewUpgrade` operationId).
+func (c *Client) PreviewUpgrade(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPreviewUpgradeRequest(c.Server)
 	if err != nil {
 		return nil, err
 	}
@@ -21404,6 +21435,33 @@ func NewStepDownRequest(server string, params *StepDownParams) (*http.Request, e
 
 		setOptionalHeader(req, "X-Reason", headerParam0)
 
+	}
+
+	return req, nil
+}
+
+// NewPreviewUpgradeRequest constructs an http.Request for the PreviewUpgrade method
+func NewPreviewUpgradeRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/cluster/upgrade")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
 	}
 
 	return req, nil

@@ -1451,6 +1451,13 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /cluster/step-down (the `StepDown` operationId).
 	StepDownWithResponse(ctx context.Context, params *StepDownParams, reqEditors ...RequestEditorFn) (*StepDownResponse, error)
 
+	// PreviewUpgradeWithResponse See which clients this version's feature level would move
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /cluster/upgrade (the `PreviewUpgrade` operationId).
+	PreviewUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*PreviewUpgradeResponse, error)
+
 	// UpgradeClusterWithResponse Activate this version's feature level
 	//
 	// Enables the features of this version.
@@ -4987,6 +4994,54 @@ func (r StepDownResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r StepDownResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type PreviewUpgradeResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *UpgradePreview
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PreviewUpgradeResponse) GetJSON200() *UpgradePreview {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PreviewUpgradeResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PreviewUpgradeResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PreviewUpgradeResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PreviewUpgradeResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PreviewUpgradeResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16175,6 +16230,19 @@ func (c *ClientWithResponses) StepDownWithResponse(ctx context.Context, params *
 	return ParseStepDownResponse(rsp)
 }
 
+// PreviewUpgradeWithResponse See which clients this version's feature level would move
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /cluster/upgrade (the `PreviewUpgrade` operationId).
+func (c *ClientWithResponses) PreviewUpgradeWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*PreviewUpgradeResponse, error) {
+	rsp, err := c.PreviewUpgrade(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePreviewUpgradeResponse(rsp)
+}
+
 // UpgradeClusterWithResponse Activate this version's feature level
 //
 // Enables the features of this version.
@@ -20998,6 +21066,39 @@ func ParseStepDownResponse(rsp *http.Response) (*StepDownResponse, error) {
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest LeaderChange
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParsePreviewUpgradeResponse parses an HTTP response from a PreviewUpgradeWithResponse call
+func ParsePreviewUpgradeResponse(rsp *http.Response) (*PreviewUpgradeResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PreviewUpgradeResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest UpgradePreview
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -77,6 +77,9 @@ type ServerInterface interface {
 	// StepDown Move the lead to another node
 	// (POST /cluster/step-down)
 	StepDown(c *gin.Context, params StepDownParams)
+	// PreviewUpgrade See which clients this version's feature level would move
+	// (GET /cluster/upgrade)
+	PreviewUpgrade(c *gin.Context)
 	// UpgradeCluster Activate this version's feature level
 	// (POST /cluster/upgrade)
 	UpgradeCluster(c *gin.Context, params UpgradeClusterParams)
@@ -1349,6 +1352,19 @@ func (siw *ServerInterfaceWrapper) StepDown(c *gin.Context) {
 	}
 
 	siw.Handler.StepDown(c, params)
+}
+
+// PreviewUpgrade operation middleware
+func (siw *ServerInterfaceWrapper) PreviewUpgrade(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.PreviewUpgrade(c)
 }
 
 // UpgradeCluster operation middleware
@@ -6891,6 +6907,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/cluster/former-addresses/:host/keep", wrapper.KeepFormerAddress)
 	router.DELETE(options.BaseURL+"/cluster/members/:node", wrapper.RemoveMember)
 	router.POST(options.BaseURL+"/cluster/step-down", wrapper.StepDown)
+	router.GET(options.BaseURL+"/cluster/upgrade", wrapper.PreviewUpgrade)
 	router.POST(options.BaseURL+"/cluster/upgrade", wrapper.UpgradeCluster)
 	router.GET(options.BaseURL+"/config", wrapper.GetConfig)
 	router.PUT(options.BaseURL+"/config", wrapper.PutConfig)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -21,7 +22,8 @@ func clusterUpgradeCommand(g *globalFlags) *cobra.Command {
 		Long: `Raise the cluster's feature level after you have upgraded every member.
 
 Until then, new features are rejected and data files keep their old format, so you can
-still downgrade any node. Afterwards you cannot.
+still downgrade any node. Afterwards you cannot. The command warns of each share or gradual
+drain whose clients the new level would move.
 
 The cluster raises the level automatically once every member has run the new version for a
 day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
@@ -48,6 +50,14 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			if f.Able == f.Level {
 				fmt.Fprintf(cmd.OutOrStdout(), "Nothing to do: feature level %d is already the highest this version supports.\n", f.Level)
 				return nil
+			}
+
+			if f.Level < feature.GradualMoves && f.Able >= feature.GradualMoves { // earlier versions have no preview
+				preview, _, err := decode[api.UpgradePreview](readResponse(conn.PreviewUpgrade(cmd.Context())))
+				if err != nil {
+					preview.Warnings = []string{"cannot tell whether the upgrade moves the clients of a share: " + err.Error()}
+				}
+				printWarnings(cmd.ErrOrStderr(), preview.Warnings)
 			}
 
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
