@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -9,23 +10,23 @@ import (
 	"testing"
 )
 
-// DocFiles returns the text of README.md and of every page in docs/, by path.
+// DocFiles returns the text of README.md and of every page in docs/ and its folders, by path.
 func DocFiles(t *testing.T) map[string]string {
 	t.Helper()
-	texts := map[string]string{}
-	files, err := filepath.Glob(filepath.Join(Root, "docs", "*.md"))
-	if err != nil || len(files) == 0 {
-		t.Fatal("no documentation was found", err)
+	texts := map[string]string{filepath.Join(Root, "README.md"): ReadRepoFile(t, "README.md")}
+	err := filepath.WalkDir(filepath.Join(Root, "docs"), func(file string, _ fs.DirEntry, err error) error {
+		if err != nil || filepath.Ext(file) != ".md" {
+			return err
+		}
+
+		text, err := os.ReadFile(file)
+		texts[file] = string(text)
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
 	}
 
-	recipes, _ := filepath.Glob(filepath.Join(Root, "docs", "recipes", "*.md"))
-	for _, f := range append(append(files, recipes...), filepath.Join(Root, "README.md")) {
-		b, err := os.ReadFile(f)
-		if err != nil {
-			t.Fatal(err)
-		}
-		texts[f] = string(b)
-	}
 	return texts
 }
 
