@@ -1,0 +1,20 @@
+# Runs drill.sh every Tuesday at 09:00 UTC. Save this in .github/workflows, and the script at the top of the repository.
+# The runner must be able to reach Meridian's API.
+name: Failover drill
+on:
+  schedule: [{cron: "0 9 * * 2"}]
+  workflow_dispatch:
+concurrency: drill
+jobs:
+  drill:
+    runs-on: self-hosted
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: sh drill.sh weekly
+        env:
+          MERIDIAN_ADDR: https://gtm.example.com
+          MERIDIAN_TOKEN: ${{ secrets.MERIDIAN_TOKEN }}
+      - uses: actions/upload-artifact@v4
+        if: always()
+        with: {name: drill-report, path: drill.xml}
