@@ -1,6 +1,14 @@
 // Package api is the Go client of Meridian's REST API, with its request and
 // response types. Start at [NewClientWithResponses], whose methods decode the
-// responses; [Client] returns them unread. docs/api.md has an example.
+// responses; [Client] returns them unread, as events, backups and other
+// streams need. docs/change/scripting.md has an example.
+//
+// The headers of a write are the parameters IfMatch, IdempotencyKey, XReason and
+// XOverride. Use a [RequestEditorFn] to add the query parameters of a long poll
+// (wait and index), and the limit and filters of a list that grows. A newer node
+// may send an enum value that this client does not know, which the enum's Valid
+// method detects. The JSON field atLeast.healthy of a safety rule is the Go field
+// SafetyRule.AtLeastHealthy.
 //
 // Nearly all of the package is generated from web/openapi.yaml. It must import
 // neither gin nor another package of Meridian, so that clients stay small. The
