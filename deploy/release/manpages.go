@@ -60,7 +60,12 @@ func manPage(name, summary, help string, related []string) string {
 	fmt.Fprintf(&b, ".TH %s 1 \"\" Meridian\n.nh\n.ad l\n.SH NAME\n%s \\- %s\n", strings.ToUpper(name), name, roffText(summary))
 	description, rest, _ := strings.Cut(help, "Usage:\n")
 	usage, rest, _ := strings.Cut(rest, "\n\n")
-	for line := range strings.SplitSeq("Synopsis:\n"+usage+"\nDescription:\n"+description+rest, "\n") {
+	text := "Description:\n" + description + rest
+	if usage != "" { // a help topic has none
+		text = "Synopsis:\n" + usage + "\n" + text
+	}
+
+	for line := range strings.SplitSeq(text, "\n") {
 		switch flag := helpFlag.FindStringSubmatch(line); {
 		case line == "":
 			b.WriteString(".PP\n")

@@ -77,6 +77,10 @@ func TestManPageKeepsTextLiteral(t *testing.T) {
 		".SH SYNOPSIS\n.nf\n  meridian x \\(aqa\\(aq\n", "\n\\&.zone files use \\eDDD.\n", ".TP\n\\fB\\-y, \\-\\-yes\\fR\n")
 }
 
+func TestManPageOfATopicHasNoSynopsis(t *testing.T) {
+	assertContains(t, manPage("meridian-x", "A topic", "Some text.\n", []string{"meridian"}), "A topic\n.SH DESCRIPTION\n")
+}
+
 func TestSBOMListsOnlyRuntimePackages(t *testing.T) {
 	t.Chdir("../..")
 	list, err := uiComponents()

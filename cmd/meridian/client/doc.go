@@ -13,6 +13,7 @@
 //	connection.go      the address and token, from flags, environment or context
 //	arguments.go                 validating arguments and flag values
 //	input.go         reading files and passwords
+//	help.go                             the introduction, groups and topics of the help
 //	completion.go                       shell completion
 //	write_flags.go     --reason, --override, --yes, and sending a write
 //	dry_run.go            --dry-run

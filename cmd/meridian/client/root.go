@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,8 +18,8 @@ const (
 	exitFound = 2 // the plan has changes, or the check found something
 )
 
-// groupRun is the help group of the commands that run servers.
-const groupRun = "run"
+// writesLogs annotates the commands that run servers. Their logs quote values, so their output is not escaped.
+const writesLogs = "writes-logs"
 
 // errFound ends a command with exitFound, after it has printed its findings.
 var errFound error = exitCodeError{code: exitFound}
@@ -35,12 +36,13 @@ func (e exitCodeError) Error() string { return fmt.Sprintf("exit code %d: %v", e
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
 	root.SetArgs(joinWatchArgs(args))
 	root.SetIn(in)
-	if cmd, _, err := root.Find(args); err != nil || cmd.GroupID != groupRun { // servers write logs, which quote values
+	if cmd, _, err := root.Find(args); err != nil || cmd.Annotations[writesLogs] == "" {
 		out, errs = escapingWriter{out}, escapingWriter{errs}
 	}
 
 	root.SetOut(out)
 	root.SetErr(errs)
+	completeHelpTopics(root)
 	err := root.ExecuteContext(ctx)
 	if err == nil {
 		return exitOK
@@ -60,46 +62,10 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	root := &cobra.Command{
 		Use:   "meridian",
 		Short: "A self-hosted global traffic manager",
-		Long: `Meridian answers DNS queries with the nearest healthy region, and moves new connections off
-a failed or drained region within one TTL. To try it, run meridian demo.
-
-From three empty machines to a name that fails over (each command's --help says more):
-
-  ns1$ sudo meridian init --region us-east        # prints a join token
-  ns2$ sudo meridian join --region eu-central     # asks for the token
-  ns3$ sudo meridian join --region us-west
-  ns1$ meridian service create www.gtm.example.com --check https://www.example.com/healthz \
-           --server us-east=192.0.2.10 --server eu-central=198.51.100.10
-  ns1$ meridian notify add pagerduty              # asks for the key, and sends a test
-
-Add the records that service create prints at your DNS provider. Then stop a server, and
-watch its clients move with meridian status.
-
-Most commands call a node's API, for which init saves a context. Elsewhere, set
-MERIDIAN_ADDR and MERIDIAN_TOKEN, pass --addr and --token, or use meridian context. Flags
-override the environment, which overrides the context. On any node, sudo meridian needs
-no token, and is an admin.
-
-List several addresses, separated by commas, to fail over when a node is down. A retried
-write is never applied twice.
-
-Commands that change the cluster take --dry-run and print how to undo the change. Tables
-are cut to fit a terminal, but not in a pipe; -o json and -o yaml show everything. Status
-words are coloured on a terminal unless NO_COLOR=1 or TERM=dumb is set.
-
-Exit codes: 0 success, 1 error, 2 a plan has changes or a check found problems.
-meridian cluster check uses monitoring plugin codes instead.`,
-		Example: `  meridian demo                                          # a cluster on this machine
-  meridian status                                        # are users all right?
-  meridian zone import example.com.zone
-  meridian plan -f meridian.yaml
-  meridian apply -f meridian.yaml
-  meridian describe pool/web-us-east
-  meridian get health -w
-  meridian explain www.example.com A --client 91.10.0.1
-  meridian explain pool.endpoints.weight                 # what a field means
+		Long:  rootHelp,
+		Example: `  meridian status                                        # are users all right?
   meridian drain region/us-east --reason "maintenance" --for 2h
-  meridian undrain region/us-east`,
+  meridian explain pool.endpoints.weight                 # what a field means`,
 		SilenceUsage: true, SilenceErrors: true,
 	}
 
@@ -123,21 +89,27 @@ meridian cluster check uses monitoring plugin codes instead.`,
 	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return completeContexts(cmd, nil, prefix)
 	})
-	add := func(id, title string, commands ...*cobra.Command) {
-		root.AddGroup(&cobra.Group{ID: id, Title: title})
-		for _, c := range commands {
-			c.GroupID = id
-			root.AddCommand(c)
+
+	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), observeCommand(g)})
+	for _, c := range servers {
+		if c.Annotations == nil {
+			c.Annotations = map[string]string{}
 		}
+		c.Annotations[writesLogs] = "true"
 	}
 
-	add(groupRun, "Run:", append(own, externalDNSCommand(g), observeCommand(g))...)
-	add("see", "Inspect:", statusCommand(g), incidentsCommand(g), availabilityCommand(g), getCommand(g), describeCommand(g), explainCommand(g), residualCommand(g), probeCommand(g), digCommand(g), geoCommand(g), safetyCommand(g), capacityCommand(g), clusterCommand(g), debugCommand(g))
-	add("change", "Change:", serviceCommand(g), serverCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), drainCommand(g), undrainCommand(g), forceCommand(g), shareCommand(g), liftCommand(g), resumeCommand(g), switchCommand(g), zoneCommand(g), latencyCommand(g), loadCommand(g), sourceCommand(g), signalCommand(g), secretCommand(g), notifyCommand(g))
-	add("rehearse", "Review and rehearse:", draftCommand(g), drillCommand(g))
-	add("history", "History and backups:", historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g), backupCommand(g), restoreCommand(g))
-	add("access", "Access:", tokenCommand(g), tsigCommand(g), userCommand(g), oidcCommand(g), contextCommand(g))
-	root.AddCommand(checkCommand(g), importCommand(), versionCommand(g, version, commit))
+	addGrouped(root, rootGroups, append(servers,
+		serviceCommand(g), serverCommand(g), notifyCommand(g),
+		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), digCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
+		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), drillCommand(g), capacityCommand(g), residualCommand(g),
+		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
+		zoneCommand(g), tsigCommand(g), geoCommand(g),
+		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
+		clusterCommand(g), backupCommand(g), restoreCommand(g), debugCommand(g),
+		tokenCommand(g), userCommand(g), oidcCommand(g), secretCommand(g), contextCommand(g),
+		loadCommand(g), latencyCommand(g), signalCommand(g), sourceCommand(g),
+		versionCommand(g, version, commit), scriptingTopic(),
+	)...)
 	eachCommand(root, acceptYes)
 	eachCommand(root, func(c *cobra.Command) { addRequestIDFlag(c, g) })
 	eachCommand(root, wrapDurationFlags)

@@ -17,17 +17,33 @@ import (
 // mediaZone is the media type of a zone file.
 const mediaZone = "text/dns"
 
+var zoneGroups = []helpGroup{
+	{"Set up a zone", "create check import compare delegation nameservers"},
+	{"Read and edit", "list export add set unset delete"},
+	{"DNSSEC", "sign status ds key override-wait unsign"},
+	{"Work with other nameservers", "secondary transfer"},
+}
+
 func zoneCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",
 		Short: "Create, import, export and edit DNS zones",
-		Args:  cobra.NoArgs,
-		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+		Long: `A zone holds the ordinary records of a domain, such as its NS, MX and TXT records. Your
+nodes serve them together with the steered answers of the services in that domain.
+
+Start a new zone with create, or bring an existing one with import. Resolvers reach it once
+the parent zone delegates it to your nodes, which delegation checks. To keep a zone on its
+present nameserver and steer only some of its names, use secondary.`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(zoneCreateCommand(g), zoneSecondaryCommand(g), zoneTransferCommand(g), zoneDelegationCommand(g), zoneNameserversCommand(g))
-	c.AddCommand(zoneImportCommand(g), zoneExportCommand(g), zoneListCommand(g), zoneDeleteCommand(g), zoneCheckCommand(g), zoneCompareCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g))
-	c.AddCommand(zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneUnsignCommand(g), zoneOverrideWaitCommand(g), zoneKeyCommand(g))
+	addGrouped(c, zoneGroups,
+		zoneCreateCommand(g), zoneCheckCommand(g), zoneImportCommand(g), zoneCompareCommand(g), zoneDelegationCommand(g), zoneNameserversCommand(g),
+		zoneListCommand(g), zoneExportCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g), zoneDeleteCommand(g),
+		zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneKeyCommand(g), zoneOverrideWaitCommand(g), zoneUnsignCommand(g),
+		zoneSecondaryCommand(g), zoneTransferCommand(g),
+	)
 	return c
 }
 

@@ -1,0 +1,103 @@
+package client
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+)
+
+// The help lists commands in the order in which they were added. Cobra has only this global setting for that, so it is
+// set once, before any command tree exists.
+func init() { cobra.EnableCommandSorting = false }
+
+const rootHelp = `Meridian answers DNS queries with the nearest healthy region. New connections leave a region
+one TTL after it is drained, or after probes detect that it has failed. To try it, run
+meridian demo.
+
+From three empty machines to a name that fails over (each command's --help says more):
+
+  ns1$ sudo meridian init --region us-east        # prints a join token
+  ns2$ sudo meridian join --region eu-central     # asks for the token
+  ns3$ sudo meridian join --region us-west
+  ns1$ meridian service create www.gtm.example.com --check https://www.example.com/healthz \
+           --server us-east=192.0.2.10 --server eu-central=198.51.100.10
+  ns1$ meridian notify add pagerduty              # asks for the key, and sends a test
+
+Then add the records that service create prints at your DNS provider.
+
+Every node serves the manual at /docs, such as ` + defaultAddr + `/docs. It is also at
+https://github.com/meridian-gtm/meridian/tree/main/docs.`
+
+// A helpGroup is a heading in a command's help, with the names of the subcommands below it in the order of their use.
+type helpGroup struct{ title, names string }
+
+var rootGroups = []helpGroup{
+	{"Start", "demo init join service server notify"},
+	{"See what is happening", "status get describe explain dig probe incidents availability"},
+	{"Move traffic", "drain undrain share force lift resume drill capacity residual"},
+	{"Configure", "check plan apply delete draft safety switch import"},
+	{"DNS", "zone tsig geo"},
+	{"History", "history diff undo rollback audit"},
+	{"Run the cluster", "cluster backup schedule-backups restore recover debug serve"},
+	{"Access", "token user oidc secret context"},
+	{"Send data in", "observe load latency signal source externaldns"},
+}
+
+// addGrouped adds commands to parent in the order of groups. Those that no group names come last.
+func addGrouped(parent *cobra.Command, groups []helpGroup, commands ...*cobra.Command) {
+	for _, g := range groups {
+		parent.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
+		for name := range strings.FieldsSeq(g.names) {
+			if i := slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {
+				commands[i].GroupID = g.title
+				parent.AddCommand(commands[i])
+			}
+		}
+	}
+
+	for _, c := range commands {
+		if !c.HasParent() {
+			parent.AddCommand(c)
+		}
+	}
+}
+
+func scriptingTopic() *cobra.Command {
+	return &cobra.Command{
+		Use:   "scripting",
+		Short: "Addresses, tokens, output and exit codes (meridian help scripting)",
+		Long: `Most commands call a node's API, for which init saves a context. Elsewhere, set
+MERIDIAN_ADDR and MERIDIAN_TOKEN, pass --addr and --token, or use meridian context. Flags
+override the environment, which overrides the context. On any node, sudo meridian needs
+no token, and is an admin.
+
+List several addresses, separated by commas, to fail over when a node is down. A retried
+write is never applied twice.
+
+Commands that change the cluster take --dry-run and print how to undo the change. Tables
+are cut to fit a terminal, but not in a pipe; -o json and -o yaml show everything. Status
+words are coloured on a terminal unless NO_COLOR=1 or TERM=dumb is set.
+
+Exit codes: 0 success, 1 error, 2 a plan has changes or a check found problems.
+meridian cluster check uses monitoring plugin codes instead.`,
+	}
+}
+
+// completeHelpTopics makes the help command complete topics too, which Cobra leaves out. The man pages are made from
+// these completions.
+func completeHelpTopics(root *cobra.Command) {
+	root.InitDefaultHelpCmd()
+	help, _, _ := root.Find([]string{"help"}) // it has just been added
+	commands := help.ValidArgsFunction
+
+	help.ValidArgsFunction = func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		names, directive := commands(cmd, args, prefix)
+		for _, c := range root.Commands() {
+			if len(args) == 0 && c.IsAdditionalHelpTopicCommand() && strings.HasPrefix(c.Name(), prefix) {
+				names = append(names, cobra.CompletionWithDesc(c.Name(), c.Short))
+			}
+		}
+		return names, directive
+	}
+}
