@@ -19,8 +19,14 @@ type breakGlassFlags struct {
 	file    string
 }
 
+// addFlags adds the flags to a command. If that has --for, it must have been added before.
 func (b *breakGlassFlags) addFlags(c *cobra.Command) {
-	c.Flags().BoolVar(&b.enabled, "break-glass", false, "act on this node only, while it is behind or has no leader; such drains last 1h (--for: up to 24h)")
+	usage := "act on this node only, while it is behind or has no leader"
+	if c.Flags().Lookup("for") != nil {
+		usage += "; such drains last 1h (--for: up to 24h)"
+	}
+
+	c.Flags().BoolVar(&b.enabled, "break-glass", false, usage)
 	c.Flags().StringVar(&b.file, "token-file", "", "for --break-glass: path to breakglass.token in the node's data directory")
 }
 

@@ -314,7 +314,7 @@ func (s *schema) typeText(all map[string]*schema) string {
 func (s *schema) unitText() string {
 	switch {
 	case s.name == "Duration":
-		return "a number with ms, s, m or h (500ms, 2h); a bare number means seconds"
+		return "a number with ms, s, m, h or d (500ms, 2h, 90d); a bare number means seconds"
 	case s.name == "Percent":
 		return "a percentage with the % sign (50%)"
 	case s.Format == "date-time":
