@@ -13,21 +13,21 @@ import (
 )
 
 // Config holds the operator's settings: the "dns" section of a node's configuration file. The zero value of each field
-// selects its default.
+// selects its default. `make docs` copies the comments on its fields into the manual, so they are written for operators.
 type Config struct {
-	// Listen lists the addresses to serve UDP and TCP on. Each is ADDRESS:PORT with an IP address, or :PORT for all
-	// addresses of both families. Default [":53"].
+	// Listen lists the addresses on which to serve UDP and TCP. Each is `IP:PORT`, or `:PORT` for all IPv4 and IPv6
+	// addresses. Default `[":53"]`.
 	Listen []string `json:"listen"`
-	// Advertise is the ADDRESS:PORT at which other machines reach this server. The server itself does not use it. A
-	// node derives the default from Listen and its cluster address.
+	// Advertise is the `IP:PORT` at which other machines query the node. Without it, the node derives this
+	// [DNS address](/docs/reference/node#the-dns-address) from its listeners.
 	Advertise string `json:"advertise,omitempty"`
-	// UDPSize is the largest UDP response in bytes, and the payload size advertised with EDNS: 512 to 1400 (RFC 9715),
-	// default 1232.
+	// UDPSize is the largest UDP response in bytes, and the size advertised with EDNS: 512 to 1400 (RFC 9715). Default
+	// `1232`.
 	UDPSize int `json:"udpSize,omitempty"`
-	// NSID identifies this server to resolvers that request it (RFC 5001); at most 64 bytes. Default none.
+	// NSID identifies the server to resolvers that ask (RFC 5001), in up to 64 bytes.
 	NSID string `json:"nsid,omitempty"`
-	// ReadBuffer is the size of each UDP socket's receive buffer in bytes: 64 KiB to 1 GiB, default 4 MiB. Without
-	// CAP_NET_ADMIN the kernel's own limit also applies.
+	// ReadBuffer is the size of each UDP socket's receive buffer in bytes: 64 KiB to 1 GiB. Without `CAP_NET_ADMIN`,
+	// the kernel's own limit also applies. Default `4194304`.
 	ReadBuffer int           `json:"readBuffer,omitempty"`
 	TCP        TCPConfig     `json:"tcp,omitempty"`
 	TLS        TLSConfig     `json:"tls,omitzero"`
@@ -38,48 +38,51 @@ type Config struct {
 
 // TCPConfig holds the limits on TCP connections, with and without TLS (RFC 7766, RFC 9210).
 type TCPConfig struct {
-	// IdleTimeout closes a connection that has sent no complete query for this long: 100ms to 1h, default 10s. Partial
-	// queries and the TLS handshake do not reset it. It is advertised to clients that request it (RFC 7828).
+	// IdleTimeout is how long a client has to send a complete query: 100ms to 1h. Partial queries and the TLS
+	// handshake do not reset it. Clients that ask are told its value (RFC 7828). Default `10s`.
 	IdleTimeout units.Duration `json:"idleTimeout,omitempty"`
-	// WriteTimeout closes a connection whose client does not read a response for this long: 100ms to 1m, default 2s.
+	// WriteTimeout is how long a client has to read a response: 100ms to 1m. Default `2s`.
 	WriteTimeout units.Duration `json:"writeTimeout,omitempty"`
-	// MaxConns limits the open connections: 1 to 1,000,000, default 5000. At the limit, a long-idle connection is
-	// evicted for each new one.
+	// MaxConns is the most TCP and TLS connections at once: 1 to 1,000,000. At the limit, a connection that has long
+	// been idle is closed for each new one. Default `5000`.
 	MaxConns int `json:"maxConns,omitempty"`
-	// MaxConnsPerClient limits the connections from one IPv4 address or IPv6 /64: 1 to 1,000,000, default 100 (at most
-	// MaxConns). Further connections are closed at once.
+	// MaxConnsPerClient is the most connections from one IPv4 address or IPv6 /64. Further ones are closed at once. It
+	// cannot exceed `dns.tcp.maxConns`, which also caps the default. Default `100`.
 	MaxConnsPerClient int `json:"maxConnsPerClient,omitempty"`
 }
 
 // RateLimit limits UDP responses to clients whose address may be spoofed, which are those without a valid DNS cookie
-// (S-01). TCP clients and clients with a valid cookie are never limited.
+// (S-01). TCP clients and clients with a valid cookie are never limited. Package limit explains the default rate.
 type RateLimit struct {
-	// ResponsesPerSecond limits the responses to one network (an IPv4 /24 or an IPv6 /56), separately for each zone and
-	// response class (answer, NODATA, NXDOMAIN, referral, error). The burst is one second's worth. 1 to 1,000,000, 0
-	// for no limit, default 500; package limit explains the default.
+	// ResponsesPerSecond is the most responses per second that one network (an IPv4 /24 or an IPv6 /56) gets: up to
+	// 1,000,000, or 0 for no limit. Each zone and each kind of response (answer, NODATA, NXDOMAIN, referral, error) is
+	// counted separately. A burst may use one second's worth. Default `500`.
 	ResponsesPerSecond *int `json:"responsesPerSecond,omitempty"`
-	// Slip makes the server send every Slip-th response over the limit truncated, so that a real resolver retries over
-	// TCP, and drop the others. 1 to 10, 0 to drop all, default 1. Errors are not truncated, because they are no larger
-	// than their queries.
+	// Slip is how often a response over the rate limit is sent truncated instead of being dropped: 1 to 10, or 0 to
+	// drop all. With 1, all are sent, so that a real resolver can retry over TCP. With 2, every second one is dropped,
+	// which halves what a victim of forged queries gets, but makes a busy PowerDNS Recursor fail lookups. Errors are
+	// not truncated, because they are no larger than their queries. Default `1`.
 	Slip *int `json:"slip,omitempty"`
-	// Amplification is the ratio of response size to query size, including IP and UDP headers, at which responses are
-	// truncated. 3 to 100, 0 for no limit, default 4: a query of 44 bytes then gets up to 259 bytes, or 13 IPv4
-	// addresses.
+	// Amplification is how many times larger than its query a response may be, counting IP and UDP headers: 3 to 100,
+	// or 0 for no limit. With the default, a query of 44 bytes gets up to 259 bytes, or 13 IPv4 addresses. Default
+	// `4`.
 	Amplification *int `json:"amplification,omitempty"`
-	// SignedBytesPerSecond replaces Amplification for signed responses. It limits the bytes per second sent to one
-	// network in responses that exceed that ratio; further ones are truncated. 2,000 to 100,000,000, 0 for no limit,
-	// default 250,000.
+	// SignedBytesPerSecond is how many bytes per second one network may get in signed responses that exceed
+	// `amplification`: 2,000 to 100,000,000, or 0 for no limit. Further ones are truncated. Default `250000`.
 	SignedBytesPerSecond *int `json:"signedBytesPerSecond,omitempty"`
-	// Exempt lists up to 100 networks to which no limit applies, because their addresses cannot be spoofed from
-	// outside. Default 127.0.0.0/8 and ::1/128. An empty list exempts none.
+	// Exempt lists up to 100 networks to which no limit applies, because their addresses cannot be forged from
+	// outside. An empty list exempts none. Default `["127.0.0.0/8", "::1/128"]`.
 	Exempt []netip.Prefix `json:"exempt,omitempty"`
 }
 
 // ChaosConfig holds the answers to identification queries of class CH (RFC 4892), at most 64 bytes each. Queries for an
 // empty field are REFUSED, which is the default.
 type ChaosConfig struct {
-	Version string `json:"version,omitempty"` // answers version.bind and version.server
-	ID      string `json:"id,omitempty"`      // answers id.server and hostname.bind
+	// Version answers the CH-class queries `version.bind` and `version.server` (RFC 4892), in up to 64 bytes. Without
+	// it, they get REFUSED.
+	Version string `json:"version,omitempty"`
+	// ID answers `id.server` and `hostname.bind` in the same way.
+	ID string `json:"id,omitempty"`
 }
 
 // maxExemptNetworks bounds the list that is scanned for each query.

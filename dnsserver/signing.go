@@ -15,11 +15,11 @@ import (
 
 // SigningConfig limits the CPU time and memory of online DNSSEC signing.
 type SigningConfig struct {
-	// CPUPercent is the share of CPU time for signing while a query waits: 1 to 100, default 25. Beyond it, UDP
-	// responses that need a new signature are truncated and TCP queries wait. RateLimit.Exempt is not limited.
+	// CPUPercent is the share of CPU time that signing may take while a query waits: 1 to 100. It applies to each UDP
+	// thread, and for all TCP queries together to half of the cores. Default `25`.
 	CPUPercent int `json:"cpuPercent,omitempty"`
-	// CacheMiB limits the memory of the signature cache: 4 to 65536, default 256, which holds about a million
-	// signatures.
+	// CacheMiB is the most memory for cached signatures: 4 to 65,536 MiB. One MiB holds about 4,000 signatures.
+	// Default `256`.
 	CacheMiB int `json:"cacheMiB,omitempty"`
 	// Unseal decrypts a private key from the state. Without it the server cannot sign.
 	Unseal func(name string, sealed []byte) ([]byte, error) `json:"-"`

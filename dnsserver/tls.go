@@ -17,15 +17,15 @@ import (
 // TLSConfig configures DNS over TLS (RFC 7858). The limits of TCPConfig apply, and TLS and TCP connections count
 // towards them together.
 type TLSConfig struct {
-	// Listen lists the addresses to serve DNS over TLS on, in the format of Config.Listen. They accept only TLS.
-	// Default none; the conventional port is 853, and 53 is not allowed.
+	// Listen lists the addresses on which to serve DNS over TLS, such as `["192.0.2.53:853"]`. They cannot use port 53
+	// or overlap `dns.listen`.
 	Listen []string `json:"listen"`
-	// Cert and Key are the paths of PEM files with the certificate chain and its key. The caller loads them; this
-	// package does not.
+	// Cert is the PEM file with the certificate chain.
 	Cert string `json:"cert"`
-	Key  string `json:"key"`
+	// Key is the PEM file with that certificate's private key.
+	Key string `json:"key"`
 	// Certificate is called for every full handshake, so that the certificate can be replaced while connections are
-	// open. It is required if there are TLS sockets.
+	// open. It is required if there are TLS sockets, because this package does not load Cert and Key.
 	Certificate func() *tls.Certificate `json:"-"`
 }
 

@@ -2,7 +2,7 @@ package node
 
 import "github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 
-// Config is a node's own configuration file, which is not replicated. docs/node-config.md describes its fields.
+// Config is a node's own configuration file, which is not replicated. docs/reference/node.md describes its fields.
 type Config = nodeconfig.Config
 
 // The sections of a [Config].

@@ -31,19 +31,28 @@ const maxNames = 100
 
 // Config is the "acme" section of node.yaml.
 type Config struct {
-	Names      []string `json:"names"`
-	AgreeTerms bool     `json:"agreeTerms"` // the operator accepts the CA's terms of service
-	Email      string   `json:"email,omitempty"`
-	Directory  string   `json:"directory,omitempty"` // default Let's Encrypt
-	CA         string   `json:"ca,omitempty"`        // PEM file that verifies the directory; default the system's roots
-	For        []string `json:"for,omitempty"`       // default both API and DNS
-	EAB        *EAB     `json:"eab,omitempty"`
+	// Names lists up to 100 names for the certificate, in zones that the cluster serves. Required.
+	Names []string `json:"names"`
+	// AgreeTerms accepts the certificate authority's terms of service, and must be `true`. Required.
+	AgreeTerms bool `json:"agreeTerms"`
+	// Email is the account's contact address.
+	Email string `json:"email,omitempty"`
+	// Directory is the ACME server's URL. Without it, the node uses Let's Encrypt.
+	Directory string `json:"directory,omitempty"`
+	// CA is a PEM file that verifies the ACME server. Without it, the node trusts the system's root certificates.
+	CA string `json:"ca,omitempty"`
+	// For lists the listeners that use the certificate: `api`, `dns` or, without this key, both. A listener that has
+	// its own `cert` and `key` keeps using those files.
+	For []string `json:"for,omitempty"`
+	EAB *EAB     `json:"eab,omitempty"`
 }
 
 // EAB is an external account binding, which some CAs require.
 type EAB struct {
-	ID      string `json:"id"`
-	KeyFile string `json:"keyFile"` // holds the HMAC key in base64url
+	// ID is the key ID for external account binding, which some authorities require.
+	ID string `json:"id"`
+	// KeyFile is the file that holds the binding's HMAC key, in base64url.
+	KeyFile string `json:"keyFile"`
 }
 
 // Serves reports whether a listener without certificate files uses this certificate. c may be nil.

@@ -18,9 +18,14 @@ const (
 
 // Config is the dnstap section of node.yaml.
 type Config struct {
-	Address  string `json:"address"`            // of the collector: "unix:PATH" or "tcp://HOST:PORT"
-	Every    *int   `json:"every,omitempty"`    // one in this many queries is sent
-	Insecure bool   `json:"insecure,omitempty"` // allows TCP beyond loopback
+	// Address is the collector's address, as `unix:/ABSOLUTE/PATH` or `tcp://HOST:PORT`. The node's user needs write
+	// access to a Unix socket. Required.
+	Address string `json:"address"`
+	// Every sends one in this many queries: 1 to 1,000,000. Default `100`.
+	Every *int `json:"every,omitempty"`
+	// Insecure allows a TCP collector that is not on loopback. Samples are not encrypted, and contain the full
+	// addresses of resolvers.
+	Insecure bool `json:"insecure,omitempty"`
 }
 
 // Validate adds the section's problems to p.

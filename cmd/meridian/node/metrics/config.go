@@ -16,11 +16,21 @@ const (
 
 // Config is the metrics section of node.yaml.
 type Config struct {
-	MaxServices  *int           `json:"maxServices,omitempty"`  // with more services, only those in Services have series
-	MaxEndpoints *int           `json:"maxEndpoints,omitempty"` // likewise for endpoints, and separately for pools
-	MaxZones     *int           `json:"maxZones,omitempty"`     // with more zones, only those with problems have series
-	Services     []dnszone.Name `json:"services,omitempty"`     // always have series, as do their pools and endpoints
-	RequireToken bool           `json:"requireToken,omitempty"` // from local requests too
+	// MaxServices is the most services for which the node exports series of their own: 0 to 1,000,000. If you have
+	// more, it exports only their totals. Default `2000`.
+	MaxServices *int `json:"maxServices,omitempty"`
+	// MaxEndpoints is the same limit for endpoints, and separately for pools. It also limits how many endpoint
+	// certificates are listed, starting with those that expire soonest. Default `2000`.
+	MaxEndpoints *int `json:"maxEndpoints,omitempty"`
+	// MaxZones is the limit for signed, secondary and transferred zones. If you have more, the node exports series
+	// only for zones that have problems, up to the limit and starting with the worst. Alerts about those zones
+	// therefore still fire, unless the limit is 0. Default `2000`.
+	MaxZones *int `json:"maxZones,omitempty"`
+	// Services lists services whose series are exported even when a limit is exceeded, together with those of their
+	// pools and endpoints.
+	Services []dnszone.Name `json:"services,omitempty"`
+	// RequireToken requires a token for `/metrics` from local requests too.
+	RequireToken bool `json:"requireToken,omitempty"`
 }
 
 // Validate adds the section's problems to p.

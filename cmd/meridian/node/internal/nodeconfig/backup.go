@@ -9,12 +9,17 @@ import (
 
 // Backup configures the node's scheduled backups of the state.
 type Backup struct {
-	Dir     string         `json:"dir"`
-	Every   units.Duration `json:"every,omitempty"`   // default 24h; 1m to 720h
-	Keep    int            `json:"keep,omitempty"`    // how many of this node's backups to keep; default 7, 1 to 1000
-	History bool           `json:"history,omitempty"` // include the audit log
-	// PassphraseFile holds the passphrase that seals the credentials in a backup. Without it, only the cluster key
-	// unseals them.
+	// Dir is the directory for the backups. Under the systemd unit, it must be inside `/var/lib/meridian`. Required.
+	Dir string `json:"dir"`
+	// Every is the time between backups: 1m to 720h. Default `24h`.
+	Every units.Duration `json:"every,omitempty"`
+	// Keep is how many of its own backups the node keeps: 1 to 1000. It never deletes another node's files. Default
+	// `7`.
+	Keep int `json:"keep,omitempty"`
+	// History includes the audit log in each backup.
+	History bool `json:"history,omitempty"`
+	// PassphraseFile is the file with the passphrase that encrypts the credentials in a backup. Without it, only the
+	// cluster key can decrypt them.
 	PassphraseFile string `json:"passphraseFile,omitempty"`
 }
 

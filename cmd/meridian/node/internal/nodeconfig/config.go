@@ -22,10 +22,19 @@ import (
 )
 
 // Config is a node's own configuration file. It is not replicated.
+//
+// `make docs` builds the manual's reference from the comments on the fields of this struct and of its sections, so
+// they are written for operators. A comment may end in "Required." or in "Default" and a value.
 type Config struct {
-	Node    string  `json:"node"`             // label, unique in the cluster
-	Role    string  `json:"role,omitempty"`   // node (default), or agent, which only probes and has no DNS, API or Raft
-	Region  string  `json:"region,omitempty"` // the region from which this member probes
+	// Node is the node's [name](/docs/configuration#syntax), which must be unique in the cluster. Required.
+	Node string `json:"node"`
+	// Role is `node`, or `agent` for a [member that only probes](/docs/cluster#add-an-agent), and runs no DNS, API or
+	// Raft. Default `node`.
+	Role string `json:"role,omitempty"`
+	// Region is the region from which the node probes, as named in the configuration. A monitor's `vantages` and
+	// `quorum` refer to it.
+	Region string `json:"region,omitempty"`
+	// DataDir is the [data directory](/docs/node-config#the-data-directory). Required.
 	DataDir string  `json:"dataDir"`
 	DNS     DNS     `json:"dns"`
 	API     API     `json:"api"`
@@ -43,13 +52,15 @@ type Config struct {
 
 // Census configures the counts of queries and requests by client network.
 type Census struct {
-	Disabled bool `json:"disabled,omitempty"` // count nothing, and delete the saved counts
+	// Disabled turns off the counting of [queries and requests by client network](/docs/capacity#the-census), and
+	// deletes the saved counts.
+	Disabled bool `json:"disabled,omitempty"`
 }
 
 // Notifications restricts where notifications may be sent.
 type Notifications struct {
-	// Allow lists loopback and private networks that may receive notifications, in addition to probing.allow. Plain
-	// HTTP is allowed only to hosts in one of the two lists.
+	// Allow lists the loopback and private networks to which the node may send notifications, in addition to
+	// `probing.allow`. Plain HTTP is allowed only to hosts in one of these two lists.
 	Allow []netip.Prefix `json:"allow,omitempty"`
 }
 
@@ -58,54 +69,88 @@ type DNS = dnsserver.Config
 
 // API configures the REST API's listener.
 type API struct {
-	Listen   string `json:"listen"`             // default 127.0.0.1:8080
-	TLS      *TLS   `json:"tls,omitempty"`      // serve HTTPS
-	Insecure bool   `json:"insecure,omitempty"` // allow plain HTTP on an address that is not loopback
-	Loopback string `json:"loopback,omitempty"` // a second address, on loopback, that serves plain HTTP
-	// TrustedProxies are the addresses of reverse proxies. Their X-Forwarded-For header identifies the client, and
-	// their requests never count as local.
+	// Listen is the address of the API and the web UI. Unless it is on loopback, it needs `api.tls`, `acme` or
+	// `api.insecure`. An agent listens only if this is set, and serves only `/healthz`, `/readyz` and `/metrics`,
+	// without a token. Default `127.0.0.1:8080`.
+	Listen string `json:"listen"`
+	TLS    *TLS   `json:"tls,omitempty"` // serve HTTPS
+	// Insecure allows plain HTTP on an address other than loopback, for example behind a proxy that terminates TLS.
+	Insecure bool `json:"insecure,omitempty"`
+	// Loopback is a second address, on loopback, that serves plain HTTP even if `api.listen` has TLS.
+	Loopback string `json:"loopback,omitempty"`
+	// TrustedProxies lists the networks of [reverse proxies](/docs/proxy#local-requests). Their `X-Forwarded-For`
+	// header identifies the client, and their requests never count as local. Without it, the node guesses that a
+	// loopback request came through a proxy from a `Forwarded`, `Via`, `X-Real-IP` or `X-Forwarded-*` header, a
+	// foreign `Host`, HTTP/1.0 with `Connection: close`, or a web server's account.
 	TrustedProxies []netip.Prefix `json:"trustedProxies,omitempty"`
 }
 
 // TLS names the PEM files of a certificate and its key.
 type TLS struct {
+	// Cert is the PEM file with the certificate chain for HTTPS.
 	Cert string `json:"cert"`
-	Key  string `json:"key"`
+	// Key is the PEM file with that certificate's private key.
+	Key string `json:"key"`
 }
 
 // Cluster configures the cluster port, and how the node finds the others.
 type Cluster struct {
-	Listen    string         `json:"listen"`              // default 0.0.0.0:7300
-	Advertise string         `json:"advertise,omitempty"` // the address that others dial; defaults to Listen, which must then name a host
-	Bootstrap bool           `json:"bootstrap,omitempty"` // create a one-node cluster, if the data directory is empty and no cluster is found
-	Join      []string       `json:"join,omitempty"`      // cluster ports of nodes to join
-	Grace     units.Duration `json:"grace,omitempty"`     // time without a leader before island mode; 1s to 1h, default 10s
-	// WaitForPeers delays Bootstrap until every node in Join is up and has an empty data directory.
+	// Listen is the address of the cluster port, on which members talk to each other with mutual TLS 1.3. Default
+	// `0.0.0.0:7300`.
+	Listen string `json:"listen"`
+	// Advertise is the address or hostname, with a port, that the other members dial. It cannot be `0.0.0.0`. Without
+	// it, they dial `cluster.listen`.
+	Advertise string `json:"advertise,omitempty"`
+	// Bootstrap creates a cluster of one node, if the data directory is empty.
+	Bootstrap bool `json:"bootstrap,omitempty"`
+	// Join lists the cluster addresses of nodes to join. If those nodes already belong to a cluster, this node joins
+	// it, even if `cluster.bootstrap` is set.
+	Join []string `json:"join,omitempty"`
+	// Grace is how long the node must be behind the cluster before it decides the health of endpoints by itself, in
+	// [island mode](/docs/health#island-mode): 1s to 1h. Default `10s`.
+	Grace units.Duration `json:"grace,omitempty"`
+	// WaitForPeers makes a node with `cluster.bootstrap` wait before it creates a cluster, until every node in
+	// `cluster.join` is running and has no data. This keeps a node that has lost its disk from creating a second
+	// cluster.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
-	// RaftMultiplier scales Raft's timeouts. The default, 1, suits round trips of up to 300 ms with 3% packet loss. A
-	// higher value delays failover when the leader is lost.
+	// RaftMultiplier multiplies Raft's timeouts: 1 to 20. The default suits
+	// [links between continents](/docs/cluster#slow-links), with round trips of up to 300 ms and 3% packet loss. A
+	// higher value delays failover when the leader is lost. Default `1`.
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
-	// UpgradeAfter is how long every member must have supported a higher feature level before this node, as leader,
-	// enables it. It ranges from 1s to 8760h, and defaults to 24h.
+	// UpgradeAfter is how long every member must have run a newer version before this node, as the leader,
+	// [switches on the new features](/docs/upgrade#switch-on-the-new-features): 1s to 8760h. Default `24h`.
 	UpgradeAfter units.Duration `json:"upgradeAfter,omitempty"`
 }
 
 // Geo names the databases that locate clients. Both are reloaded when they change.
 type Geo struct {
-	Database string `json:"database,omitempty"` // MaxMind City or Country file; defaults to the embedded country data
-	ASN      string `json:"asn,omitempty"`      // MaxMind ASN file; without it, AS numbers are unknown
+	// Database is a MaxMind City or Country file for [geolocation](/docs/geolocation). Without it, the node uses the
+	// built-in data.
+	Database string `json:"database,omitempty"`
+	// ASN is a MaxMind ASN file. Without it, the node knows no AS numbers.
+	ASN string `json:"asn,omitempty"`
 }
 
 // Probing configures which targets a member may probe, and how it detects that its own network has failed.
 type Probing struct {
-	Allow     []netip.Prefix `json:"allow,omitempty"`     // loopback and private networks that may be probed
-	Reference []string       `json:"reference,omitempty"` // "tcp://ADDRESS:PORT"; the member abstains if none responds
-	// Exec maps the program names that exec monitors use to absolute paths. No other programs may run.
+	// Allow lists the [private, loopback and other reserved networks](/docs/health#allowed-addresses) (RFC 6890) that
+	// the node may probe, and send notifications to. A cloud's metadata address must be listed by itself, as a /32 or
+	// /128. A node never probes its own ports. Use the same list on every node.
+	Allow []netip.Prefix `json:"allow,omitempty"`
+	// Reference lists the [reference targets](/docs/health#reference-targets) that the node contacts to test its own
+	// network, each as `tcp://ADDRESS:PORT`. While none responds, the node does not vote on health. Without it, any
+	// reply from another node or a monitored endpoint counts. If all are silent in a cluster of one node, it keeps its
+	// answers and raises a critical alarm.
+	Reference []string `json:"reference,omitempty"`
+	// Exec maps the program names that [exec monitors](/docs/monitors#exec) use to absolute paths. No other programs
+	// may run.
 	Exec map[string]string `json:"exec,omitempty"`
-	// Resolvers resolve endpoints' hostnames, for probes and for answers. Each is "ADDRESS:PORT". The default is the
-	// system's resolvers.
+	// Resolvers lists the resolvers for endpoints' hostnames and for finding parent zones, each as `IP:PORT`. Without
+	// it, the node uses the system's. Connections to other members and to receivers always use those in
+	// `/etc/resolv.conf`.
 	Resolvers []string `json:"resolvers,omitempty"`
-	// Budget is the most probes a second that this vantage is assigned, up to 1000000. The default, 0, means no limit.
+	// Budget is the most probes per second that the node is assigned: up to 1,000,000, or 0 for no limit. The node
+	// exceeds it if no member has room for an endpoint, or to stand in for a lost region. Default `0`.
 	Budget int `json:"budget,omitempty"`
 }
 
