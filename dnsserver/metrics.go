@@ -125,23 +125,23 @@ func newDesc(name, help string, labels ...string) *prometheus.Desc {
 }
 
 var (
-	descQueries   = newDesc("queries_total", "Packets and messages received; dot is DNS over TLS.", "transport")
-	descResponses = newDesc("responses_total", "Responses by response code.", "transport", "rcode")
-	descTruncated = newDesc("responses_truncated_total", "Responses with the TC bit.", "transport")
-	descDropped   = newDesc("dropped_total", "Queries without a response: unanswerable (shorter than a header, or a response), send (network error), "+
-		"panic (a bug), limit (rate-limited), stale (waited over 2 s while the server was stalled).", "transport", "reason")
-	descSlipped           = newDesc("slipped_total", "Rate-limited responses that were sent truncated, or as their original error, so that the client can retry over TCP.")
+	descQueries   = newDesc("queries_total", "Packets and messages received. The transport is `udp`, `tcp`, or `dot` for DNS over TLS.", "transport")
+	descResponses = newDesc("responses_total", "Responses by response code. A rising count of SERVFAIL points to an expired secondary zone or a signing failure.", "transport", "rcode")
+	descTruncated = newDesc("responses_truncated_total", "Responses that were truncated, so that the client has to retry over TCP.", "transport")
+	descDropped   = newDesc("dropped_total", "Queries that got no response. The reason is `unanswerable` (shorter than a header, or itself a response), `send` (a network error), "+
+		"`panic` (a bug), `limit` (the rate limit) or `stale` (it waited for over 2 s, because the machine stalled).", "transport", "reason")
+	descSlipped           = newDesc("slipped_total", "Rate-limited responses that were sent truncated, or as their original error, so that the client can retry over TCP. It rises if queries have forged sources, or one network sends too many.")
 	descVerified          = newDesc("cookies_verified_total", "Queries with a valid DNS server cookie.", "transport")
-	descPanics            = newDesc("panics_total", "Queries dropped because of a bug.")
-	descConns             = newDesc("tcp_connections", "TCP connections open now; dot is DNS over TLS.", "transport")
-	descAccepted          = newDesc("tcp_accepted_total", "TCP connections accepted.", "transport")
-	descConnsClosedEarly  = newDesc("tcp_closed_early_total", "TCP connections closed at a limit: client (per-client limit), idle (evicted for a new connection), buffer (out of memory for partial queries).", "transport", "reason")
-	descHandshakes        = newDesc("tls_handshakes_total", "Successful TLS handshakes: full or resumed.", "kind")
-	descHandshakeFailures = newDesc("tls_handshake_failures_total", "Failed TLS handshakes: cleartext (the client did not use TLS), timeout, closed (by the client, or evicted), protocol (no common version, cipher or ALPN, or an alert).", "reason")
-	descIndex             = newDesc("view_index", "Raft index of the state that queries are answered from.")
-	descEpoch             = newDesc("view_epoch", "Epoch of the state that queries are answered from.")
-	descGeneration        = newDesc("view_generation", "Generation of the view at its index.")
-	descAge               = newDesc("view_age_seconds", "Time since the current view was published.")
+	descPanics            = newDesc("panics_total", "Queries dropped because of a bug. If it rises, report the stack trace from the node's log.")
+	descConns             = newDesc("tcp_connections", "TCP and TLS connections that are open now.", "transport")
+	descAccepted          = newDesc("tcp_accepted_total", "TCP and TLS connections accepted.", "transport")
+	descConnsClosedEarly  = newDesc("tcp_closed_early_total", "Connections closed at a limit. The reason is `client` (the limit per client), `idle` (closed to make room for a new one) or `buffer` (no memory left for partial queries).", "transport", "reason")
+	descHandshakes        = newDesc("tls_handshakes_total", "Successful TLS handshakes. The kind is `full` or `resumed`.", "kind")
+	descHandshakeFailures = newDesc("tls_handshake_failures_total", "Failed TLS handshakes. The reason is `cleartext` (the client did not use TLS), `timeout`, `closed` (by the client, or to make room) or `protocol` (no common version, cipher or ALPN, or an alert). Watch `protocol` after you change the certificate.", "reason")
+	descIndex             = newDesc("view_index", "The Raft index of the state that queries are answered from.")
+	descEpoch             = newDesc("view_epoch", "The epoch of the state that queries are answered from. It rises when the cluster is recovered.")
+	descGeneration        = newDesc("view_generation", "The generation of the answers, which tells apart those that were built from the same Raft index.")
+	descAge               = newDesc("view_age_seconds", "The time since the node last updated its answers. A high age is normal while nothing changes.")
 )
 
 // Describe implements prometheus.Collector.

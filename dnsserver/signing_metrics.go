@@ -15,10 +15,10 @@ func newSigningDesc(name, help string, labels ...string) *prometheus.Desc {
 
 var (
 	descSignatures      = newSigningDesc("signatures_total", "Signatures that this node has made for its answers.")
-	descSigningFailures = newSigningDesc("signing_failures_total", "Queries that got SERVFAIL because they could not be signed: key (a private key cannot be used).", "reason")
-	descDeferred        = newSigningDesc("signing_deferred_total", "Times that a response was truncated, or waited on TCP: budget (signing is over its CPU budget), hashing (the NSEC3 chain is being built).", "reason")
+	descSigningFailures = newSigningDesc("signing_failures_total", "Queries that got SERVFAIL because the answer could not be signed. The reason is `key` (a private key cannot be used).", "reason")
+	descDeferred        = newSigningDesc("signing_deferred_total", "Responses that were truncated, or delayed on TCP, because they could not be signed at once. The reason is `budget` (signing has used its share of the CPU) or `hashing` (the NSEC3 chain is being built).", "reason")
 	descCacheSize       = newSigningDesc("signature_cache_bytes", "Memory used by cached signatures.")
-	descCorrection      = newSigningDesc("clock_correction_seconds", "How far the time used for signing is ahead of this node's wall clock.")
+	descCorrection      = newSigningDesc("clock_correction_seconds", "The time that the node uses for signing, minus the time on its own clock.")
 	descExpiry          = newSigningDesc("signature_expiry_timestamp_seconds", "Every signature that this node serves for the zone is valid until at least this time. It is the current time if the node cannot sign.", "zone")
 )
 

@@ -28,23 +28,23 @@ type metrics struct {
 func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 	m := &metrics{
 		samples: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "meridian_probe_samples_total", Help: "Probes made, by kind and result (ok, failed, refused).",
+			Name: "meridian_probe_samples_total", Help: "Probes by kind of monitor. The result is `ok`, `failed`, or `refused` if the node declined to send the probe, for example to an address that is not allowed.",
 		}, []string{"kind", "result"}),
 		duration: prometheus.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "meridian_probe_duration_seconds", Help: "Time from the start of a probe to its result, by kind.",
 			Buckets: []float64{.001, .0025, .005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10},
 		}, []string{"kind"}),
 		invalid: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "meridian_probe_invalid_responses_total", Help: "Responses that were malformed, of another protocol or over a limit, by kind of probe, or sentinel or patroni.",
+			Name: "meridian_probe_invalid_responses_total", Help: "Responses that were malformed, of another protocol or over a limit. The kind is that of the monitor, `sentinel` or `patroni`. If it rises, a monitor has the wrong port or a server is broken.",
 		}, []string{"kind"}),
 		skipped: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_probe_late_total", Help: "Probes that ran late or were skipped because the node was overloaded or the previous probe was still running.",
 		}),
 		discarded: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "meridian_probe_discarded_total", Help: "Probes that did not count because the node itself was waiting for a CPU.",
+			Name: "meridian_probe_discarded_total", Help: "Probes that did not count, because the node itself was waiting for a CPU. If it rises, the node is overloaded.",
 		}),
 		stretch: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "meridian_probe_interval_ratio", Help: "The time between probes divided by the configured interval. Above 1, the node is not keeping up.",
+			Name: "meridian_probe_interval_ratio", Help: "The time between probes, divided by the configured interval. Above 1.1, the node is not keeping up.",
 		}, func() float64 {
 			if p.isLockStuck() {
 				return math.NaN()
@@ -56,13 +56,13 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 			return p.load.stretch()
 		}),
 		extra: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "meridian_probe_extra_total", Help: "Probes sent outside the schedule to confirm a failure.",
+			Name: "meridian_probe_extra_total", Help: "Probes sent outside the schedule to confirm a failure. If it rises without an outage, look for packet loss or a flapping server.",
 		}),
 		running: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "meridian_probe_running", Help: "Probes running now.",
 		}, func() float64 { return float64(p.running.Load()) }),
 		abstaining: prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-			Name: "meridian_probe_abstaining", Help: "1 while this vantage abstains because its reference targets all fail.",
+			Name: "meridian_probe_abstaining", Help: "1 while this node does not vote on health, because its reference targets all fail and its own network seems broken.",
 		}, func() float64 {
 			if p.isLockStuck() {
 				return math.NaN()
@@ -83,7 +83,7 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 			defer p.mu.Unlock()
 			return float64(len(p.jobs))
 		}),
-		opinions: opinionCollector{p, prometheus.NewDesc("meridian_probe_opinions", "Checks by this vantage's opinion of them.", []string{"status"}, nil)},
+		opinions: opinionCollector{p, prometheus.NewDesc("meridian_probe_opinions", "How many checks this node's own probes find up, down or unknown. A check is one monitor on one endpoint.", []string{"status"}, nil)},
 	}
 
 	for kind := range kinds {

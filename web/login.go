@@ -37,7 +37,7 @@ func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginSt
 	l := &loginState{
 		hasher: newPasswordHasher(), guesses: newRateLimiter(guessesPerSecond, guessesBurst, now), account: newRateLimiter(accountPerSecond, accountBurst, now), replay: &replayGuard{},
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "meridian_api_logins_total", Help: "Log-in attempts, by method (password, token, oidc) and outcome (ok, refused, limited, failed).",
+			Name: "meridian_api_logins_total", Help: "Attempts to log in. The method is `password`, `token` or `oidc`, and the outcome is `ok`, `refused`, `limited` or `failed`.",
 		}, []string{"method", "outcome"}),
 	}
 

@@ -9,12 +9,12 @@ import (
 )
 
 var lagDesc = prometheus.NewDesc("meridian_transfer_secondary_lag_seconds",
-	"How long a secondary has been without the zone's current serial; 0 while it has it.", []string{"zone", "secondary"}, nil)
+	"How long a secondary has been without the zone's current serial, or 0 while it has it.", []string{"zone", "secondary"}, nil)
 
 // newRequestCounter returns the counter of transfer requests, by type and result.
 func newRequestCounter() *prometheus.CounterVec {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "meridian_transfer_requests_total", Help: "Requests for outgoing zone transfers.",
+		Name: "meridian_transfer_requests_total", Help: "Requests for outgoing zone transfers. The type is `axfr` or `ixfr`, and the result is `ok`, `refused` or `failed`.",
 	}, []string{"type", "result"})
 	for _, result := range []string{"ok", "refused", "failed"} {
 		requests.WithLabelValues("axfr", result)
@@ -26,7 +26,7 @@ func newRequestCounter() *prometheus.CounterVec {
 // newFailureCounter returns the counter of failed NOTIFY messages and SOA queries to secondaries.
 func newFailureCounter() *prometheus.CounterVec {
 	failures := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "meridian_transfer_query_failures_total", Help: "NOTIFY messages and SOA queries to secondaries that failed.",
+		Name: "meridian_transfer_query_failures_total", Help: "Messages to secondaries that failed. The type is `notify` or `soa`.",
 	}, []string{"type"})
 	failures.WithLabelValues("notify")
 	failures.WithLabelValues("soa")

@@ -17,7 +17,7 @@ import (
 // openACME gives the listeners that use ACME a certificate: the one in the journal, or else a temporary one.
 func (n *Node) openACME() error {
 	n.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name: "meridian_acme_renewal_failing", Help: "1 while this node's ACME certificate is due and cannot be issued.",
+		Name: "meridian_acme_renewal_failing", Help: "1 while this node's ACME certificate is due, and cannot be issued or renewed.",
 	}, func() float64 { return float64(len(n.acmeWarnings())) }))
 	if n.cfg.ACME == nil {
 		return nil

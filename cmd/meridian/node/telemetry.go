@@ -25,18 +25,18 @@ func (n *Node) registerMetrics() {
 	gauge := func(name, help string, read func() float64) {
 		n.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Namespace: "meridian", Subsystem: "node", Name: name, Help: help}, read))
 	}
-	gauge("memory_available_bytes", "Memory that this process may use, by its cgroup, its data limit or the machine; 0 if unknown.",
+	gauge("memory_available_bytes", "The memory that this process may use, as limited by its cgroup, its data limit or the machine, or 0 if that is unknown.",
 		func() float64 { return float64(n.opts.Memory) })
-	gauge("leaderless_seconds", "Time since this node last had a leader; 0 while it has one. Without a leader DNS is still served, but writes and expiries wait.",
+	gauge("leaderless_seconds", "The time since this node last had a leader, or 0 while it has one. Without a leader, DNS is still served, but changes and expiries wait.",
 		func() float64 { return n.leaders.Leaderless().Seconds() })
-	gauge("behind_seconds", "Time for which this node has been unable to confirm that it serves what the cluster has committed; 0 while it is up to date.",
+	gauge("behind_seconds", "How long this node has been unable to confirm that it serves the cluster's latest changes, or 0 while it is up to date. After `cluster.grace`, it decides health by itself.",
 		func() float64 { return n.freshness.Lag().For.Seconds() })
-	gauge("published_index", "Raft index of the state that queries are answered from.", func() float64 {
+	gauge("published_index", "The Raft index of the state that queries are answered from. If it is lower than on other nodes, this node answers from older data.", func() float64 {
 		at, _, _ := n.publisher.Position()
 		return float64(at.Index)
 	})
 
-	gauge("published_timestamp_seconds", "When the view that queries are answered from was published.", func() float64 {
+	gauge("published_timestamp_seconds", "When the node last updated its answers.", func() float64 {
 		_, on, _ := n.publisher.Position()
 		if on.IsZero() {
 			return 0
@@ -44,33 +44,33 @@ func (n *Node) registerMetrics() {
 		return float64(on.UnixNano()) / float64(time.Second)
 	})
 
-	gauge("journal_index", "Raft index up to which this node's own journal is on disk.", func() float64 {
+	gauge("journal_index", "The Raft index up to which this node's own copy of the state is on disk. If it is lower than `meridian_node_published_index`, that copy is older than what the node serves.", func() float64 {
 		at, _, _ := n.journal.Durable()
 		return float64(at.Index)
 	})
 
-	gauge("journal_failed", "1 while the journal cannot be written: a restart without peers would serve older data.", func() float64 {
+	gauge("journal_failed", "1 while the node cannot save its copy of the state. If it restarted alone, it would serve older data.", func() float64 {
 		if _, _, err := n.journal.Durable(); err != nil {
 			return 1
 		}
 		return 0
 	})
 
-	gauge("stalled", "1 while the prober or the publisher has made no progress for 15 seconds.", func() float64 {
+	gauge("stalled", "1 while the node's probing, or the updating of its answers, has made no progress for 15 seconds.", func() float64 {
 		if s := n.stalls(); s.Prober != nil || s.Publisher != nil {
 			return 1
 		}
 		return 0
 	})
 
-	gauge("compile_failed", "1 while the newest state cannot be compiled and an older one is served.", func() float64 {
+	gauge("compile_failed", "1 while the node cannot turn the newest state into answers, and serves older ones.", func() float64 {
 		if _, _, err := n.publisher.Position(); err != nil {
 			return 1
 		}
 		return 0
 	})
 
-	gauge("backup_timestamp_seconds", "Time of this node's latest scheduled backup; 0 if there is none.", n.backups.LatestUnix)
+	gauge("backup_timestamp_seconds", "When this node wrote its latest scheduled backup, or 0 if there is none. Look into it once two backups have been missed.", n.backups.LatestUnix)
 	gauge("backup_failed", "1 while this node's scheduled backups are failing.", func() float64 {
 		if n.backups.LastError() != nil {
 			return 1
@@ -80,11 +80,11 @@ func (n *Node) registerMetrics() {
 
 	gauge("dns_silent_peers", "Running nodes whose DNS address has stopped answering this node.",
 		func() float64 { return float64(n.dnsReach.CountSilent()) })
-	gauge("stale_signals", "Signals not refreshed within their maximum age. Monitors that use them follow whenStale.",
+	gauge("stale_signals", "How many signals have not been sent again within their maximum age. The monitors that use them follow their `whenStale`.",
 		func() float64 { return float64(n.State().StaleSignals(n.clock.Now())) })
-	gauge("spare_voters", "How many more Raft voters the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
+	gauge("spare_voters", "How many more voting nodes the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
 		func() float64 { return float64(n.vantage.FailureTolerance(n.vantage.FreshMembers()).Voters) })
-	gauge("spare_vantages", "How many more vantages the cluster can lose and still reach verdicts, as seen by this node. Below 0, some verdicts are frozen.",
+	gauge("spare_vantages", "How many more probing members the cluster can lose and still decide health, as seen by this node. Below 0, some endpoints cannot fail over.",
 		func() float64 { return float64(n.vantage.FailureTolerance(n.vantage.FreshMembers()).Vantages) })
 	n.registry.MustRegister(n.evidence.Collector())
 	n.registry.MustRegister(dnssec.NewCollector(n.State))

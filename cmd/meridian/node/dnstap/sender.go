@@ -130,7 +130,7 @@ func sleep(ctx context.Context, d time.Duration) {
 
 var (
 	connectedDesc = prometheus.NewDesc("meridian_dnstap_connected", "1 while the node is connected to its dnstap collector.", nil, nil)
-	samplesDesc   = prometheus.NewDesc("meridian_dnstap_samples_total", "Queries sampled for dnstap: sent or dropped.", []string{"result"}, nil)
+	samplesDesc   = prometheus.NewDesc("meridian_dnstap_samples_total", "Queries sampled for dnstap. The result is `sent` or `dropped`.", []string{"result"}, nil)
 )
 
 // Describe implements prometheus.Collector.

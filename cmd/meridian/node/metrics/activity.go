@@ -11,13 +11,13 @@ import (
 const maxControls = 2000
 
 var (
-	controlsDesc     = newDesc("meridian_controls", "Controls in force.", "action")
-	controlStartDesc = newDesc("meridian_control_start_timestamp_seconds", "When a control that is in force began.", "action", "target", "source")
+	controlsDesc     = newDesc("meridian_controls", "How many drains and other controls are in force, including break-glass drains.", "action")
+	controlStartDesc = newDesc("meridian_control_start_timestamp_seconds", "When a control that is in force began. Up to 2,000 controls are listed.", "action", "target", "source")
 	controlKeptDesc  = newDesc("meridian_control_traffic_ratio", "The share of its usual traffic that a control in force leaves its target.", "action", "target", "source")
 	controlPauseDesc = newDesc("meridian_control_paused", "1 while a gradual control is paused.", "action", "target", "source")
 
-	drillRunningDesc = newDesc("meridian_drill_running", "1 while a drill of a plan runs.", "plan")
-	drillEndDesc     = newDesc("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and how.", "plan", "result")
+	drillRunningDesc = newDesc("meridian_drill_running", "1 while a drill of a plan is running. Practice runs are left out.", "plan")
+	drillEndDesc     = newDesc("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and with which result. Practice runs are left out.", "plan", "result")
 )
 
 // sendControls sends the series of active controls, merging those with the same labels. An ID label would create a new

@@ -65,7 +65,7 @@ type published struct {
 func New(config Config, sources Sources) *Collector {
 	c := &Collector{config: config, sources: sources, verdicts: newVerdictTimer()}
 	c.failovers = prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "meridian_failovers_total", Help: "Failovers of all services, by cause: verdict, island or promotion.",
+		Name: "meridian_failovers_total", Help: "Failovers of all services. The cause is `verdict` if the cluster voted an endpoint down, `island` if a node that was behind decided that alone, and `promotion` if a database got a new primary.",
 	}, []string{"cause"})
 	for _, cause := range FailoverCauses {
 		c.failovers.WithLabelValues(cause)

@@ -26,30 +26,30 @@ func newDesc(name, help string, labels ...string) *prometheus.Desc {
 const omittedName = "meridian_metrics_omitted"
 
 var (
-	servicesDesc        = newDesc("meridian_services", "Services by state.", "state")
-	findingsDesc        = newDesc("meridian_findings", "What is wrong for clients, or puts them at risk.", "code", "severity", "planned")
-	poolsDesc           = newDesc("meridian_pools", "Pools by state.", "state")
-	unreliablePoolsDesc = newDesc("meridian_pools_unreliable", "Pools that fail more of their probes than their monitor's limit.")
-	regionDesc          = newDesc("meridian_region_endpoints", "Endpoints of a region by state.", "region", "state")
-	windowDesc          = newDesc("meridian_ttl_window_remaining_seconds", "How much longer resolvers may cache any answer that this node has withdrawn.")
-	omittedDesc         = newDesc(omittedName, "Objects without series of their own, because of metrics.maxServices, maxEndpoints or maxZones.", "kind")
+	servicesDesc        = newDesc("meridian_services", "How many services are in each state.", "state")
+	findingsDesc        = newDesc("meridian_findings", "The number of findings of each kind. A finding is something that is wrong for clients, or puts them at risk.", "code", "severity", "planned")
+	poolsDesc           = newDesc("meridian_pools", "How many pools are in each state.", "state")
+	unreliablePoolsDesc = newDesc("meridian_pools_unreliable", "How many pools are unreliable, because they fail too large a share of their probes.")
+	regionDesc          = newDesc("meridian_region_endpoints", "How many of a region's endpoints are in each state.", "region", "state")
+	windowDesc          = newDesc("meridian_ttl_window_remaining_seconds", "How much longer resolvers may cache any answer that this node has stopped giving, or 0 if there is none. It stays at the whole TTL while a secondary lags.")
+	omittedDesc         = newDesc(omittedName, "How many objects have no series of their own, because of `metrics.maxServices`, `metrics.maxEndpoints` or `metrics.maxZones`.", "kind")
 
 	serviceStateDesc  = newDesc("meridian_service_state", "1 for the state of a service, 0 for the other states.", "service", "state")
-	queriesDesc       = newDesc("meridian_service_queries_total", "Queries that reached a service, directly or through a CNAME.", "service")
-	answersDesc       = newDesc("meridian_service_answers_total", "Answers of a service that named an endpoint in a region.", "service", "region")
-	shareDesc         = newDesc("meridian_service_share_ratio", "A region's share of a service's answers, with clients weighted by request counts, DNS queries or population.", "service", "region")
-	failoversDesc     = newDesc("meridian_service_failovers_total", "Times a service withdrew endpoints because of a failure or a database promotion.", "service")
+	queriesDesc       = newDesc("meridian_service_queries_total", "Queries for a service, of any record type, including those that reach it through a CNAME. Rate-limited queries are not counted.", "service")
+	answersDesc       = newDesc("meridian_service_answers_total", "Answers of a service that pointed to endpoints in a region. An answer with endpoints in two regions counts for both.", "service", "region")
+	shareDesc         = newDesc("meridian_service_share_ratio", "The share of a service's clients that is sent to a region. Clients are weighted by traffic, which is refreshed about once a minute. A node's first scrape may weight them by population.", "service", "region")
+	failoversDesc     = newDesc("meridian_service_failovers_total", "How often failed or replaced endpoints were removed from a service's answers automatically. Drains, and returns to a recovered endpoint, do not count.", "service")
 	serviceWindowDesc = newDesc("meridian_service_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers of a service.", "service")
 
 	poolStateDesc     = newDesc("meridian_pool_state", "1 for the state of a pool, 0 for the other states.", "pool", "state")
-	poolEndpointsDesc = newDesc("meridian_pool_endpoints", "Endpoints of a pool by state.", "pool", "state")
+	poolEndpointsDesc = newDesc("meridian_pool_endpoints", "How many of a pool's endpoints are in each state.", "pool", "state")
 	failureRatioDesc  = newDesc("meridian_pool_unreliable_failure_ratio", "The share of a pool's probes that fail. Present only while the pool is unreliable.", "pool")
-	panicDesc         = newDesc("meridian_pool_panic", "1 while a pool is below its panicThreshold and serves endpoints that are down.", "pool")
+	panicDesc         = newDesc("meridian_pool_panic", "1 while the share of a pool's healthy endpoints is below its `panicThreshold`. The pool then serves its failed endpoints too.", "pool")
 
 	endpointStateDesc  = newDesc("meridian_endpoint_state", "1 for the state of an endpoint, 0 for the other states.", "pool", "endpoint", "region", "state")
 	endpointWindowDesc = newDesc("meridian_endpoint_ttl_window_remaining_seconds", "How much longer resolvers may cache withdrawn answers with the addresses of an endpoint.", "pool", "endpoint", "region")
-	certificateDesc    = newDesc("meridian_endpoint_certificate_expiry_timestamp_seconds", "When the certificate that an endpoint showed this node's probes expires.", "pool", "endpoint")
-	lifetimeDesc       = newDesc("meridian_endpoint_certificate_lifetime_seconds", "The whole period of validity of the certificate that an endpoint showed this node's probes.", "pool", "endpoint")
+	certificateDesc    = newDesc("meridian_endpoint_certificate_expiry_timestamp_seconds", "When the TLS certificate that an endpoint presented to this node's probes expires.", "pool", "endpoint")
+	lifetimeDesc       = newDesc("meridian_endpoint_certificate_lifetime_seconds", "The whole period of validity of the TLS certificate that an endpoint presented to this node's probes.", "pool", "endpoint")
 )
 
 // sink receives the series of one scrape.

@@ -29,7 +29,7 @@ func newVerdictTimer() *verdictTimer {
 	v := &verdictTimer{streaks: map[string]streak{}}
 	v.latency = prometheus.NewHistogramVec(prometheus.HistogramOpts{
 		Name:    "meridian_verdict_latency_seconds",
-		Help:    "Time from the start of this node's first probe against a verdict until it served the new one. Up includes hold-downs.",
+		Help:    "The time from this node's first probe that shows a change of health until its answers reflect the change. For the status `up`, this includes the monitor's `holdDown`.",
 		Buckets: []float64{.25, .5, 1, 1.5, 2, 3, 5, 7.5, 10, 15, 20, 30, 45, 60, 120, 300, 900},
 	}, []string{"status"})
 	v.latency.WithLabelValues(policy.Up.String())

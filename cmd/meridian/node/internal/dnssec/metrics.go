@@ -17,9 +17,9 @@ var (
 	signingStateDesc = prometheus.NewDesc("meridian_dnssec_zone_state",
 		"1 for the current DNSSEC state of a signed zone.", []string{"zone", "state"}, nil)
 	dsWithoutKeyDesc = prometheus.NewDesc("meridian_dnssec_ds_without_key",
-		"1 if the parent has DS records and none matches a key in use.", []string{"zone"}, nil)
+		"1 if the parent zone has DS records, but none of them matches a key in use.", []string{"zone"}, nil)
 	keyWithoutDSDesc = prometheus.NewDesc("meridian_dnssec_key_without_ds",
-		"1 if a DS record is ready but not every server of the parent has it.", []string{"zone"}, nil)
+		"1 if a DS record is ready to be published, but some of the parent's servers do not have it yet.", []string{"zone"}, nil)
 )
 
 func (m signingMetrics) Describe(ch chan<- *prometheus.Desc) {

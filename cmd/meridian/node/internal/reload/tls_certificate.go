@@ -66,7 +66,7 @@ func (c *Certificate) load() (changed bool, err error) {
 func ExpiryGauge(use string, read func() time.Time) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Namespace: "meridian", Subsystem: "node", Name: "certificate_expiry_seconds", ConstLabels: prometheus.Labels{"use": use},
-		Help: "When this node's certificate expires, in Unix seconds. The cluster certificate renews automatically four months ahead and is 0 until issued; dns and api come from files or ACME.",
+		Help: "When one of this node's certificates expires, as a Unix time. The use is `cluster`, `dns` or `api`. The cluster certificate renews itself four months ahead, and is 0 until it is issued. The others come from files or ACME.",
 	}, func() float64 { return float64(read().Unix()) })
 }
 
@@ -74,7 +74,7 @@ func ExpiryGauge(use string, read func() time.Time) prometheus.Collector {
 func (c *Certificate) LifetimeGauge(use string) prometheus.Collector {
 	return prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_certificate_lifetime_seconds", ConstLabels: prometheus.Labels{"use": use},
-		Help: "The whole period of validity of this node's certificate for dns or api, or 0 if it has none.",
+		Help: "The whole period of validity of this node's certificate, or 0 if it has none. The use is `dns` or `api`.",
 	}, func() float64 {
 		if now := c.Current(); now != nil && now.Leaf != nil {
 			return now.Leaf.NotAfter.Sub(now.Leaf.NotBefore).Seconds()

@@ -86,7 +86,9 @@ func (svc *Demand) watchHeadroom(ctx context.Context) {
 
 var (
 	headroomDesc = prometheus.NewDesc("meridian_capacity_headroom_ratio",
-		"The smallest unused share of any capacity after the loss of any one region or provider; negative for an overload, or if clients would have nowhere to go. Absent if no loss can be predicted.", nil, nil)
+		"The smallest unused share of any capacity after the loss of any one region or provider. "+
+			"Below 0, such a loss would overload another place (-0.4 means by 40%), or leave clients with nowhere to go (-0.1 or lower for 10% of them, and -1 for all). "+
+			"Absent if no loss can be predicted.", nil, nil)
 	unknownDesc = prometheus.NewDesc("meridian_capacity_unknown_losses",
 		"Regions and providers whose loss cannot be predicted, because a load or capacity is missing. Absent if no capacity is configured.", nil, nil)
 )

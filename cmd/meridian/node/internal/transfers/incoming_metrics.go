@@ -20,12 +20,12 @@ func fetchDesc(name, help string) *prometheus.Desc {
 }
 
 var (
-	fetchExpiry     = fetchDesc("zone_expiry_timestamp_seconds", "When a secondary zone expires unless it is refreshed; 0 before its first transfer.")
+	fetchExpiry     = fetchDesc("zone_expiry_timestamp_seconds", "When a secondary zone expires unless it is refreshed, or 0 before its first transfer.")
 	fetchFailing    = fetchDesc("zone_refresh_failing", "1 if the last refresh of a secondary zone or catalog failed.")
 	fetchSerial     = fetchDesc("zone_serial", "The primary's serial at the last transfer.")
-	fetchSignatures = fetchDesc("zone_signature_expiry_timestamp_seconds", "When the first of the primary's signatures expires.")
-	fetchHeld       = fetchDesc("catalog_held", "1 if zones that a catalog dropped are waiting for approval.")
-	fetchAwaiting   = fetchDesc("catalog_held_members", "New members of a catalog that are waiting for approval.")
+	fetchSignatures = fetchDesc("zone_signature_expiry_timestamp_seconds", "When the earliest of the primary's signatures expires.")
+	fetchHeld       = fetchDesc("catalog_held", "1 if zones were removed from a catalog, and Meridian is waiting for your approval before it deletes them.")
+	fetchAwaiting   = fetchDesc("catalog_held_members", "How many new zones in a catalog are waiting for your approval.")
 )
 
 // newFetchMetrics creates and registers the metrics of incoming zone transfers.
@@ -33,10 +33,10 @@ func newFetchMetrics(state func() *policy.State, registry prometheus.Registerer)
 	m := &fetchMetrics{
 		state: state,
 		transfers: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "meridian_secondary_transfers_total", Help: "Incoming zone transfers.",
+			Name: "meridian_secondary_transfers_total", Help: "Incoming zone transfers. The type is `axfr` or `ixfr`, and the result is `ok` or `failed`.",
 		}, []string{"type", "result"}),
 		notifies: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "meridian_secondary_notifies_total", Help: "NOTIFY messages received.",
+			Name: "meridian_secondary_notifies_total", Help: "NOTIFY messages received. The result is `ok` or `refused`.",
 		}, []string{"result"}),
 	}
 
