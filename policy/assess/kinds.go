@@ -8,34 +8,62 @@ import (
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
 
-// The codes of findings. Each has a row in kinds.
+// The codes of findings. Each has a row in kinds. `make docs` copies what follows "means that" into the manual.
 const (
-	ZoneExpired  Code = "zone-expired"  // a name of the service gets SERVFAIL
-	NameHidden   Code = "name-hidden"   // a delegation or DNAME takes precedence over a name of the service
-	NoPrimary    Code = "no-primary"    // database writers have no server
-	NoAnswer     Code = "no-answer"     // clients get no address
-	NothingWorks Code = "nothing-works" // clients get only endpoints that are down
-	InPanic      Code = "panic"         // some clients get endpoints that are down, because a pool is in panic mode
-	OnLastResort Code = "last-resort"   // clients get a last resort that is not known to be down
-	OnDrained    Code = "on-drained"    // clients get drained endpoints, because nothing else is undrained
-	GaveWay      Code = "gave-way"      // clients get drained endpoints, because their drain gives way
+	// ZoneExpired means that a service's secondary zone has expired, so clients get SERVFAIL.
+	ZoneExpired Code = "zone-expired"
+	// NameHidden means that a delegation or DNAME keeps queries from reaching a service.
+	NameHidden Code = "name-hidden"
+	// NoPrimary means that a database has no primary, and so takes no writes. During the delay, this is a warning.
+	NoPrimary Code = "no-primary"
+	// NoAnswer means that some or all clients get no address.
+	NoAnswer Code = "no-answer"
+	// NothingWorks means that some or all clients get only endpoints that are down.
+	NothingWorks Code = "nothing-works"
+	// InPanic means that some clients get endpoints that are down, because a pool is in panic mode.
+	InPanic Code = "panic"
+	// OnLastResort means that some or all clients get a last resort, which is not known to be down.
+	OnLastResort Code = "last-resort"
+	// OnDrained means that clients get drained endpoints, because there are no others.
+	OnDrained Code = "on-drained"
+	// GaveWay means that clients get drained endpoints, because the others have failed and the drain gives way.
+	GaveWay Code = "gave-way"
 
-	Down            Code = "down"
-	Unreliable      Code = "unreliable"
-	FailingRequests Code = "failing-requests" // access logs show errors for most requests, and the probes do not notice
-	Overloaded      Code = "overloaded"
-	Depleted        Code = "depleted"    // a pool has lost most of its servers, or is below minAvailable, and keeps its clients
-	Unknown         Code = "unknown"     // it is monitored, but has no verdict, or one that too few vantages can renew
-	Unmonitored     Code = "unmonitored" // a failure would go unnoticed
+	// Down means that some of the endpoints in the answers are down.
+	Down Code = "down"
+	// Unreliable means that clients get endpoints that fail a share of their probes. For a whole pool, this is
+	// critical.
+	Unreliable Code = "unreliable"
+	// FailingRequests means that an endpoint's access logs show errors for most requests, and the probes do not
+	// notice.
+	FailingRequests Code = "failing-requests"
+	// Overloaded means that a pool or region with clients is above its high watermark.
+	Overloaded Code = "overloaded"
+	// Depleted means that failures have taken most servers of a pool, or left it below `minAvailable`, and it still
+	// has clients.
+	Depleted Code = "depleted"
+	// Unknown means that clients get monitored endpoints whose health is not decided yet, or that too few nodes can
+	// probe.
+	Unknown Code = "unknown"
+	// Unmonitored means that clients get endpoints that have no monitor, so a failure would go unnoticed.
+	Unmonitored Code = "unmonitored"
 
-	ControlRefused Code = "control-refused" // a scheduled drain or other control did not start when it was due
+	// ControlRefused means that a scheduled drain or other control was refused when it was due.
+	ControlRefused Code = "control-refused"
 
-	AddressDown       Code = "address-down"       // an endpoint is up, but one of its addresses is not
-	AddressUnverified Code = "address-unverified" // an address has never passed a probe, or cannot be probed
-	PrivateAddress    Code = "private-address"    // a flattened hostname puts a private or loopback address in public answers
-	NameserverMoved   Code = "nameserver-moved"   // a nameserver is at a node's former address
-	NodeUnlisted      Code = "node-unlisted"      // a zone lists other nodes, but not this one
-	StaticSecondary   Code = "static-secondary"   // a listed secondary of a zone with services does not follow health
+	// AddressDown means that an endpoint works, but one of its addresses is dead.
+	AddressDown Code = "address-down"
+	// AddressUnverified means that an endpoint works, but one of its addresses has never passed a probe, or cannot be
+	// probed.
+	AddressUnverified Code = "address-unverified"
+	// PrivateAddress means that a flattened hostname puts a private or loopback address in public answers.
+	PrivateAddress Code = "private-address"
+	// NameserverMoved means that a nameserver's records have the former address of a node.
+	NameserverMoved Code = "nameserver-moved"
+	// NodeUnlisted means that a zone's NS records list some nodes, but leave out another.
+	NodeUnlisted Code = "node-unlisted"
+	// StaticSecondary means that a listed secondary of a zone with services does not follow failovers and drains.
+	StaticSecondary Code = "static-secondary"
 )
 
 // Remedies that several kinds share.

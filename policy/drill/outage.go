@@ -11,7 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// checkRoles names the preflight check that refuses an outage of servers that others would have to take over from.
+// checkRoles fails if an outage reaches a database role or an `exclusive` monitor, because another server would
+// have to take over.
 const checkRoles = "roles"
 
 // detectionSlack is the time that an outage step allows for lost agents to become absent, and for an election.

@@ -19,31 +19,59 @@ import (
 )
 
 // Names of the preflight checks. The leader runs those that need the cluster or an assessment of the answers.
+// `make docs` copies their comments into the manual.
 const (
-	CheckTargets  = "targets"
-	CheckFailure  = CodeFailure
-	CheckBusy     = CodeBusy
-	CheckControl  = CodeControl
-	CheckSafety   = "safety"
-	CheckLast     = "last-available"
-	CheckPrimary  = "primary"
-	CheckTTL      = "ttl"
-	CheckShared   = "shared-address"
-	CheckRTO      = "rto"
-	CheckAbort    = CodeCondition
+	// checkWindows fails under the name `blocked-window` if the drill would start in one of the plan's `blocked`
+	// periods, and as `outside-window` if it would start outside the `allowed` ones.
+	checkWindows = "windows"
+	// CheckTargets fails if a target or node does not exist.
+	CheckTargets = "targets"
+	// CheckFailure fails if the clients' new place is down or unreliable, or has lost most of its servers. It warns if
+	// clients of the same services already avoid another place.
+	CheckFailure = CodeFailure
+	// CheckBusy fails if a drill is already running.
+	CheckBusy = CodeBusy
+	// CheckControl fails if an operator has a drain or other control on a target.
+	CheckControl = CodeControl
+	// CheckSafety fails if the drill would violate a safety rule, or take out all of a service's endpoints.
+	CheckSafety = "safety"
+	// CheckLast fails if a service would have no healthy endpoint.
+	CheckLast = "last-available"
+	// CheckPrimary fails if no server can replace a drained database primary, or if its pool has `onDrain: refuse`. It
+	// warns if you must promote a server by hand, or if no replica would remain.
+	CheckPrimary = "primary"
+	// CheckTTL warns if a TTL is over 300 s, and the drill cannot lower it.
+	CheckTTL = "ttl"
+	// CheckShared warns if another endpoint has a target's address. The recovery time does not cover that endpoint's
+	// clients.
+	CheckShared = "shared-address"
+	// CheckRTO warns if resolvers could cache old answers for longer than the plan's `rto`.
+	CheckRTO = "rto"
+	// CheckAbort fails if an `abortWhen` condition is already true.
+	CheckAbort = CodeCondition
+	// CheckCapacity fails if a region or pool would be overloaded. It warns if the load cannot be predicted.
 	CheckCapacity = "capacity"
-	CheckQuorum   = "quorum"
-	CheckServers  = "nameservers"
+	// CheckQuorum fails unless a majority of the voting nodes is reachable. It warns if any of them is unreachable.
+	CheckQuorum = "quorum"
+	// CheckServers fails if no node would be left to serve DNS.
+	CheckServers = "nameservers"
 
+	// CheckMajority fails if a real outage would take the majority of the voting nodes.
 	CheckMajority = "majority"
+	// checkMonitors warns if an endpoint of a target has no monitor.
 	checkMonitors = "monitors"
+	// CheckOverload fails if the clients' new place reports an overload.
 	CheckOverload = "overload"
-	CheckClients  = "clients"
+	// CheckClients fails if an outage has no clients, or if some would never move. It warns if a target has no
+	// clients.
+	CheckClients = "clients"
 
-	// These say what a drill did not check.
+	// CheckUnmonitored warns if the clients' new place has no monitor, or its health is not decided yet.
 	CheckUnmonitored = "unmonitored"
-	CheckUnreported  = "unreported-load"
-	CheckUnseen      = "unseen-errors"
+	// CheckUnreported warns if the clients' new place has no capacity or no reported load.
+	CheckUnreported = "unreported-load"
+	// CheckUnseen always passes. It says which errors the drill cannot see.
+	CheckUnseen = "unseen-errors"
 
 	// CheckDestinations is added to a report if the clients' new place needed the evacuated servers.
 	CheckDestinations = "destinations"
@@ -191,7 +219,7 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 	}
 
 	code, problem := WindowsText(p, now)
-	check(cmp.Or(code, "windows"), problem, message.Sprintf("no time window blocks the drill: its plan allows it to start at this time"))
+	check(cmp.Or(code, checkWindows), problem, message.Sprintf("no time window blocks the drill: its plan allows it to start at this time"))
 	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
 	check(CheckTargets, missingTargets(s, p), message.Sprintf("all targets exist"))
 	if len(p.OutageTargets()) > 0 {

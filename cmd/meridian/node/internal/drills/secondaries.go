@@ -11,7 +11,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/edition"
 )
 
-// checkSecondariesName names the check that fails if listed secondaries would not follow a drill.
+// checkSecondariesName fails if a listed secondary serves a target, and lacks
+// [`followHealth`](/docs/transfers#follow-failovers-and-drains).
 const checkSecondariesName = "secondaries"
 
 // checkSecondaries fails if listed secondaries that do not follow health serve any of the endpoints. Their clients would

@@ -43,12 +43,16 @@ func (sw *Switcher) patroniCheck(s *policy.State, pool *policy.Pool, endpoint st
 	return policy.Check{}, fmt.Errorf("calls to Patroni need an http or https monitor, but none checks %s/%s; add such a monitor to its pool", pool.Name, endpoint)
 }
 
+// checkPatroni fails if Patroni has a switchover scheduled, or no replica to promote. It warns if Patroni is
+// unreachable or paused, or if replication is asynchronous.
+const checkPatroni = "patroni"
+
 // PreflightPatroni asks Patroni whether a pool could switch over, as a preflight check for a drill that takes out its
 // primary.
 func (sw *Switcher) PreflightPatroni(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) (list []policy.DrillCheck) {
 	is, _ := s.Primaries.Get(pool.Name)
 	add := func(result, format string, args ...any) {
-		list = append(list, policy.DrillCheck{Name: "patroni", Result: result, Text: "pool " + pool.Name + ": " + fmt.Sprintf(format, args...)})
+		list = append(list, policy.DrillCheck{Name: checkPatroni, Result: result, Text: "pool " + pool.Name + ": " + fmt.Sprintf(format, args...)})
 	}
 	check, err := sw.patroniCheck(s, pool, is.Endpoint)
 	var c probes.PatroniCluster
