@@ -16,7 +16,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, service: www.example.com}
             exp_annotations:
               summary: "Some clients of www.example.com have no healthy endpoint"
-              description: "Clients get the last resort. Run `meridian explain SERVICE`, then repair an endpoint or lift a drain."
+              description: "Run `meridian status` for the cause, and `meridian explain SERVICE` for the answers. Then repair an endpoint or lift a drain."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedown
       - {alertname: MeridianServiceDown, eval_time: 130m}
 
@@ -33,7 +33,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, service: www.example.com}
             exp_annotations:
               summary: "www.example.com returns drained endpoints because it has no others"
-              description: "Hold off maintenance: the endpoints still get traffic. Lift the drain or add a pool."
+              description: "Do not start maintenance on the drained endpoints, because they still get traffic. Lift the drain, or add a pool."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianservicedrained
       - {alertname: MeridianServiceDrained, eval_time: 130m}
 
@@ -52,7 +52,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian}
             exp_annotations:
               summary: "Services without metrics of their own have no healthy endpoint"
-              description: "They are beyond `metrics.maxServices`. Find the failed endpoints with `meridian get health`."
+              description: "Find the failed endpoints with `meridian get health`."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianunlistedservicesdown
       - {alertname: MeridianUnlistedServicesDown, eval_time: 130m}
 
@@ -105,7 +105,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, pool: web}
             exp_annotations:
               summary: "Pool web is below its panicThreshold and serves failed endpoints"
-              description: "Look for a broken monitor or a shared dependency. If the failure is real, drain the pool."
+              description: "Look for a broken monitor, or a dependency that the endpoints share. If they really have failed, drain the pool."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolpanic
       - {alertname: MeridianPoolPanic, eval_time: 130m}
 
@@ -122,7 +122,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, pool: web}
             exp_annotations:
               summary: "Pool web fails 50% of its probes"
-              description: "Run `meridian get health`. Its clients leave only if its monitor sets maxFailureRate."
+              description: "Run `meridian get health`. The pool's clients leave only if its monitor sets `maxFailureRate`."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
       - {alertname: MeridianPoolUnreliable, eval_time: 130m}
 
@@ -173,7 +173,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian}
             exp_annotations:
               summary: "A scheduled drain was refused when it was due"
-              description: "Its servers still have clients. Stop the planned work, and run `meridian status`."
+              description: "Stop the planned work, because the servers still have clients. Then run `meridian status`."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolrefused
       - {alertname: MeridianControlRefused, eval_time: 130m}
 
@@ -190,7 +190,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian}
             exp_annotations:
               summary: "Clients are sent to an unreliable pool"
-              description: "Run `meridian status`, then repair or drain the pool."
+              description: "Run `meridian status`, which names the pool and says why its clients stay. Then repair or drain it."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianunreliablepoolinuse
       - {alertname: MeridianUnreliablePoolInUse, eval_time: 130m}
 
@@ -277,7 +277,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, action: drain, target: region/eu}
             exp_annotations:
               summary: "The drain of region/eu has been in force for over a day"
-              description: "Run `meridian get controls` to see who set it and why. Lift it, or change the configuration instead."
+              description: "Run `meridian get controls` to see who set it and why. Lift it, or make the change permanent in the configuration."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolforgotten
       - {alertname: MeridianControlForgotten, eval_time: 130m}
 
@@ -294,7 +294,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, action: drain, target: region/eu}
             exp_annotations:
               summary: "The gradual drain of region/eu is paused"
-              description: "Run `meridian get controls`, then fix the condition that holds it or lift it."
+              description: "Run `meridian get controls`, then fix the condition that paused the drain, or lift the drain."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolpaused
       - {alertname: MeridianControlPaused, eval_time: 130m}
 
@@ -328,7 +328,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian}
             exp_annotations:
               summary: "A signal is no longer refreshed"
-              description: "Find it with `meridian get signals`, and restart its sender."
+              description: "Find it with `meridian get signals`, and restart the program that sends it."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignalstale
       - {alertname: MeridianSignalStale, eval_time: 130m}
 
@@ -362,7 +362,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian}
             exp_annotations:
               summary: "The loads after losing a region or provider cannot be predicted"
-              description: "Run `meridian capacity`, and report the loads or set the capacities that it misses."
+              description: "Run `meridian capacity` to see which loads or capacities are missing, and supply them."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancapacityunknown
       - {alertname: MeridianCapacityUnknown, eval_time: 130m}
 
@@ -396,7 +396,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, pool: web}
             exp_annotations:
               summary: "Pool web has several primaries"
-              description: "Keep the one in `meridian_database_primary`, and stop the others."
+              description: "Keep the server that the metric `meridian_database_primary` names, and stop the others."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasecompetingprimaries
       - {alertname: MeridianDatabaseCompetingPrimaries, eval_time: 130m}
 
@@ -413,7 +413,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "Prometheus cannot scrape ns1"
-              description: "Run `meridian cluster status`. If the node is fine, check the scrape token; otherwise restart it."
+              description: "Run `meridian cluster status`. If the node is fine, check the token that Prometheus uses. Otherwise restart the node."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodedown
       - {alertname: MeridianNodeDown, eval_time: 130m}
 
@@ -432,7 +432,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian}
             exp_annotations:
               summary: "Prometheus cannot scrape any node"
-              description: "Query the nodes with `dig`. If they answer, check the scrape token and job name."
+              description: "Query the nodes with `dig`. If they answer, check the token and the job name in Prometheus's scrape configuration."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianclusterunreachable
       - {alertname: MeridianClusterUnreachable, eval_time: 130m}
 
@@ -449,7 +449,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 has no leader"
-              description: "DNS still works, but changes do not. Check the cluster port, or restore the majority."
+              description: "DNS still works. Check that the nodes can reach each other on the cluster port, or restore the majority."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannoleader
       - {alertname: MeridianNoLeader, eval_time: 130m}
 
@@ -468,7 +468,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 is behind the cluster"
-              description: "Its answers may lack drains and other changes. Run `meridian cluster check` for the cause."
+              description: "Run `meridian cluster check` for the cause."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodeoutofsync
       - {alertname: MeridianNodeOutOfSync, eval_time: 130m}
 
@@ -487,7 +487,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian}
             exp_annotations:
               summary: "The cluster cannot afford to lose another node"
-              description: "Stop maintenance. Bring back or replace the missing node."
+              description: "Stop any maintenance, and bring back or replace the missing node."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannosparevoter
       - {alertname: MeridianNoSpareVoter, eval_time: 130m}
 
@@ -521,7 +521,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian}
             exp_annotations:
               summary: "The cluster keeps holding elections"
-              description: "Look for packet loss and slow disks, or allow for slow links."
+              description: "Look for packet loss and slow disks, or configure the cluster for slow links."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianleaderflapping
       - {alertname: MeridianLeaderFlapping, eval_time: 130m}
 
@@ -540,7 +540,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 serves a state that is over a minute old"
-              description: "It may return drained or failed endpoints. Check its log and its link to the leader."
+              description: "Check the node's log and its link to the leader. Meanwhile it may answer with drained or failed endpoints."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodebehind
       - {alertname: MeridianNodeBehind, eval_time: 130m}
 
@@ -576,7 +576,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 cannot compile the state and serves old answers"
-              description: "Undo the last change, and report the logged error as a bug."
+              description: "Take back the change that `meridian cluster check` names, and report the logged error as a bug."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancompilefailed
       - {alertname: MeridianCompileFailed, eval_time: 130m}
 
@@ -610,7 +610,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 cannot load one of its files"
-              description: "Run `meridian cluster check` for its name, and replace it."
+              description: "Replace the file that `meridian cluster check` names. No restart is needed."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianfilebroken
       - {alertname: MeridianFileBroken, eval_time: 130m}
 
@@ -627,7 +627,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "A running node no longer answers DNS queries from ns1"
-              description: "Run `meridian cluster check` for its name, and check its firewall."
+              description: "Check the firewall and the log of the node that `meridian cluster check` names."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpeerdnssilent
       - {alertname: MeridianPeerDNSSilent, eval_time: 130m}
 
@@ -644,7 +644,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1, use: api}
             exp_annotations:
               summary: "The api certificate of ns1 expires within 14 days"
-              description: "Replace the files; no restart is needed. If it should renew by itself, the node's log says why it has not."
+              description: "Replace the certificate's files; no restart is needed. If it should have been renewed automatically, the node's log says why that failed."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificateexpiring
       - {alertname: MeridianCertificateExpiring, eval_time: 130m}
 
@@ -663,7 +663,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1, use: api}
             exp_annotations:
               summary: "The api certificate of ns1 expires within 14 days"
-              description: "Replace the files; no restart is needed. If it should renew by itself, the node's log says why it has not."
+              description: "Replace the certificate's files; no restart is needed. If it should have been renewed automatically, the node's log says why that failed."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificateexpiring
       - {alertname: MeridianCertificateExpiring, eval_time: 130m}
 
@@ -714,7 +714,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 has stopped probing or publishing"
-              description: "meridian cluster check names the cause. Run meridian debug against the node, then restart it."
+              description: "Run `meridian cluster check` for the cause. Run `meridian debug` against the node, then restart it."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodestalled
       - {alertname: MeridianNodeStalled, eval_time: 130m}
 
@@ -748,7 +748,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 may not probe some endpoints"
-              description: "Run `meridian probe POOL/ENDPOINT` for the cause. Private addresses need `probing.allow`."
+              description: "Run `meridian probe POOL/ENDPOINT` for the cause. A node probes private addresses only if you list them in `probing.allow`."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianprobesrefused
       - {alertname: MeridianProbesRefused, eval_time: 130m}
 
@@ -820,7 +820,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 keeps rate-limiting responses"
-              description: "Find the source with dnstap. If it is a real resolver, exempt it."
+              description: "Find the source of the queries with dnstap. If it is a real resolver, add it to `dns.rateLimit.exempt`."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianratelimiting
       - {alertname: MeridianRateLimiting, eval_time: 130m}
 
@@ -837,7 +837,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 dropped queries because of a bug"
-              description: "Report the stack trace in its log."
+              description: "Report the stack trace from the node's log."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianquerypanics
       - {alertname: MeridianQueryPanics, eval_time: 130m}
 
@@ -854,7 +854,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 is dropping dnstap samples"
-              description: "DNS is unaffected. Restart the collector, or raise `dnstap.every`."
+              description: "DNS is unaffected. Restart the collector, or raise `dnstap.every` so that fewer queries are sampled."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandnstapdropping
       - {alertname: MeridianDnstapDropping, eval_time: 130m}
 
@@ -871,7 +871,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, zone: example.com}
             exp_annotations:
               summary: "The parent's DS for example.com matches no key"
-              description: "Validating resolvers reject the zone. At the registrar, remove the DS or replace it with the one from `meridian zone ds ZONE`."
+              description: "Validating resolvers reject the zone. At the registrar, remove the DS record, or replace it with the one that `meridian zone ds ZONE` prints."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandswithoutkey
       - {alertname: MeridianDSWithoutKey, eval_time: 130m}
 
@@ -905,7 +905,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 cannot renew the signatures of a zone"
-              description: "Check the node's clock and log. If you cannot fix it quickly, stop it so that resolvers use the others."
+              description: "Check the node's clock and log. If you cannot fix the problem quickly, stop the node so that resolvers use the others."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignaturesexpiring
       - {alertname: MeridianSignaturesExpiring, eval_time: 130m}
 
@@ -922,7 +922,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 answers SERVFAIL because it cannot sign"
-              description: "It cannot use a private key. Read its log, and replace the node if its data is damaged."
+              description: "Read the node's log, and replace the node if its data is damaged."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningfailing
       - {alertname: MeridianSigningFailing, eval_time: 130m}
 
@@ -939,7 +939,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 is over its CPU budget for signing"
-              description: "Resolvers have to retry over TCP. Look for a flood of random names with dnstap, or add CPU."
+              description: "Look for a flood of random names with dnstap, or add CPU."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningoverloaded
       - {alertname: MeridianSigningOverloaded, eval_time: 130m}
 
@@ -956,7 +956,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, zone: example.com}
             exp_annotations:
               summary: "Catalog example.com dropped zones, and their removal needs approval"
-              description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG`."
+              description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG` to delete them."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogheld
       - {alertname: MeridianCatalogHeld, eval_time: 130m}
 
@@ -973,7 +973,7 @@ tests:
           - exp_labels: {severity: warning, job: meridian, zone: example.com}
             exp_annotations:
               summary: "Catalog example.com has new members that need approval"
-              description: "They would take names from other zones, and are not served. See `meridian zone secondary status CATALOG`."
+              description: "List them with `meridian zone secondary status CATALOG`. To accept one, delegate it in its parent zone, or run `meridian zone secondary approve CATALOG --member ZONE`."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogmembersheld
       - {alertname: MeridianCatalogMembersHeld, eval_time: 130m}
 
@@ -1009,7 +1009,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, zone: example.com}
             exp_annotations:
               summary: "example.com expires within a day, or is not being served"
-              description: "Restore transfers now. An expired zone gets SERVFAIL."
+              description: "Repair the transfers from its primary at once, because an expired zone gets SERVFAIL."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondaryzoneexpiring
       - {alertname: MeridianSecondaryZoneExpiring, eval_time: 130m}
 
