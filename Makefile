@@ -26,7 +26,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 .PHONY: build help ui run test test-all test-pure compile-race test-unprivileged fuzz sim sim-clients e2e peers check
 .PHONY: check-go check-ui bench bench-everything bench-burst soak faults harm bench-age bench-drills real-clients brownouts oceans
 .PHONY: certificates anycast traffic roles current dnssec kubernetes ui-stories terraform packages packages-test site
-.PHONY: geo clean
+.PHONY: docs geo clean
 
 build: ## build bin/meridian
 	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
@@ -105,7 +105,7 @@ test-unprivileged: ## as root: the tests that depend on privileges again, as the
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
-fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each; `make test` runs only their seeds
+fuzz: ## every fuzz target whose name matches FUZZ, for FUZZTIME each, as in FUZZ=MySQL FUZZTIME=30s; `make test` runs only their seeds
 	@failed=; for pkg in $$(git grep -l '^func Fuzz' -- '*_test.go' | xargs -n 1 dirname | sort -u); do \
 		for name in $$(sed -n 's/^func \(Fuzz[A-Za-z0-9_]*\)(.*/\1/p' $$pkg/*_test.go | grep -E '$(FUZZ)'); do \
 			echo "$$pkg $$name"; \
@@ -155,11 +155,11 @@ SOAK ?= 1h
 soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
 	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/meridian/test/bench
 
-e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI
+e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers
 	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m -p 1 ./cmd/meridian/test/e2e ./cmd/meridian/test/dnssec ./cmd/meridian/test/ttlwindow
 	@if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs; else echo 'Not installed: npm or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
 
-faults: ## check clients' answers while machines die, lose their disks and come back (as root, with iproute2 and nftables)
+faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); takes meridian-COMMIT from the directory MERIDIAN_RELEASES instead of building it
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
 	MERIDIAN_FAULTS=oceans $(GO) test -count 1 -v -run TestFault -timeout 90m ./cmd/meridian/test/faults
 
@@ -167,42 +167,42 @@ harm: ## failed requests with and without maxFailureRate and confirm, in 320 sim
 	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
 
 DAYS ?= 365
-bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling
+bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling; DAYS=30 takes three minutes
 	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/meridian/test/bench
 
 bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
 
-real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound and nftables)
+real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound, nftables and two idle cores); takes six minutes
 	MERIDIAN_CLIENTS=$${MERIDIAN_CLIENTS:-1} $(GO) test -count 1 -v -run TestRealClients -timeout 120m ./cmd/meridian/test/clients
 
 brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/meridian/test/bench
 
-oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2)
+oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
 	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
 
-certificates: bin/tools/pebble ## certbot and lego in two regions, in the layout of docs/production.md (as root, with nsd and unbound)
+certificates: bin/tools/pebble ## certbot and lego 4 in two regions, in the layout of docs/start/production.md (as root, with nsd and unbound)
 	MERIDIAN_CERTIFICATES=1 $(GO) test -count 1 -v -run TestProductionPage ./cmd/meridian/test/docs
 
 anycast: ## the recipe in deploy/anycast against a real router (as root, with bird2, iproute2 and dig)
 	MERIDIAN_ANYCAST=1 $(GO) test -count 1 -v -run TestAnycast -timeout 15m ./cmd/meridian/test/faults
 
-traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus
+traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus, also with a dead log shipper or exporter
 	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 20m ./cmd/meridian/test/e2e
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
 	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e
 
-current: ## the probes and the recipes against current servers, whose bin directories MERIDIAN_CURRENT lists (see docs/contributing.md)
-	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT to the bin directories of the servers; see docs/contributing.md.'; exit 1; }
+current: ## the probes, and as root the recipes, against current servers, whose bin directories MERIDIAN_CURRENT=DIR:DIR lists
+	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT=DIR:DIR... to the bin directories of Patroni 4 from PyPI, and of mysql-server, mysql-client, mongodb, postgresql, go-cockroach, seaweedfs and minio-server from conda-forge.'; exit 1; }
 	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run 'Current|Agrees|^TestPostgres' -timeout 30m ./probes
 	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run TestRecipe -timeout 30m ./cmd/meridian/test/docs
 
 dnssec: ## rollovers, outages and moves of signed zones, watched by three validating resolvers (as root, with knot-resolver)
 	MERIDIAN_E2E_RUNS=1 $(GO) test -count 1 -v -run 'TestLab$$|TestE2ELab' -timeout 60m ./cmd/meridian/test/dnssec
 
-kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs kube-apiserver, etcd and helm)
+kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, helm from make bin/tools/helm, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
 	MERIDIAN_KUBERNETES=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/kubernetes
 
 ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
@@ -235,9 +235,13 @@ bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-
 	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
 	mv $@.tmp/external-dns $@ && rmdir $@.tmp
 
-site: ## the manual as a static website, in bin/site
+docs: ## write the manual's generated pages again, after a change to their sources
+	$(GO) run $(LAZY_GC) ./cmd/meridian/internal/reference
+	$(GO) test $(LAZY_GC) -vet off ./cmd/meridian -run TestCommandsPage -update
+
+site: build ## the manual as a static website, in bin/site
 	rm -rf bin/site
-	$(GO) run ./cmd/meridian/internal/manual/export -version '$(VERSION)' -out bin/site
+	./bin/meridian export-manual bin/site
 
 geo: ## rebuild the embedded country data (needs npm)
 	policy/geo/gen/rebuild.sh

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -75,23 +74,5 @@ func TestEveryKindIsComplete(t *testing.T) {
 			need(k.Past != "" && k.afterDrain != "", "Past and afterDrain, for incidents and drains")
 		}
 		need(k.afterDrain == "" || strings.Count(k.afterDrain, "%s") == 1, "one %s in afterDrain")
-	}
-}
-
-// TestDocsLinks in cmd/meridian/test/docs checks that the linked sections exist.
-func TestManualListsEveryKind(t *testing.T) {
-	manual := readFile(t, "../../docs/cli.md")
-	for _, k := range kinds {
-		page, section, _ := strings.Cut(strings.TrimPrefix(k.Manual, "/docs/"), "#")
-		link := fmt.Sprintf("[`%s`](%s)", k.Code, strings.TrimSuffix(page+".md#"+section, "#"))
-
-		delay := ""
-		if k.Delay > 0 {
-			delay = fmt.Sprintf("%.0f s ", k.Delay.Seconds())
-		}
-
-		if row := fmt.Sprintf("| %s | %s | %s|", link, k.Severity, delay); !strings.Contains(manual, row) {
-			t.Errorf("the table of findings in docs/cli.md needs a row that starts with:\n%s", row)
-		}
 	}
 }

@@ -2,21 +2,29 @@ package docs
 
 import (
 	"encoding/json"
+	"fmt"
+	"io/fs"
 	"log/slog"
+	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus/testutil/promlint"
+	dto "github.com/prometheus/client_model/go"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
-const alertRules = "deploy/prometheus/alerts.yml"
+const (
+	alertRules  = "deploy/prometheus/alerts.yml"
+	metricsPage = "docs/reference/metrics.md" // generated from the declarations
+)
 
 // declaredMetrics returns every string literal in the source that could be a metric name, alone or after its file's
 // prefix. Some metrics are exported only once their feature is in use.
@@ -37,45 +45,58 @@ func declaredMetrics(t *testing.T) map[string]bool {
 	return names
 }
 
+// goSources returns the text of the Go files in and below some directories of the repository, without tests and fakes.
+func goSources(t *testing.T, dirs ...string) (texts []string) {
+	t.Helper()
+	for _, dir := range dirs {
+		err := fs.WalkDir(os.DirFS(harness.Root), dir, func(path string, d fs.DirEntry, err error) error {
+			switch {
+			case err != nil:
+				return err
+			case d.Name() == "node_modules" || d.Name() == "webtest":
+				return fs.SkipDir
+			case strings.HasSuffix(path, ".go") && !strings.HasSuffix(path, "_test.go"):
+				texts = append(texts, harness.ReadRepoFile(t, path))
+			}
+			return nil
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	return texts
+}
+
 func TestAlertsHaveTestsAndRunbooks(t *testing.T) {
-	runbook := harness.ReadRepoFile(t, "docs/alerts.md")
 	tests := harness.ReadRepoFile(t, "deploy/prometheus/alerts_test.yml")
 	rules := harness.ReadRepoFile(t, alertRules)
-	alerts := regexp.MustCompile(`- alert: (\w+)`).FindAllStringSubmatch(rules, -1)
-	if n := strings.Count(runbook, "`Meridian"); n != len(alerts) || n == 0 {
-		t.Errorf("docs/alerts.md lists %d alerts, but there are %d", n, len(alerts))
+	alerts := regexp.MustCompile(`- alert: (\w+)\n`).FindAllStringSubmatch(rules, -1)
+	if len(alerts) == 0 {
+		t.Fatal("no alerts were found")
 	}
 
 	for _, m := range alerts {
-		if strings.Count(rules, m[0]+"\n") > 1 {
+		if strings.Count(rules, m[0]) > 1 {
 			t.Errorf("several alerts are named %s", m[1])
 		}
-
-		if !strings.Contains(runbook, "`"+m[1]+"`") || !strings.Contains(tests, "- alertname: "+m[1]+"\n") {
-			t.Errorf("%s needs a section in docs/alerts.md and a case in alerts_test.yml", m[1])
+		if !strings.Contains(tests, "- alertname: "+m[1]+"\n") {
+			t.Errorf("%s needs a case in alerts_test.yml", m[1])
 		}
-
-		link := "/docs/alerts.md#" + strings.ToLower(m[1]) + "\n"
-		if !strings.Contains(rules, link) || !strings.Contains(runbook, "\n### `"+m[1]+"`\n") {
+		if !strings.Contains(rules, "/docs/alerts.md#"+strings.ToLower(m[1])+"\n") {
 			t.Errorf("%s needs a runbook_url that leads to its heading in docs/alerts.md", m[1])
-		}
-
-		_, rule, _ := strings.Cut(rules, m[0]+"\n")
-		rule, _, _ = strings.Cut(rule, "- alert:")
-		if strings.Contains(rule, "severity: critical") != strings.Contains(runbook, m[1]+"`\n\n**Critical.**") {
-			t.Errorf("docs/alerts.md gives %s the wrong severity", m[1])
 		}
 	}
 }
 
-// Alert rules and dashboards use only documented metrics. TestDocsCommands checks that those exist.
-func TestRulesAndDashboardsUseDocumentedMetrics(t *testing.T) {
+// Alert rules and dashboards use only metrics that exist.
+func TestRulesAndDashboardsUseDeclaredMetrics(t *testing.T) {
 	panels, annotations := dashboardQueries(t)
-	reference := harness.ReadRepoFile(t, "docs/metrics.md")
+	reference := harness.ReadRepoFile(t, metricsPage)
 	used := harness.ReadRepoFile(t, alertRules) + strings.Join(append(panels, annotations...), " ")
 	for _, name := range metricPattern.FindAllString(used, -1) {
 		if !strings.Contains(reference, "`"+strings.TrimSuffix(name, "_bucket")+"`") {
-			t.Errorf("docs/metrics.md does not list %s", name)
+			t.Errorf("%s does not list %s", metricsPage, name)
 		}
 	}
 }
@@ -125,8 +146,9 @@ func dashboardQueries(t *testing.T) (panels, annotations []string) {
 	return panels, annotations
 }
 
-// The node's metric names follow Prometheus's conventions.
-func TestMetricNamesPassLint(t *testing.T) {
+// gatherMetrics returns the metrics of a new node.
+func gatherMetrics(t *testing.T) []*dto.MetricFamily {
+	t.Helper()
 	cfg := &node.Config{Node: "lint", DataDir: t.TempDir(), DNS: node.DNS{Listen: []string{harness.FreeAddr(t, "127.0.0.1")}},
 		API: node.API{Listen: harness.FreeAddr(t, "127.0.0.1")}, Cluster: node.Cluster{Listen: harness.FreeAddr(t, "127.0.0.1"), Bootstrap: true}}
 	if err := cfg.Complete(); err != nil {
@@ -143,7 +165,15 @@ func TestMetricNamesPassLint(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	problems, err := promlint.NewWithMetricFamilies(families).Lint()
+	if len(families) < 10 {
+		t.Fatalf("only %d metrics were found", len(families))
+	}
+	return families
+}
+
+// The node's metric names follow Prometheus's conventions.
+func TestMetricNamesPassLint(t *testing.T) {
+	problems, err := promlint.NewWithMetricFamilies(gatherMetrics(t)).Lint()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -153,8 +183,33 @@ func TestMetricNamesPassLint(t *testing.T) {
 			t.Errorf("%s: %s", p.Metric, p.Text)
 		}
 	}
+}
 
-	if len(families) < 10 {
-		t.Errorf("only %d metrics were found", len(families))
+// The page is generated from the source code, so it could differ from what a node really exports.
+func TestMetricsPageMatchesNode(t *testing.T) {
+	page := harness.ReadRepoFile(t, metricsPage)
+	label := regexp.MustCompile("`(\\w+)`")
+	for _, family := range gatherMetrics(t) {
+		if !strings.HasPrefix(family.GetName(), "meridian_") {
+			continue
+		}
+
+		var want, got []string
+		for _, l := range family.Metric[0].Label {
+			want = append(want, l.GetName())
+		}
+
+		head := fmt.Sprintf("`%s`** (%s", family.GetName(), strings.ToLower(family.GetType().String()))
+		_, rest, found := strings.Cut(page, head)
+		labels, _, _ := strings.Cut(rest, ")")
+		for _, m := range label.FindAllStringSubmatch(labels, -1) {
+			got = append(got, m[1])
+		}
+
+		slices.Sort(got)
+		slices.Sort(want)
+		if !found || !slices.Equal(got, want) {
+			t.Errorf("%s does not list %s as a %s with the labels %v", metricsPage, family.GetName(), family.GetType(), want)
+		}
 	}
 }

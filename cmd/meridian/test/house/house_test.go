@@ -178,9 +178,9 @@ var allowedImports = map[string][]string{
 	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 
-	"docs":                                {},
-	"cmd/meridian/internal/manual":        {},
-	"cmd/meridian/internal/manual/export": {"cmd/meridian/internal/manual", "docs"},
+	"docs":                            {},
+	"cmd/meridian/internal/manual":    {},
+	"cmd/meridian/internal/reference": {"cmd/meridian/node", "policy/assess"},
 
 	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
 	component + "alarms":     {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},

@@ -38,8 +38,8 @@ func TestMakeFindsTheVersion(t *testing.T) {
 			}
 
 			out := shell(t, dir, c.setup+"make -n build packages site")
-			if found := regexp.MustCompile(`version(=| ')`+c.want+`'`).FindAllString(out, -1); len(found) != 3 {
-				t.Errorf("want the version %s for all three targets:\n%s", c.want, out)
+			if found := regexp.MustCompile(`version(=| ')`+c.want+`'`).FindAllString(out, -1); len(found) != 2 {
+				t.Errorf("want the version %s for the packages, and for the binary that also writes the site:\n%s", c.want, out)
 			}
 		})
 	}
