@@ -26,8 +26,8 @@ nodes is permanently lost, or when all have stopped at a change that they cannot
   1. Pick the node with the latest changes and stop it.
   2. Run meridian recover on that machine, and on no other.
   3. Start the node. It serves DNS as before and accepts changes again.
-  4. Start replacement nodes with cluster.join and the cluster's token. Surviving nodes,
-     and nodes that return with their old data, rejoin automatically.
+  4. Add replacement nodes with meridian join, or with cluster.join and the cluster's token.
+     Surviving nodes, and nodes that return with their old data, rejoin automatically.
 
 Recent changes that reached only the lost nodes are gone. The command shows what this node
 has and asks you to confirm. It refuses if a reachable node has newer data or the cluster
@@ -35,7 +35,7 @@ still works. The old data is kept in before-recovery-TIME in the data directory.
 
 If the nodes only changed addresses, you do not need this. List all their cluster
 addresses in each node's cluster.join and start them. Nothing is lost.`,
-		Example: "  meridian recover --config /etc/meridian/node.yaml",
+		Example: "  sudo meridian recover --config /etc/meridian/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			cfg, err := node.LoadConfig(file)

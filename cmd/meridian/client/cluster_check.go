@@ -35,6 +35,10 @@ primary, missing members, full disks and other faults that members report, diver
 clock skew, the members' expiring certificates and mixed versions. Also shows how many more
 members the cluster can lose before changes or health verdicts stop.
 
+It also reports failed backups and ACME renewals, missing reference targets, nameservers at
+a node's former address, secondary zones and servers that lag, and DS records or a second
+signer's keys that do not match.
+
 A region that is down while others serve its clients is no problem of the cluster. It gets
 a note, and meridian status has the details. There is also a note if the cluster's own
 clock is over a minute from the median of the nodes' clocks.

@@ -44,8 +44,8 @@ func (f *controlFlags) addFlags(c *cobra.Command, g *globalFlags) {
 	}
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 90d), lowering TTLs just before (default: now)")
-	c.Flags().StringVar(&f.at, "at", "", "like --in, but start at this time, such as 2027-01-09T02:00Z")
-	c.Flags().StringVar(&f.duration, "for", "", "lift automatically after this long, such as 2h (default: never)")
+	c.Flags().StringVar(&f.at, "at", "", "like --in, but start at this time, which needs a time zone, such as 2027-01-09T02:00Z")
+	c.Flags().StringVar(&f.duration, "for", "", "lift automatically this long after the start, such as 2h (default: never)")
 }
 
 // addRampFlags adds the flags for a gradual change.

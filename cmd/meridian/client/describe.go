@@ -29,6 +29,12 @@ func describeCommand(g *globalFlags) *cobra.Command {
 vantage's vote, and its controls. For services that use it, also show the current answers
 for clients in a sample of countries.
 
+A drain is publishing while nodes update their answers, draining until its TTL window
+closes, and then drained. It is incomplete while a node is unreachable, and "gave way" while
+its target is served because nothing else works. For a database's primary, "lowering" waits
+for a lower TTL, "switching" has asked for a promotion, and "waiting for a primary" waits
+for you or the database to promote another server.
+
 OBJECT is control/ID or one of
   ` + describableForms + `.`,
 		Example: `  meridian describe pool/web-us-east

@@ -36,7 +36,12 @@ func zoneStatusCommand(g *globalFlags) *cobra.Command {
 		Long: `Show a zone's DNSSEC state, what it is waiting for, its keys, and the DS records at each
 server of its parent.
 
-The states are ` + strings.Join(signingStates, ", ") + ".",
+  unsigned         Meridian does not sign the zone
+  signing          unsigned answers may still be cached, so there is no DS record yet
+  waiting-for-ds   give the DS record to your registrar; a private zone stays in this state
+  secure           every nameserver of the parent serves the DS record
+  rolling          keys are being replaced
+  leaving          the zone is being unsigned`,
 		Example: "  meridian zone status example.com\n  meridian zone status example.com --wait secure --max-wait 48h",
 		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

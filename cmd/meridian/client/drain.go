@@ -52,7 +52,9 @@ whenever nothing else works for them; do not power it off then.
 
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:
-` + conditionFormsHelp + `.`,
+` + conditionFormsHelp + `.
+A paused drain continues one step's interval after the cause has cleared. --back-when
+applies until the last step, even during a pause.`,
 		Example: `  meridian drain us-east --reason "power maintenance" --for 2h
   meridian drain endpoint/web-us-east/a --reason "disk is failing" --require-safe --timeout 30m
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
@@ -68,7 +70,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
 	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")
 	c.Flags().BoolVar(&f.requireSafe, "require-safe", false, "exit with 0 only once TARGET is safe to power off (implies --until-below "+defaultUntilBelow+")")
-	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, such as 0.5 requests/s")
+	c.Flags().Float64Var(&f.floor, "floor", 0, "with --until-below: also accept this rate from a source, in its own unit, such as 0.5 requests/s")
 	c.Flags().StringVar(&f.timeout, "timeout", "", "stop waiting after this long, such as 15m, and exit with 1 (default: never)")
 	return c
 }

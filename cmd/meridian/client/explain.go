@@ -29,10 +29,13 @@ share of each answer and the steering decisions.
   AS64500, asn/64500         an AS number
 
 A service with the key inside answers by the address that the query comes from. Give that
-address as --source; --client is then the client subnet that it sends.
+address as --source; --client is then the client subnet that it sends. Without --source,
+an address in --client counts as the source, and a network gets the outside answer.
 
 To ask "what if", use --assume to simulate an outage, a recovery or a drain, or --draft to
 try a document. Neither changes anything.
+--assume also takes force-up:TARGET, force-down:TARGET and share:TARGET=PERCENT. An endpoint
+without a monitor keeps its clients under down:, as it would in a real failure.
 
 Given a field such as pool.endpoints.weight, explain shows its type, unit, range, default,
 example and subfields. This works offline. If a DNS name looks like a field, add a

@@ -20,7 +20,8 @@ func geoCommand(g *globalFlags) *cobra.Command {
 		Short: "Look up addresses in a node's geographic data",
 		Long: `Show where a node locates each address, the matching network, and the AS number if the
 node has an ASN database. The BY column names the source: a database and its date, or an
-override in the configuration.`,
+override in the configuration. NETWORK is the largest network around the address that has a
+single location.`,
 		Example: `  meridian geo lookup 91.10.0.1 2001:200::1
   meridian geo lookup 91.10.0.1 -o json`,
 		Args: func(cmd *cobra.Command, args []string) error {

@@ -66,8 +66,13 @@ func getCommand(g *globalFlags) *cobra.Command {
 
 In get health, MEASURED is the verdict of the health checks. EFFECTIVE is the state DNS
 uses after controls such as drains. AGREE counts the vantages that match the verdict.
+CIRCUIT is closed when up, open when down, and half-open while the endpoint gradually gets
+its clients back.
+
 In get services, HEALTH is what the clients get; fallback means that some are away from
-their first choice. meridian status says why.
+their first choice. meridian status says why. In get pools, a pool is down when failures
+leave it fewer usable endpoints than its minAvailable. In get sources, errors are
+"not measured" if a log has no HTTP statuses or no recent requests.
 
 -w watches until Ctrl-C. It refreshes on every cluster event and at least every 2 seconds
 (-w 10s sets the interval). In a pipe, it prints only when something changes. If the node

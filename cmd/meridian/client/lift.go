@@ -23,7 +23,8 @@ func undrainCommand(g *globalFlags) *cobra.Command {
 pool/web does not lift a drain on its region. A script should lift its own drain by ID.
 
 Endpoints that are down are probed at once. With --wait, the command returns when the
-target is up and eligible on every reachable node, or exits with 1 at --timeout.
+target is up and eligible on every reachable node, or exits with 1 at --timeout. The drain
+stays lifted in either case. If the monitor has a ramp, traffic may still be returning.
 
 With --over, clients return gradually and the drain is lifted at the end.
 

@@ -43,13 +43,20 @@ A request that got no response, or a status of 500 or above, is also counted as 
 It reads the logs of nginx, HAProxy, Envoy, Istio, Caddy and Traefik, as text or JSON, also
 after a prefix from syslog, Docker or Kubernetes. A line that it cannot parse counts as a
 request from an unknown client. It starts at the end of each FILE, follows rotation, and
-counts a request when its line appears. For standard input, give -. Meridian's own probes
-are left out.
+counts a request when its line appears. For standard input, give -.
+
+A request is left out as a probe if it has Meridian's User-Agent, or if it comes from a node
+and asks for a monitored path other than /. In a TCP log, connections from nodes are skipped
+up to the monitors' rate. Restart this command after you add a node or a monitor.
+
+While no node answers, it keeps the counts for up to an hour. It sends nothing while the log
+is unreadable or its disk is full, so that the server does not look idle.
 
 The cluster remembers each --source, and calls no drain safe while one is silent. In a
 container, whose host name changes, set a name that stays the same.`,
 		Example: `  meridian observe /var/log/nginx/access.log --endpoint endpoint/web-us-east/a
-  journalctl -fn0 -u haproxy | meridian observe - --endpoint 192.0.2.10 --ignore-path /ping`,
+  journalctl -fn0 -u haproxy | meridian observe - --endpoint 192.0.2.10 --ignore-path /ping
+  kubectl logs -f --tail 0 web-0 | meridian observe - --endpoint endpoint/web-us-east/a --source web-0`,
 		Args: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 || (len(args) > 1 && slices.Contains(args, "-")) {
 				return fmt.Errorf("%s takes log files, or only - for standard input; see %s --help", cmd.CommandPath(), cmd.CommandPath())

@@ -49,7 +49,7 @@ func (p *prometheus) addFlags(c *cobra.Command) {
 	c.Flags().StringVar(&p.server, "prometheus", "", "URL of Prometheus or a compatible server (required)")
 	c.Flags().StringVar(&p.caFile, "prometheus-ca", "", "CA certificate file for Prometheus (default: system roots)")
 	c.Flags().StringArrayVar(&p.headers, "header", nil, "header to send, such as 'X-Scope-OrgID: shop' (repeatable)")
-	c.Flags().StringVar(&p.tokenFile, "bearer-file", "", "file with a bearer token for Prometheus")
+	c.Flags().StringVar(&p.tokenFile, "bearer-file", "", "file with a bearer token for Prometheus, read again for each query")
 	c.Flags().StringVar(&p.user, "user", "", "user name for Prometheus, with --password-file")
 	c.Flags().StringVar(&p.passwordFile, "password-file", "", "file with the password of --user")
 	c.Flags().BoolVar(&p.allowWarnings, "allow-warnings", false, "use a result that has warnings, although it may be partial")

@@ -21,7 +21,8 @@ func resumeCommand(g *globalFlags) *cobra.Command {
 		Short: "Return an endpoint to service after a manual hold",
 		Long: `A monitor with resume: manual keeps a failed endpoint down until you resume it. The
 endpoint then returns to service once the vantages agree it is up. The next failure holds
-it again.
+it again. One command covers all of the endpoint's monitors, and you can run it before the
+endpoint has recovered.
 
 Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 		Example: `  meridian resume db-eu/a --reason "data verified"`,

@@ -84,7 +84,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	f.StringVar(&g.ca, "ca", "", "CA certificate file for an HTTPS API (MERIDIAN_CA; default: system roots)")
 	f.StringVar(&g.context, "context", "", "saved context to use (MERIDIAN_CONTEXT; see meridian context)")
 	f.StringVarP(&g.output, "output", "o", "table", "output format: table, json or yaml")
-	f.BoolVar(&g.verbose, "verbose", false, "show when each node applied a change, and every problem in status")
+	f.BoolVar(&g.verbose, "verbose", false, "show when each node applied a change, and more problems in status")
 	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		return completeContexts(cmd, nil, prefix)

@@ -163,9 +163,10 @@ func secretDeleteCommand(g *globalFlags) *cobra.Command {
 	var yes bool
 	var dryRun *dryRunner
 	c := &cobra.Command{
-		Use:     "delete NAME",
-		Short:   "Delete a secret",
-		Long:    "Delete a secret, after confirmation. You cannot delete one that is in use.",
+		Use:   "delete NAME",
+		Short: "Delete a secret",
+		Long: `Delete a secret, after confirmation. You cannot delete one that is in use. Changing a key in
+the web UI stores a new secret, so delete the old one here.`,
 		Example: "  meridian secret delete db-password",
 		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {

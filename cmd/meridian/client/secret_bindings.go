@@ -42,6 +42,9 @@ func secretBindCommand(g *globalFlags) *cobra.Command {
 rejected, whoever makes it. Only admins can change a binding, and it must include all
 current uses.
 
+The uses are probe (a monitor's password or headers), switchover, notification, drill,
+certificate (a client certificate), ca (a ca or pin) and oidc.
+
 A destination is a network, an address, a host name or *.DOMAIN, each with an optional
 port, or the exact URL of a hook. If Meridian serves a host's name, also list the addresses
 that the name may have.`,

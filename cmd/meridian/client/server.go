@@ -81,11 +81,16 @@ func serverAddCommand(g *globalFlags) *cobra.Command {
 
 ADDRESS is an IP address or a hostname. Join the addresses of one server with "+". If the
 service has one of them already, that server gains the others, which is how to add IPv6.
+The service then gets families: independent if that is needed to keep IPv4 clients in place.
 
 A region is your name for a location; meridian server list shows those in use. One that is
 new to the service gets a pool with the service's monitor. It takes the clients nearest to
 it, or comes last if the service fails over in order. Its place comes from --place, from
-its name, or else from the address.`,
+its name, or else from the address.
+
+A new server copies the weight, monitors and probe port that the pool's servers share, but
+not their az, labels or records. A pool with switchover must be edited by hand, and so must
+a steering tree with weighted, geo or nested branches that gains a region.`,
 		Example: `  meridian server add us-west=203.0.113.10 --service www.gtm.example.com
   meridian server add us-east=192.0.2.10+2001:db8::10 --service www.gtm.example.com
   meridian server add dc2=198.51.100.20 --place dc2=FRA \

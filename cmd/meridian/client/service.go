@@ -51,6 +51,10 @@ func serviceCreateCommand(g *globalFlags) *cobra.Command {
 to the first healthy region in the order given. The nodes probe the servers first. Then one
 change creates everything, with the recommended settings. No existing object is changed.
 
+The monitor gets interval 5s, timeout 2.5s, fall 3, rise 2, confirm 1s and maxFailureRate
+20%. The service gets a TTL of 30 and lastResort: responsive. A monitor or pool whose name
+is taken gets a number.
+
 To keep your DNS provider, choose a name in a new subdomain, such as www.gtm.example.com.
 If no zone contains the name, one is created too; on a terminal, you are asked first. The
 command prints the records to add at the provider.

@@ -35,6 +35,7 @@ The nodes first try the new check on its servers.
 --check sets the protocol, host, port and path. The monitor keeps its other settings. If
 other services use it for pools of their own, they keep it, and this service gets a copy.
 Services that share a pool also share its check; the command names them.
+A service with several monitors must be edited by hand.
 
 To see the current settings, use meridian service list and meridian get monitors.`,
 		Example: `  meridian service update www.gtm.example.com --check https://www.example.com/ready

@@ -19,6 +19,7 @@ func shareCommand(g *globalFlags) *cobra.Command {
 		Long: `Limit TARGET to PERCENT (0 to 100) of its usual clients. The rest move to their next
 choice; clients with no alternative stay. 0 acts as a drain. To end it, run meridian lift.
 Shares do not multiply: a newer one overrides an older one, until you lift it.
+A target that is also being drained gradually keeps the lower percentage.
 For gradual changes and their conditions, see meridian drain --help.
 
 TARGET is one of

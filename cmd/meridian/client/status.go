@@ -33,6 +33,7 @@ those clients went, which drains and drills are running, and whether the cluster
 Problems are sorted by their effect on users. Each has a next step and a page of the manual.
 
 It needs no leader. A node that is cut off says so, and reports no service as up.
+The lines about safety rules may lag by a second for every 1,000 services.
 
 Exit codes:
   0  no client is affected; there may be problems that others make up for
@@ -42,7 +43,7 @@ Exit codes:
      or the cluster has a critical problem`,
 		Example: `  meridian status
   meridian status -w
-  meridian status --verbose      # every problem, not only those that fit a screen
+  meridian status --verbose      # up to 50 problems, not only those that fit a screen
   meridian status -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {

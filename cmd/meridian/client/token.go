@@ -48,7 +48,8 @@ Scopes limit what an operator, editor or observer can change, but not reading. A
 zone/NAME, service/NAME, region/NAME (including its availability zones and endpoints) or
 pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a prefix
 (pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
-attach that secret to a pool, or to change where a pool sends it.`,
+attach that secret to a pool or a switchover, or to change where it is sent, but not to use
+it as a ca or pin.`,
 		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer",
 		Args:    exactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -138,8 +139,10 @@ func tokenRevokeCommand(g *globalFlags) *cobra.Command {
 	var yes bool
 	var dryRun *dryRunner
 	c := &cobra.Command{
-		Use:     "revoke ID|NAME",
-		Short:   "Revoke a token on every node",
+		Use:   "revoke ID|NAME",
+		Short: "Revoke a token on every node",
+		Long: `Revoke a token on every node. Nodes that cannot be reached are listed, and accept it until
+they reconnect. If several tokens share a name, as after a restore, give the ID.`,
 		Example: "  meridian token revoke 0a1b2c3d",
 		Args:    exactlyOneArg("ID or NAME", "from meridian token list"), ValidArgsFunction: completeArgs(g, tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {

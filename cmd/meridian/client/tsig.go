@@ -21,6 +21,7 @@ A grant is a full name, followed by record types if you want to limit them:
   host.example.com          that name
   'host.example.com A,AAAA' only its addresses
   '*.dyn.example.com'       all names below dyn.example.com
+  'name:*.example.com'      the wildcard record alone
   subtree:example.com       example.com and all names below it
   acme:example.com          TXT records at any _acme-challenge name in example.com`
 

@@ -42,7 +42,7 @@ every zone that lists a node or its former address.`,
 	f := c.Flags()
 	f.StringSliceVar(&job.outline.Add, "add", nil, "list a node, or point a nameserver at it, as `[NAME=]NODE`; repeatable")
 	f.StringSliceVar(&job.outline.Remove, "remove", nil, "drop a nameserver, by its `NAME` or its node's; repeatable")
-	f.StringSliceVar(&job.outline.Keep, "keep", nil, "confirm that a former `ADDRESS` is still right; repeatable")
+	f.StringSliceVar(&job.outline.Keep, "keep", nil, "confirm that a former `ADDRESS` is still right (undo does not take this back); repeatable")
 	f.BoolVar(&job.DryRun, "dry-run", false, "preview the changes, here and at the parent zones")
 	f.BoolVar(&job.draft, "draft", false, "propose the change as a draft for review, instead of making it")
 	c.MarkFlagsMutuallyExclusive("draft", "keep")

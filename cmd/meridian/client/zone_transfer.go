@@ -244,7 +244,15 @@ func transferStatusCommand(g *globalFlags) *cobra.Command {
 		Use:   "status [ZONE]",
 		Short: "Show each secondary's serial and last transfer",
 		Long: `Show the serial that each secondary last answered, and its last transfer from any node.
-Nodes forget past transfers when they restart.`,
+Nodes forget past transfers when they restart.
+
+  current    it has the current serial, and is checked again every 10 minutes
+  behind     it has an older serial; NOTIFY is repeated, at least once a minute
+  ahead      it has a higher serial and ignores changes; write a still higher one in the SOA
+  failing    it does not answer for the zone
+  pending    it has not been checked yet
+  notified   it accepts NOTIFY for a catalog, but does not say which serial it has
+  unlisted   it has transferred the zone, but is not in --to, so it is not notified or checked`,
 		Example: "  meridian zone transfer status example.com",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, zoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
