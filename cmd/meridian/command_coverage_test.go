@@ -8,8 +8,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/tools/txtar"
-
-	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
 // scriptedCommands returns the command lines of the scripts.
@@ -36,16 +34,8 @@ func scriptedCommands(t *testing.T) (commands []string) {
 	return commands
 }
 
-// TestEveryCommandIsScripted checks that every client command has a script and is in the table of docs/cli.md.
+// TestEveryCommandIsScripted checks that every client command has a script.
 func TestEveryCommandIsScripted(t *testing.T) {
-	listed := map[string]bool{}
-	for _, entry := range harness.FirstColumn(t, "docs/cli.md", "Commands") { // such as "drain" or "zone key list/roll"
-		last := strings.LastIndex(entry, " ") + 1
-		for verb := range strings.SplitSeq(entry[last:], "/") {
-			listed["meridian "+entry[:last]+verb] = true
-		}
-	}
-
 	shown := scriptedCommands(t)
 	var walk func(*cobra.Command)
 	walk = func(c *cobra.Command) {
@@ -54,7 +44,7 @@ func TestEveryCommandIsScripted(t *testing.T) {
 		}
 
 		path := c.CommandPath()
-		if c.HasSubCommands() || !c.Runnable() || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns", "meridian observe", "meridian load pull"}, path) || strings.HasPrefix(path, "meridian import ") {
+		if c.HasSubCommands() || !c.Runnable() || c.Hidden || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns", "meridian observe", "meridian load pull"}, path) || strings.HasPrefix(path, "meridian import ") {
 			return // long-running commands and importers have tests of their own
 		}
 
@@ -65,9 +55,6 @@ func TestEveryCommandIsScripted(t *testing.T) {
 
 		if !found {
 			t.Errorf("no script runs %s", path)
-		}
-		if !listed[path] {
-			t.Errorf("docs/cli.md does not name %s", path)
 		}
 	}
 	walk(rootCommand())

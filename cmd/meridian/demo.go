@@ -22,7 +22,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
-	"github.com/meridian-gtm/meridian/docs"
 )
 
 //go:embed demo_zone.txt
@@ -127,7 +126,7 @@ type demo struct {
 
 // runNode runs node i until ctx is done. The second and third nodes wait for the first one's token.
 func (d *demo) runNode(ctx context.Context, i int, opts node.Options) error {
-	opts.Manual = manual.Handler(docs.Files, opts.Version)
+	opts.Manual = manual.Handler(ownManual())
 	r := demoRegions[i]
 	cfg := &node.Config{
 		Node: r.name, Region: r.name, DataDir: filepath.Join(d.dir, r.name),

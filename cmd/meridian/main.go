@@ -19,8 +19,10 @@ func main() {
 	os.Exit(client.Run(context.Background(), rootCommand(), os.Args[1:], os.Stdin, os.Stdout, os.Stderr))
 }
 
-// rootCommand returns the whole command tree: the client's commands plus those that run a node.
+// rootCommand returns the whole command tree: the client's commands plus those that run a node. A running node calls
+// it again for its manual, so no flag may be bound to a global variable.
 func rootCommand() *cobra.Command {
 	version, commit := buildVersion()
-	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(), serveCommand(), recoverCommand(), demoCommand())
+	return client.Command(version, commit, setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand(),
+		serveCommand(), recoverCommand(), demoCommand(), exportManualCommand())
 }

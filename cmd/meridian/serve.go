@@ -17,7 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
-	"github.com/meridian-gtm/meridian/docs"
 )
 
 func serveCommand() *cobra.Command {
@@ -88,7 +87,7 @@ binary and configuration file, and takes over once it is serving.`,
 			options := node.Options{
 				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Terminal: term.IsTerminal(int(os.Stdout.Fd())),
 				Notify:  func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
-				Sockets: sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(docs.Files, version),
+				Sockets: sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(ownManual()),
 				Answers: func(sockets []*os.File) {
 					if err := notifySystemdReady(sockets); err != nil {
 						log.Warn("cannot notify systemd that this process is ready", "error", err)

@@ -13,17 +13,28 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/setup"
 	"github.com/meridian-gtm/meridian/docs"
 )
 
-var sample = fstest.MapFS{
+// realManual is the program's manual, without the help of the three commands that its main package defines.
+var realManual = Source{Pages: docs.Files, Redirects: Redirects, Version: "dev", Commands: func() *cobra.Command {
+	return client.Command("dev", "", setup.InitCommand(), setup.JoinCommand(), setup.ScheduleBackupsCommand())
+}}
+
+var sample = Source{Pages: samplePages, Version: "v1.2.3"}
+
+var samplePages = fstest.MapFS{
 	"README.md": {Data: []byte("# Manual\n\n## Guides\n\n- [Drain](drain.md): unlike [old](old.md)\n- [Redis](recipes/redis.md): a recipe\n" +
 		"- [Changes](../CHANGELOG.md): outside\n\n## Empty\n")},
 	"drain.md": {Data: []byte("# Drain a region\n\n## The `--for` flag, in [short](old.md)\n\nSo `a<b`\nholds.\n\n<script>alert(1)</script>\n\n" +
 		"## Undo\n\n```\nmeridian undrain\n```\n\n## Undo\n\n| A |\n|--:|\n| 1 |\n")},
 	"recipes/redis.md": {Data: []byte("# Redis\n\n[a](../drain.md#undo) [b](../../deploy/x.yml#L3) [c](../README.md) [d](https://example.com/x.md) " +
 		"[e](#redis) ![f](../ui/a.png)\n")},
-	"old.md":   {Data: []byte("# Old\n\nThis page has moved.\n")},
+	"old.md":   {Data: []byte("# Old\n")},
 	"ui/a.png": {Data: []byte("picture")},
 	"embed.go": {Data: []byte("package docs")},
 }
@@ -40,7 +51,7 @@ func get(h http.Handler, target string, header ...string) *httptest.ResponseReco
 }
 
 func TestPages(t *testing.T) {
-	h := Handler(sample, "v1.2.3")
+	h := Handler(sample)
 	for target, c := range map[string]struct{ has, lacks []string }{
 		"/docs/drain": {
 			has: []string{
@@ -56,7 +67,7 @@ func TestPages(t *testing.T) {
 		}},
 		"/docs/search-index.js": {
 			has:   []string{`{"url":"/docs/drain#undo","page":"Drain a region","heading":"Undo","text":"meridian undrain ","links":"a"}`, `So a\u003cb holds.`},
-			lacks: []string{"has moved"},
+			lacks: []string{"Guides"},
 		},
 	} {
 		body := get(h, target).Body.String()
@@ -74,7 +85,7 @@ func TestPages(t *testing.T) {
 }
 
 func TestAddresses(t *testing.T) {
-	h := Handler(sample, "dev")
+	h := Handler(sample)
 	for target, want := range map[string]struct {
 		status   int
 		location string
@@ -101,7 +112,7 @@ func TestAddresses(t *testing.T) {
 	if got := get(h, "/docs", "If-None-Match", etag).Code; got != http.StatusNotModified {
 		t.Errorf("an unchanged page: got %d", got)
 	}
-	if got := get(Handler(sample, "v2.0.0"), "/docs", "If-None-Match", etag).Code; got != http.StatusOK {
+	if got := get(Handler(Source{Pages: samplePages, Version: "v2.0.0"}), "/docs", "If-None-Match", etag).Code; got != http.StatusOK {
 		t.Errorf("a page after an upgrade: got %d", got)
 	}
 }
@@ -147,13 +158,13 @@ func crawl(t *testing.T, start string, fetch func(path string) (string, bool)) m
 }
 
 func TestEveryLinkWorksOnANode(t *testing.T) {
-	h := Handler(docs.Files, "dev")
+	h := Handler(realManual)
 	seen := crawl(t, prefix, func(path string) (string, bool) {
 		w := get(h, path)
 		return w.Body.String(), w.Code == http.StatusOK
 	})
 
-	for _, want := range []string{"/docs/alerts", "/docs/recipes/patroni", "/docs/performance.svg", "/docs/search-index.js"} {
+	for _, want := range []string{"/docs/alerts", "/docs/recipes/patroni", "/docs/reference/commands/drain", "/docs/performance.svg", "/docs/search-index.js"} {
 		if seen[want] == "" {
 			t.Errorf("no link leads to %s", want)
 		}
@@ -162,7 +173,7 @@ func TestEveryLinkWorksOnANode(t *testing.T) {
 
 func TestEveryLinkWorksInTheStaticSite(t *testing.T) {
 	dir := t.TempDir()
-	if err := Export(docs.Files, "dev", path.Join(dir, "any/where")); err != nil {
+	if err := Export(realManual, path.Join(dir, "any/where")); err != nil {
 		t.Fatal(err)
 	}
 

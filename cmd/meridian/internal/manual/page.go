@@ -22,7 +22,16 @@ type page struct {
 	Body     template.HTML
 	Sections []section
 	Groups   []group // only of the index
+	MovedTo  string  // only of an old page, which has nothing else but its name
 	links    []pageLink
+}
+
+// ListedAs returns the name of the page that stands for this one in the sidebar.
+func (p *page) ListedAs() string {
+	if strings.HasPrefix(p.Name, helpFolder) {
+		return commandsPage
+	}
+	return p.Name
 }
 
 // pageLink is a link to a file of the repository. Its target is a path from the root, with any fragment.
@@ -33,6 +42,7 @@ type section struct {
 	Level       int
 	ID, Heading string
 	text        string
+	definitions []definition
 }
 
 // group is a part of the sidebar.
@@ -60,6 +70,9 @@ func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
 	if len(p.Sections) > 0 {
 		p.Title = p.Sections[0].Heading
 	}
+	if isReference(name) {
+		markDefinitions(doc, source, p.Sections)
+	}
 	if name == indexPage {
 		p.Groups = sidebarGroups(doc, source)
 	}
@@ -85,6 +98,11 @@ func parsePage(name string, source []byte, urls urlScheme) (*page, error) {
 // notInAnchor matches the characters that GitHub drops from a heading to make its anchor.
 var notInAnchor = regexp.MustCompile(`[^\pL\pM\pN_ -]`)
 
+// anchorOf returns the anchor of the first heading with these words.
+func anchorOf(heading string) string {
+	return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(heading), ""), " ", "-")
+}
+
 // anchorSections gives each heading the ID that GitHub would, and returns the sections.
 func anchorSections(doc ast.Node, source []byte) (list []section) {
 	uses := map[string]int{}
@@ -98,7 +116,7 @@ func anchorSections(doc ast.Node, source []byte) (list []section) {
 			continue
 		}
 
-		anchor := strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(words), ""), " ", "-")
+		anchor := anchorOf(words)
 		id := anchor
 		if uses[anchor] > 0 {
 			id += "-" + strconv.Itoa(uses[anchor])

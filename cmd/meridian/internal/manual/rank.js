@@ -49,9 +49,58 @@ function lookUp(term) {
   return new Map(matches.map((match) => [match.id, match])).values();
 }
 
-// search returns the sections that have any word of a question, best first, each with the terms that it matched.
+// identifier matches the names that are no English words: flags, metrics, codes, and keys with several parts.
+const identifier = /[-_.]|[a-z][A-Z]/;
+
+// nameTests returns the ways in which a question may ask for a name in a section, from the most exact one down.
+function nameTests(question) {
+  const whole = question.trim().toLowerCase();
+  const parent = stemmer(whole.split(".").at(-2) ?? "");
+  const endsPath = (name) => !/\s/.test(whole) && whole.endsWith(`.${name.toLowerCase()}`);
+  const words = (question.match(/[\w-]+/g) ?? []).filter((word) => /^--|_|[a-z][A-Z]/.test(word));
+  return [
+    (name) => name.toLowerCase() === whole,
+    (name) => name === `--${whole}`,
+    (name, section) => endsPath(name) && stemmer(section.heading.toLowerCase()) === parent, // as in pool.endpoints.weight
+    endsPath,
+    (name) => words.includes(name), // in a sentence, a name must not look like English
+  ];
+}
+
+// findDefinitions sets the definition of each hit in the reference whose heading or rows define what a question names.
+function findDefinitions(hits, question) {
+  const reference = hits.filter((hit) => hit.section.reference);
+  for (const isName of nameTests(question)) {
+    for (const hit of reference) {
+      const { heading, text, definitions = [] } = hit.section;
+      const all = [{ names: [heading, heading.replace(/^meridian /, "")], text }, ...definitions];
+      hit.definition = all.find(({ names }) => names.some((name) => isName(name, hit.section)));
+    }
+    if (reference.some((hit) => hit.definition)) return;
+  }
+}
+
+// liftDefinitions moves up the hits that define a name in the question, and points them to its row. If the question is
+// nothing but an identifier, they all come first. Otherwise only the best one moves, to make room for the guides: to the
+// top for an identifier in a sentence, and to the second place for a word such as "drain".
+function liftDefinitions(hits, question) {
+  const defining = hits.filter((hit) => hit.definition);
+  for (const hit of defining) {
+    hit.text = hit.definition.text;
+    if (hit.definition.id) hit.url = hit.url.replace(/#.*/, `#${hit.definition.id}`);
+  }
+
+  const exact = identifier.test(question) || defining.some((hit) => /[a-z][A-Z]/.test(hit.definition.names[0]));
+  const lifted = exact && !/\s/.test(question.trim()) ? defining : defining.slice(0, 1);
+  const rest = hits.filter((hit) => !lifted.includes(hit));
+  rest.splice(exact || hits[0] === lifted[0] ? 0 : 1, 0, ...lifted);
+  return rest;
+}
+
+// search returns the sections that have any word of a question, best first, each with the URL and text to show and
+// the terms that it matched.
 function search(question) {
-  const hits = sections.map((section) => ({ section, score: 0, words: 0, terms: [] }));
+  const hits = sections.map((section) => ({ section, url: section.url, text: section.text, score: 0, words: 0, terms: [] }));
   for (const term of new Set(termsOf(question))) {
     for (const { id, score, terms } of lookUp(term)) {
       hits[id].score += score;
@@ -69,5 +118,8 @@ function search(question) {
     if (phrase && `${heading} ${text}`.toLowerCase().includes(phrase)) hit.score = (hit.score + 1) * phraseWeight;
     hit.score *= weight;
   }
-  return hits.filter((hit) => hit.score > 0).sort((a, b) => b.score - a.score);
+
+  findDefinitions(hits, question);
+  const found = hits.filter((hit) => hit.score > 0 || hit.definition);
+  return liftDefinitions(found.sort((a, b) => b.score - a.score), question);
 }

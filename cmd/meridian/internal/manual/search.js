@@ -24,7 +24,7 @@ function excerpt(text, question, terms) {
 }
 
 function summarize(hits, question) {
-  if (question === "") return "Ask a question, or type a command, a setting, an alert or words from an error message.";
+  if (question === "") return "Ask a question, or type a command, a flag, a setting, an alert or words from an error message.";
   if (hits.length === 0) return "Nothing was found. Try other words.";
   if (hits.length > maxResults) return `These are the ${maxResults} best matches.`;
   return hits.length === 1 ? "Found 1 section." : `Found ${hits.length} sections.`;
@@ -33,10 +33,11 @@ function summarize(hits, question) {
 function show() {
   const question = input.value.trim();
   const hits = search(question);
-  const items = hits.slice(0, maxResults).map(({ section, terms }) => {
-    const link = element("a", section.heading === section.page ? section.page : `${section.page} › ${section.heading}`);
-    link.href = section.url;
-    return element("li", link, excerpt(section.text, question, terms));
+  const items = hits.slice(0, maxResults).map(({ section, url, text, terms }) => {
+    const named = section.heading === section.page || (section.reference && section.heading.startsWith(`${section.page} `));
+    const link = element("a", named ? section.heading : `${section.page} › ${section.heading}`);
+    link.href = url;
+    return element("li", link, excerpt(text, question, terms));
   });
 
   document.getElementById("summary").textContent = summarize(hits, question);

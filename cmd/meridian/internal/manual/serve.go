@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"fmt"
-	"io/fs"
 	"net/http"
 	"os"
 	"path"
@@ -22,23 +21,27 @@ const (
 )
 
 // Handler returns the handler for /docs and the paths below it. It renders the site on the first request.
-func Handler(source fs.FS, version string) http.Handler {
-	urls := urlScheme{version: version}
+func Handler(source Source) http.Handler {
+	urls := urlScheme{version: source.Version}
 	rendered := sync.OnceValues(func() (site, error) { return build(source, urls) })
 
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		files, err := rendered()
+		s, err := rendered()
 		if err != nil {
 			http.Error(w, "cannot render the manual: "+err.Error(), http.StatusInternalServerError)
 			return
 		}
 
-		name := files.find(r.URL.Path)
+		name := s.find(r.URL.Path)
+		if location := s.locations[name]; location != "" {
+			http.Redirect(w, r, location, http.StatusFound)
+			return
+		}
 		if canonical := urls.file("", name); name != notFoundPage && r.URL.Path != canonical {
 			http.Redirect(w, r, canonical, http.StatusFound)
 			return
 		}
-		files.serve(w, r, name)
+		s.serve(w, r, name)
 	})
 }
 
@@ -50,7 +53,7 @@ func (s site) find(urlPath string) string {
 	}
 
 	for _, candidate := range []string{name, name + ".md"} {
-		if _, ok := s[candidate]; ok {
+		if _, ok := s.files[candidate]; ok {
 			return candidate
 		}
 	}
@@ -69,24 +72,24 @@ func (s site) serve(w http.ResponseWriter, r *http.Request, name string) {
 
 	if name == notFoundPage {
 		w.WriteHeader(http.StatusNotFound)
-		_, _ = w.Write(s[name]) // fails only if the client has gone
+		_, _ = w.Write(s.files[name]) // fails only if the client has gone
 		return
 	}
 
-	sum := sha256.Sum256(s[name])
+	sum := sha256.Sum256(s.files[name])
 	h.Set("ETag", fmt.Sprintf(`W/"%x"`, sum[:8]))
-	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(s[name]))
+	http.ServeContent(w, r, "", time.Time{}, bytes.NewReader(s.files[name]))
 }
 
 // Export writes the site to dir as static files, which work on any web server and without one.
-func Export(source fs.FS, version, dir string) error {
-	files, err := build(source, urlScheme{version: version, static: true})
+func Export(source Source, dir string) error {
+	s, err := build(source, urlScheme{version: source.Version, static: true})
 	if err != nil {
 		return err
 	}
-	delete(files, notFoundPage) // its relative links would not work at every address
+	delete(s.files, notFoundPage) // its relative links would not work at every address
 
-	for name, content := range files {
+	for name, content := range s.files {
 		file := filepath.Join(dir, staticName(name))
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return err

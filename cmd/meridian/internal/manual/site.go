@@ -1,4 +1,5 @@
-// Package manual renders the Markdown in docs/ as a website, for a node to serve or as static files.
+// Package manual renders the Markdown in docs/ as a website, for a node to serve or as static files. It adds
+// the help of the commands, a search, and redirects from old addresses.
 //
 // Only main packages import it, so an edit to a page recompiles nothing else.
 package manual
@@ -12,7 +13,9 @@ import (
 	"io/fs"
 	"maps"
 	"path"
-	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
 )
 
 // indexPage is the front page. Its second-level headings, and the lists of links below them, make the sidebar.
@@ -24,7 +27,7 @@ const (
 	notFoundPage = "404.md"
 )
 
-//go:embed page.html style.css *.js lib/*.js icon.svg
+//go:embed *.html style.css *.js lib/*.js icon.svg
 var assets embed.FS
 
 // mediaTypes lists the kinds of files in a site, by extension. Pages keep the names of their sources.
@@ -37,20 +40,69 @@ var mediaTypes = map[string]string{
 	".svg": "image/svg+xml",
 }
 
-// site holds the content of each file, by the path of its source.
-type site map[string][]byte
+// Source is what a site is made of.
+type Source struct {
+	Pages     fs.FS  // the Markdown pages and their pictures
+	Redirects string // a table like [Redirects]
+	Version   string
 
-// build renders the pages in source, and adds their pictures, the assets and the search index.
-func build(source fs.FS, urls urlScheme) (site, error) {
-	files := site{}
-	for _, dir := range []fs.FS{source, assets} {
-		if err := files.read(dir); err != nil {
-			return nil, err
+	// Commands returns a new command tree, whose help the site shows. Reading a tree changes it, so it must not be the
+	// one that is running. Commands may be nil.
+	Commands func() *cobra.Command
+}
+
+// site is a rendered manual.
+type site struct {
+	files     map[string][]byte // by the path of their source
+	locations map[string]string // the URLs to which a node redirects old pages, by their paths
+}
+
+// build renders the pages in source, and adds their pictures, the assets, the search index and the old pages.
+func build(source Source, urls urlScheme) (site, error) {
+	s := site{files: map[string][]byte{}, locations: map[string]string{}}
+	pages, err := s.load(source, urls)
+	if err != nil {
+		return site{}, err
+	}
+
+	index, err := json.Marshal(searchIndex(pages, urls))
+	if err != nil {
+		return site{}, err
+	}
+	s.files["search-index.js"] = fmt.Appendf(nil, "const sections = %s;\n", index)
+
+	pages[searchPage] = &page{Name: searchPage, Title: "Search"}
+	pages[notFoundPage] = &page{Name: notFoundPage, Title: "Page not found"}
+
+	moved, err := parseRedirects(source.Redirects)
+	if err != nil {
+		return site{}, err
+	}
+	maps.DeleteFunc(moved, func(old, _ string) bool { return exists(pages, old) }) // today's links must keep working
+
+	for old, target := range moved {
+		if old == pageOf(old) {
+			pages[old] = &page{Name: old, MovedTo: urls.address(old, target)}
+			s.locations[old] = moved.location(old, urls)
 		}
 	}
 
+	return s, s.addLayout(pages, moved, urls)
+}
+
+// load adds the files of source and the assets, and returns the pages by name.
+func (s site) load(source Source, urls urlScheme) (map[string]*page, error) {
+	for _, dir := range []fs.FS{source.Pages, assets} {
+		if err := s.read(dir); err != nil {
+			return nil, err
+		}
+	}
+	if source.Commands != nil {
+		maps.Copy(s.files, commandPages(source.Commands()))
+	}
+
 	pages := map[string]*page{}
-	for name, text := range files {
+	for name, text := range s.files {
 		if path.Ext(name) != ".md" {
 			continue
 		}
@@ -65,17 +117,7 @@ func build(source fs.FS, urls urlScheme) (site, error) {
 	if pages[indexPage] == nil {
 		return nil, fmt.Errorf("the manual has no %s", indexPage)
 	}
-	sidebar := pages[indexPage].Groups
-
-	index, err := json.Marshal(searchIndex(pages, sidebar, urls))
-	if err != nil {
-		return nil, err
-	}
-	files["search-index.js"] = fmt.Appendf(nil, "const sections = %s;\n", index)
-
-	pages[searchPage] = &page{Name: searchPage, Title: "Search"}
-	pages[notFoundPage] = &page{Name: notFoundPage, Title: "Page not found"}
-	return files, files.addLayout(slices.Collect(maps.Values(pages)), sidebar, urls)
+	return pages, nil
 }
 
 // read adds the files in dir that have a known media type.
@@ -84,15 +126,16 @@ func (s site) read(dir fs.FS) error {
 		if err != nil || entry.IsDir() || mediaTypes[path.Ext(name)] == "" {
 			return err
 		}
-		s[name], err = fs.ReadFile(dir, name)
+		s.files[name], err = fs.ReadFile(dir, name)
 		return err
 	})
 }
 
-// layout is the data of page.html.
+// layout is the data of page.html and moved.html.
 type layout struct {
 	*page
 	Sidebar []group
+	moved   redirects
 	urls    urlScheme
 }
 
@@ -105,19 +148,38 @@ func (l layout) Version() string { return l.urls.version }
 // OnNode reports whether a node serves the site, so that its UI and API reference are there too.
 func (l layout) OnNode() bool { return !l.urls.static }
 
+// IsHelp reports whether the page shows the help of a command.
+func (l layout) IsHelp() bool { return strings.HasPrefix(l.Name, helpFolder) }
+
+// Moves returns the JSON for redirect.js, or "" if the page does not need that script.
+func (l layout) Moves() (string, error) {
+	moves := l.moved.movesOn(l.Name, l.urls)
+	if len(moves) == 0 {
+		return "", nil
+	}
+
+	text, err := json.Marshal(moves)
+	return string(text), err
+}
+
 // addLayout stores each page as a complete HTML document.
-func (s site) addLayout(pages []*page, sidebar []group, urls urlScheme) error {
-	frame, err := template.ParseFS(assets, "page.html")
+func (s site) addLayout(pages map[string]*page, moved redirects, urls urlScheme) error {
+	frames, err := template.ParseFS(assets, "*.html")
 	if err != nil {
 		return err
 	}
 
-	for _, p := range pages {
+	for name, p := range pages {
+		frame := "page.html"
+		if p.MovedTo != "" {
+			frame = "moved.html"
+		}
+
 		var html bytes.Buffer
-		if err := frame.Execute(&html, layout{p, sidebar, urls}); err != nil {
+		if err := frames.ExecuteTemplate(&html, frame, layout{p, pages[indexPage].Groups, moved, urls}); err != nil {
 			return err
 		}
-		s[p.Name] = html.Bytes()
+		s.files[name] = html.Bytes()
 	}
 	return nil
 }

@@ -38,15 +38,26 @@ func (u urlScheme) link(from, destination string) string {
 	if !ok {
 		return destination
 	}
+	return u.inRepository(from, target) + fragment
+}
+
+// address returns the URL of a path from docs/, which may have a fragment, for use on the page from.
+func (u urlScheme) address(from, address string) string {
+	name := pageOf(address)
+	return u.inRepository(from, path.Join("docs", name)) + address[len(name):]
+}
+
+// inRepository returns the URL of a path from the repository's root, for use on the page from.
+func (u urlScheme) inRepository(from, target string) string {
 	if name, inside := strings.CutPrefix(target, "docs/"); inside {
-		return u.file(from, name) + fragment
+		return u.file(from, name)
 	}
 
 	ref := "main"
 	if releaseTag.MatchString(u.version) {
 		ref = u.version
 	}
-	return repository + "/blob/" + ref + "/" + target + fragment
+	return repository + "/blob/" + ref + "/" + target
 }
 
 // resolve returns the path in the repository to which a link on the page from leads, and its fragment with the "#". It

@@ -11,5 +11,5 @@ for (const [, script] of read("search.html").matchAll(/<script defer src="(.*?)"
 
 for (const question of questions) {
   const best = search(question).slice(0, 3);
-  console.log(best.map((hit) => hit.section.url.replace(".html", "")).join(" "));
+  console.log(best.map((hit) => hit.url.replace(".html", "")).join(" "));
 }
