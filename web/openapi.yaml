@@ -395,6 +395,8 @@ paths:
         Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
         The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
         review, is refused here too, and nothing is probed. Needs feature level 14.
+        The trial obeys the bindings of secrets and the rate limits of manual probes.
+        Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
       parameters: [{$ref: '#/components/parameters/If-Match'}, {$ref: '#/components/parameters/X-Reason'}, {$ref: '#/components/parameters/X-Override'}]
       requestBody:
         required: true
@@ -2051,7 +2053,7 @@ paths:
       parameters:
         - {name: lose, in: query, description: 'Up to 32 targets to lose, one at a time. By default, every region and provider.', schema: {type: array, items: {type: string}}, example: [region/us-east]}
         - {name: at, in: query, description: 'The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.', schema: {type: string, default: now}, example: peak}
-        - {name: assume, in: query, description: 'Up to 32 what-if assumptions, as in /explain.', schema: {type: array, items: {type: string}}, example: ['drain:region/eu-central']}
+        - {name: assume, in: query, description: 'Up to 32 what-if assumptions, as in /explain. With `failing:`, endpoints count as lost if the rate exceeds their maxFailureRate.', schema: {type: array, items: {type: string}}, example: ['drain:region/eu-central']}
         - {name: draft, in: query, description: Simulate publishing this open draft., schema: {type: string}, example: d17}
       responses:
         '200':
@@ -2067,7 +2069,7 @@ paths:
       parameters:
         - {name: lose, in: query, description: 'Up to 32 targets to lose, one at a time. By default, every region and provider.', schema: {type: array, items: {type: string}}, example: [region/us-east]}
         - {name: at, in: query, description: 'The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.', schema: {type: string, default: now}, example: peak}
-        - {name: assume, in: query, description: 'Up to 32 what-if assumptions, as in /explain.', schema: {type: array, items: {type: string}}, example: ['drain:region/eu-central']}
+        - {name: assume, in: query, description: 'Up to 32 what-if assumptions, as in /explain. With `failing:`, endpoints count as lost if the rate exceeds their maxFailureRate.', schema: {type: array, items: {type: string}}, example: ['drain:region/eu-central']}
       requestBody:
         required: true
         content:
@@ -2225,6 +2227,8 @@ paths:
       tags: [controls]
       summary: Show the status of safety rules and which targets can be drained
       description: |
+        In a very large configuration, the drain of each region and provider is not tested.
+        That is so if the number of services, multiplied by the number of regions and providers, exceeds 100,000, or if a rule has `maxLoad` and there are over 1,000 services.
         Example: `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" http://127.0.0.1:8080/api/v1/safety`
       parameters: [{$ref: '#/components/parameters/Wait'}, {$ref: '#/components/parameters/Index'}]
       responses:
@@ -2386,8 +2390,9 @@ paths:
       description: |
         A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
         Follow `close`, treat every error as false, and never let the answer affect a health check.
+        The node answers even without a leader.
       parameters:
-        - {name: endpoint, in: query, required: true, description: 'The endpoint''s ID, address or host name. If several endpoints share it, the answer covers all of them.', schema: {type: string}, example: endpoint/web-us-east/a}
+        - {name: endpoint, in: query, required: true, description: 'The endpoint''s ID, address or host name. Ask by address for a whole machine: that covers all endpoints that share it, whereas an ID ignores the others.', schema: {type: string}, example: endpoint/web-us-east/a}
       responses:
         '200':
           description: Whether the server should send its clients away.
@@ -2443,6 +2448,9 @@ paths:
         The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
         To delete a subject, send a measurement that names only the clients.
         Latencies are not configuration and create no revision.
+        Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+        The leader removes expired values, so nothing expires while there is no leader.
+        Deleting a region deletes its latencies.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -2486,6 +2494,8 @@ paths:
         Each value replaces the load of its target; others stay.
         The request is all or nothing, and the limit is 10,000 loads.
         Loads are not configuration and create no revision.
+        The leader removes expired values, so nothing expires while there is no leader.
+        Deleting an object deletes its load.
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -3211,6 +3221,8 @@ paths:
         Lists operator changes, changes rejected while being applied, and control expiries.
         Each entry's hash covers the previous hash, so tampering is detectable.
         JSON responses reword rejection messages for display; verify hashes against the export.
+        A search also finds up to 2,000 entries that have left the log, which may lack details and are not exported.
+        The busiest actor's entries are dropped from these first, so that a program cannot hide who changed what.
 
         To export all entries as stored, oldest first, request `application/x-ndjson`.
         Each line is `{"seq":..,"hash":"..","entry":{..},"prev":"..","after":{..}}`.
@@ -3647,14 +3659,32 @@ components:
         column: {type: integer, description: Counted from 1. Absent if unknown.}
         rule: {type: string, description: 'The safety rule that was broken, if any. Use this name in an override.', examples: [keep-two]}
         message: {type: string, description: 'The cause, and what to do.'}
-        code: {type: string, description: 'A stable code for `message`: the kind of error, or a more specific one such as `syntax`.', examples: [syntax]}
+        code: {type: string, description: 'A stable code for `message`. It is the kind of error, or `syntax` for a bad pattern, URL or schedule, `bad-address` for a bad IP address, or `unknown-airport`.', examples: [syntax]}
       examples: [{"pointer": "/pools/0/region", "line": 7, "column": 13, "message": "there is no region \"mars\""}]
     WarningCode:
       type: object
       description: A warning that programs can act on.
       required: [code, message]
       properties:
-        code: {type: string, description: 'A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records`, `nameservers-replaced`, `nameserver-moved`, `move-unchecked`, `endpoint-drained` or `control-stays`.'}
+        code:
+          type: string
+          description: |-
+            A stable code.
+
+            - `needs-force`, `needs-review`: the change needs `force`, or approvals in a draft.
+            - `no-rollback`: the change is too large to be rolled back.
+            - `control-back`: a restore brought back a drain or other control.
+            - `owner-changed`: the write replaced or removed an owner.
+            - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
+            - `owned-kept`: objects or endpoints that the write omits were kept, because they have an owner.
+            - `service-empty`: a service has no endpoint, so its clients get empty answers.
+            - `names-lost`, `names-reduced`: names stop resolving, or lose an address family or go below a delegation.
+            - `dangling-records`: records are left pointing at nothing.
+            - `nameservers-replaced`: a zone keeps none of its NS records.
+            - `nameserver-moved`: a restore points a nameserver at the former address of a node.
+            - `move-unchecked`: the change destroys the DNSSEC keys of a zone whose move could not be checked.
+            - `endpoint-drained`: an existing control keeps clients from the endpoint that you wrote.
+            - `control-stays`: a control now covers nothing, and does not end by itself.
         message: {type: string, description: 'The text, as in `warnings`.'}
       examples: [{"code": "control-back", "message": "the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}]
     Publication:
@@ -3685,7 +3715,7 @@ components:
     SigningAlgorithm:
       type: [string, integer]
       x-go-type: string
-      description: 'ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8), by name or number. Responses use the name.'
+      description: 'A DNSSEC algorithm, by name or number: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8). Meridian always shows the name.'
       examples: [ed25519]
     SigningPolicy:
       type: object
@@ -3693,28 +3723,76 @@ components:
       additionalProperties: false
       required: [name]
       properties:
-        name: {type: string, description: The zone., examples: [example.com]}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        algorithm: {$ref: '#/components/schemas/SigningAlgorithm', description: 'ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8). Defaults to that of the existing keys, or 13. Changing it starts a rollover.'}
-        keys: {type: string, x-go-type: string, enum: [combined, split], description: 'One combined key, or a KSK and a ZSK. Defaults to the existing scheme, or combined. Changing it starts a rollover.'}
-        denial: {type: string, x-go-type: string, enum: [nsec, compact, nsec3], x-default: nsec, description: How the zone proves that a name or type does not exist.}
-        validity: {$ref: '#/components/schemas/Duration', description: 'How long signatures are valid, 4s to 8760h. They are renewed when half is left. Defaults to 336h.'}
-        keyTTL: {type: [integer, string], x-go-type: uint32, description: 'The TTL of DNSKEY, CDS and CDNSKEY records. Defaults to the TTL of the SOA record, up to an hour and a quarter of the validity.', examples: [3600]}
-        kskLifetime: {$ref: '#/components/schemas/Duration', description: Roll the KSK or combined key at this age. Unlimited by default.}
-        zskLifetime: {$ref: '#/components/schemas/Duration', description: Roll the ZSK at this age. Unlimited by default.}
-        margin: {$ref: '#/components/schemas/Duration', description: 'Added to each wait for caches. Defaults to a tenth of the wait, and at least 5s.'}
-        parent: {$ref: '#/components/schemas/ParentSettings'}
-        otherSigners: {type: array, maxItems: 32, items: {type: string}, description: 'While the zone has foreign keys: the servers (ADDRESS or ADDRESS:PORT) that must publish a new key before it signs. Defaults to the nameservers of the zone.'}
+        name: {type: string, description: The name of the zone to sign., examples: [example.com]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        algorithm:
+          $ref: '#/components/schemas/SigningAlgorithm'
+          description: |-
+            The algorithm of the keys: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8).
+            Defaults to that of the existing keys, or 13.
+            Changing it starts a rollover.
+        keys:
+          type: string
+          x-go-type: string
+          enum: [combined, split]
+          description: |-
+            Which keys the zone has.
+            `combined` uses one key for everything, and `split` uses a key-signing key (KSK) and a zone-signing key (ZSK).
+            Defaults to the existing scheme, or `combined`.
+            Changing it starts a rollover.
+        denial:
+          type: string
+          x-go-type: string
+          enum: [nsec, compact, nsec3]
+          x-default: nsec
+          description: |-
+            How the zone proves that a name or type does not exist.
+            `nsec` lets anyone list the zone's names.
+            `compact` follows RFC 9824, and `nsec3` uses no salt and no extra iterations.
+        validity: {$ref: '#/components/schemas/Duration', description: 'How long signatures are valid: 4s to 365d, 14d by default. They are renewed when half is left, so no TTL should be longer than half of this.'}
+        keyTTL:
+          type: [integer, string]
+          x-go-type: uint32
+          description: |-
+            The TTL of the DNSKEY, CDS and CDNSKEY records, which can be at most half of `validity`.
+            The default is the shortest of the SOA record's TTL, one hour, and a quarter of `validity`.
+          examples: [3600]
+        kskLifetime: {$ref: '#/components/schemas/Duration', description: 'The age at which the KSK or combined key is replaced automatically, 1s to 3650d. By default, it never is.'}
+        zskLifetime: {$ref: '#/components/schemas/Duration', description: 'With `keys: split`: the age at which the ZSK is replaced automatically, 1s to 3650d. By default, it never is.'}
+        margin:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            Extra time that is added to each wait for caches, up to 30d.
+            Raise it for delays that Meridian cannot see, such as an unlisted secondary.
+            Defaults to a tenth of the wait, and at least 5s.
+        parent: {$ref: '#/components/schemas/ParentSettings', description: How Meridian checks the DS records in the parent zone.}
+        otherSigners:
+          type: array
+          maxItems: 32
+          items: {type: string}
+          description: |-
+            If another provider signs the zone too: the servers that must publish each new key before Meridian signs with it, as ADDRESS or ADDRESS:PORT.
+            Defaults to the nameservers of the zone.
       examples: [{"name": "example.com", "keys": "split", "zskLifetime": "2160h"}]
     ParentSettings:
       type: object
-      description: Where the leader looks for DS records. Private addresses must be in `probing.allow`.
+      description: |-
+        Where and how often the leader looks for the zone's DS records in its parent zone.
+        Private addresses must be listed under `probing.allow` in node.yaml.
       additionalProperties: false
       properties:
-        servers: {type: array, maxItems: 32, items: {type: string}, description: 'The servers of the parent, as ADDRESS or ADDRESS:PORT. Defaults to all of its nameservers.'}
-        resolver: {type: string, description: 'The resolver that finds those nameservers. Defaults to `probing.resolvers`, or those of the system.'}
-        checkEvery: {$ref: '#/components/schemas/Duration', description: 'How often to ask. By default every second after a change, slowing to every 5 minutes, or hourly once secure.'}
-        none: {type: boolean, description: 'The zone is private and has no parent, so no step waits for DS records.'}
+        servers: {type: array, maxItems: 32, items: {type: string}, description: 'The servers of the parent zone, as ADDRESS or ADDRESS:PORT. Defaults to all of its nameservers.'}
+        resolver:
+          type: string
+          description: |-
+            The resolver that finds those nameservers, as ADDRESS or ADDRESS:PORT.
+            Defaults to `probing.resolvers` in node.yaml, or else to the system's resolvers.
+        checkEvery:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            How often to ask for the DS records, 100ms to 24h.
+            By default, the leader asks a second after a change, and then at growing intervals of up to 5 minutes, or up to an hour once the zone is secure.
+        none: {type: boolean, description: 'The zone is private and has no parent, so no step waits for DS records. You must update your resolvers'' trust anchors yourself.'}
       examples: [{"servers": ["192.0.2.53"]}]
     SigningPolicyList: {description: 'All signing policies.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SigningPolicy'}}}, examples: [{"items": [{"name": "example.com"}]}]}
     DnssecState:
@@ -4152,7 +4230,7 @@ components:
         effects: {type: array, description: 'Dry run only: the effect on answers for the 100 services that matter most, largest first.', items: {$ref: '#/components/schemas/Effect'}}
         records: {type: integer, description: 'Dry run only: the number of static records that would change. These affect all clients.'}
         ttls: {type: integer, description: 'Dry run only: the number of services whose clients would get the same records with another TTL.'}
-        rechecked: {type: integer, description: 'Dry run only: the number of services whose answers depend on results that are not known yet, as when endpoints would be checked in a new way. `effects` assumes that their health stays the same.'}
+        rechecked: {type: integer, description: 'Dry run only: the number of services whose answers depend on results that are not known yet: a changed health check, new endpoints whose failure would trip downWhen or panicThreshold, a hostname that has not resolved, or load that may be shed. `effects` assumes that their health stays the same.'}
         dependsOn: {type: array, items: {type: string}, description: 'Dry run only: what the answers of the `rechecked` services depend on: new or changed health `checks`, `lookups` of new hostnames, or `loads` that may be shed differently.'}
         others: {type: array, items: {type: string}, description: 'Dry run only: descriptions of what else would change: the names that wildcards answer, and the transfers and signing of zones. No answers change only if this, `effects`, `records`, `ttls` and `rechecked` are all empty.'}
       examples: [{"dryRun": true, "revision": 17, "index": 42, "warnings": [], "changes": [{"op": "change", "object": "pool/web-eu", "field": "endpoints[a].weight", "old": "1", "new": "2"}]}]
@@ -4177,7 +4255,7 @@ components:
         type: {type: string, description: The record type compared., examples: [A]}
         alsoTypes: {type: array, items: {type: string}, description: Further record types with the same effect.}
         atFirst: {$ref: '#/components/schemas/FirstEffect'}
-        moved: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get a different answer.}
+        moved: {type: number, format: double, minimum: 0, maximum: 1, description: 'The share of the service''s clients that get a different answer, including clients who only trade places, as when `sticky` is added.'}
         unanswered: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get no records any more. It is part of `moved`.}
         rank: {type: integer, description: 'The order of importance within a list, from 1: first by `unanswered`, then by the clients that get other records, and then by those that had none.'}
         routes: {type: array, description: 'Up to 30 sums of the moves of all countries, largest first.', items: {$ref: '#/components/schemas/EffectRoute'}}
@@ -4231,156 +4309,194 @@ components:
     Duration:
       type: [string, integer]
       x-go-type: string
-      description: A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+      description: 'A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.'
       examples: [30s]
     Config:
       type: object
-      description: The replicated configuration document.
+      description: 'The whole configuration, which all nodes share. Every key is optional.'
       additionalProperties: false
       properties:
-        regions: {type: array, items: {$ref: '#/components/schemas/Region'}, description: The failure domains that contain endpoints.}
-        providers: {type: array, items: {$ref: '#/components/schemas/Provider'}, description: 'Providers, each a failure domain that spans its regions.'}
+        regions: {type: array, items: {$ref: '#/components/schemas/Region'}, description: 'The locations of your endpoints and nodes, such as cloud regions or data centres.'}
+        providers: {type: array, items: {$ref: '#/components/schemas/Provider'}, description: Settings for hosting providers. You need an entry only to set a provider's `downWhen`.}
         monitors: {type: array, items: {$ref: '#/components/schemas/Monitor'}, description: Health checks for endpoints.}
-        pools: {type: array, items: {$ref: '#/components/schemas/Pool'}, description: Endpoints that serve the same application.}
+        pools: {type: array, items: {$ref: '#/components/schemas/Pool'}, description: 'Groups of interchangeable endpoints, which are your servers or load balancers.'}
         templates: {type: array, items: {$ref: '#/components/schemas/Template'}, description: 'Steering trees that services share.'}
-        services: {type: array, items: {$ref: '#/components/schemas/Service'}, description: The DNS names to steer.}
+        services: {type: array, items: {$ref: '#/components/schemas/Service'}, description: The DNS names whose answers Meridian chooses from the pools.}
         safetyRules: {type: array, items: {$ref: '#/components/schemas/SafetyRule'}, description: Limits that changes and drills must respect.}
         secondaryZones: {type: array, items: {$ref: '#/components/schemas/SecondaryZone'}, description: Zones and catalogs that are transferred from other nameservers.}
         drillPlans: {type: array, items: {$ref: '#/components/schemas/DrillPlan'}, description: Drills to run on demand or on a schedule.}
-        zoneTransfers: {type: array, items: {$ref: '#/components/schemas/ZoneTransfer'}, description: Which name servers may copy which zones.}
+        zoneTransfers: {type: array, items: {$ref: '#/components/schemas/ZoneTransfer'}, description: Which other nameservers may copy which zones.}
         reviewRules: {type: array, items: {$ref: '#/components/schemas/ReviewRule'}, description: Rules for which changes need approval.}
         places: {type: array, items: {$ref: '#/components/schemas/PlaceOverride'}, description: Network locations that override the geographic data.}
         signingPolicies: {type: array, items: {$ref: '#/components/schemas/SigningPolicy'}, description: 'Which zones are signed with DNSSEC, and how.'}
-        notifications: {type: array, maxItems: 32, items: {$ref: '#/components/schemas/Receiver'}, description: Receivers of notifications.}
-        geolocation: {type: string, examples: [subdivisions], description: 'Switches the built-in geolocation data to `countries` or `subdivisions`. If it is absent, the data stays as it is. Responses omit it.'}
+        notifications: {type: array, maxItems: 32, items: {$ref: '#/components/schemas/Receiver'}, description: The receivers to which alerts are sent.}
+        geolocation:
+          type: string
+          examples: [subdivisions]
+          description: |-
+            Switches the built-in geolocation data to `countries` or `subdivisions`; without this key, the data stays as it is.
+            Responses omit the key, and undo, rollbacks and restores leave the setting alone, except that a new cluster restored from a backup takes the old cluster's.
+            A review rule for service or place covers the switch.
       examples: [{"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}], "monitors": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}], "pools": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}], "services": [{"name": "www.example.com", "steer": {"pool": "web-us-east"}}]}]
     Place:
       type: object
-      description: A location. Set iata, cloud, or both lat and lon.
+      description: 'A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.'
       additionalProperties: false
       properties:
-        iata: {type: string, description: An IATA airport code., examples: [IAD]}
-        cloud: {type: string, description: A cloud provider's region., examples: [aws/us-east-1]}
-        lat: {type: number, format: double, minimum: -90, maximum: 90, description: Degrees north.}
-        lon: {type: number, format: double, minimum: -180, maximum: 180, description: Degrees east.}
+        iata: {type: string, description: 'The IATA code of a nearby airport, such as `IAD`.', examples: [IAD]}
+        cloud: {type: string, description: 'A cloud provider''s region, such as `aws/us-east-1`. The providers are aws, azure, digitalocean, fly, gcp, hetzner, linode, oci and ovh.', examples: [aws/us-east-1]}
+        lat: {type: number, format: double, minimum: -90, maximum: 90, description: 'The latitude in degrees, which is negative south of the equator.'}
+        lon: {type: number, format: double, minimum: -180, maximum: 180, description: 'The longitude in degrees, which is negative west of Greenwich.'}
       examples: [{"lat": 50.11, "lon": 8.68}]
     Owner:
       type: string
       maxLength: 100
       description: |-
-        Who manages the object or endpoint, in printable characters. Needs feature level 12.
-        A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-        An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-        A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-        Reads omit the field if there is no owner.
+        The tool or team that manages the object or endpoint, so that others leave it alone.
+        It can be any printable text.
+        If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+        An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+        Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+        Rollback, undo and restore bring back owners exactly as they were.
+        When you read an object without an owner, the key is absent.
       examples: [terraform]
     Region:
       type: object
-      description: A failure domain.
+      description: 'A group of endpoints and nodes that can fail together, such as a cloud region or a data centre.'
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string, examples: [us-east], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        place: {$ref: '#/components/schemas/Place'}
-        provider: {type: string, examples: [aws], description: The hosting provider. Regions can share one.}
-        continent: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA], description: 'The continent, for quorums that require several.'}
-        azs: {type: array, description: The region's availability zones., items: {type: string}}
-        capacity: {$ref: '#/components/schemas/Capacity'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        place: {$ref: '#/components/schemas/Place', description: 'Where the region is. It is used by `nearest` and `latency` branches, and to choose the nearest vantages.'}
+        provider: {type: string, examples: [aws], description: 'The hosting provider, which regions can share. A drain can target a provider, and a quorum can require votes from several.'}
+        continent: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA], description: The region's continent. It is needed only if a monitor's quorum requires votes from several continents.}
+        azs: {type: array, description: The names of the region's availability zones. A drain can target one., items: {type: string}}
+        capacity: {$ref: '#/components/schemas/Capacity', description: 'How much load the region can take. Meridian uses it to predict overloads, and to move clients away from one.'}
         downWhen:
           type: object
           description: |-
-            Treat a whole failure domain as down once this share of its endpoints is down.
-            Only endpoints with a weight and a monitor count.
-            Endpoints in a smaller failed domain count as down.
+            Treat a whole availability zone or the region as down once a share of its endpoints has failed, which is off by default.
+            Only endpoints with a monitor and a weight above 0 count.
+            All endpoints of an availability zone that is down by this rule count as failed in the region.
+            An endpoint never counts as failed if it went down while drained and has not been up since, if no service uses it, or if it is a healthy standby.
           additionalProperties: false
           properties:
-            az: {$ref: '#/components/schemas/Percent', description: The threshold for each availability zone.}
-            region: {$ref: '#/components/schemas/Percent', description: The threshold for the whole region.}
+            az: {$ref: '#/components/schemas/Percent', description: 'The share of an availability zone''s endpoints that must have failed, 1% to 100%.'}
+            region: {$ref: '#/components/schemas/Percent', description: 'The share of the region''s endpoints that must have failed, 1% to 100%.'}
       examples: [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]
     Provider:
       type: object
-      description: A hosting provider, treated as one failure domain across its regions.
+      description: A hosting provider whose regions can fail together. At least one region must name it.
       additionalProperties: false
       required: [name, downWhen]
       properties:
         name: {type: string, examples: [aws], description: 'The name that regions use in `provider`.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        downWhen: {$ref: '#/components/schemas/Percent', description: Treat all of the provider's endpoints as down once this share of them is down.}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        downWhen:
+          $ref: '#/components/schemas/Percent'
+          description: |-
+            Treat all of the provider's endpoints as down once this share of them has failed: 1% to 100%.
+            All endpoints of an availability zone or region that is down by its own `downWhen` count as failed.
       examples: [{"name": "aws", "downWhen": "60%"}]
     Percent:
       type: string
       pattern: '^[0-9]+%$'
-      description: A whole percentage, 1% to 100%.
+      description: 'A whole percentage with the % sign, from 1% to 100%.'
       examples: ['50%']
     Monitor:
       type: object
-      description: A health check for endpoints. Set exactly one kind of check, such as http or tcp.
+      description: |-
+        A health check for endpoints.
+        Set exactly one kind of check, such as `http` or `tcp`.
+        The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
+        Every probe opens a new connection, and its error message never quotes the server's response or a credential.
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string, examples: [web], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        http: {$ref: '#/components/schemas/HTTPCheck'}
-        https: {$ref: '#/components/schemas/HTTPCheck'}
-        tcp: {$ref: '#/components/schemas/TCPCheck'}
-        tls: {$ref: '#/components/schemas/TLSCheck'}
-        icmp: {$ref: '#/components/schemas/ICMPCheck'}
-        dns: {$ref: '#/components/schemas/DNSCheck'}
-        grpc: {$ref: '#/components/schemas/GRPCCheck'}
-        udp: {$ref: '#/components/schemas/UDPCheck'}
-        postgres: {$ref: '#/components/schemas/DatabaseCheck', description: 'Port 5432 and database postgres by default.'}
-        mysql: {$ref: '#/components/schemas/DatabaseCheck', description: 'Port 3306 and no database by default.'}
-        redis: {$ref: '#/components/schemas/RedisCheck'}
-        cassandra: {$ref: '#/components/schemas/CassandraCheck'}
-        mongodb: {$ref: '#/components/schemas/MongoDBCheck'}
-        exec: {$ref: '#/components/schemas/ExecCheck'}
-        signal: {$ref: '#/components/schemas/SignalCheck'}
-        interval: {$ref: '#/components/schemas/Duration', description: 'The time between probe starts: 200ms to 1h, 10s by default.'}
-        timeout: {$ref: '#/components/schemas/Duration', description: 'The timeout for one probe. Defaults to half the interval, up to 5s.'}
-        fall: {type: integer, minimum: 1, maximum: 100, x-default: 3, description: Consecutive failures before a vantage reports down.}
-        confirm: {$ref: '#/components/schemas/Duration', description: 'After a first failure, every vantage takes its remaining `fall` samples this far apart, also for the other endpoints in the region: 10ms to the interval, off by default.'}
-        rise: {type: integer, minimum: 1, maximum: 100, x-default: 2, description: Consecutive successes before a vantage reports up again.}
-        quorum: {$ref: '#/components/schemas/Quorum'}
-        maxFailureRate: {$ref: '#/components/schemas/Percent', description: 'Clients leave an endpoint or pool that fails more than this share of its probes, if they have a clearly better destination: 1% to 90%, off by default. Needs feature level 13.'}
-        holdDown: {$ref: '#/components/schemas/Duration', description: 'The minimum time an endpoint stays down: 0 to 24h, 0 by default.'}
-        ramp: {$ref: '#/components/schemas/Duration', description: 'The time to restore full weight after recovery: 0 to 24h, 0 by default.'}
-        target: {$ref: '#/components/schemas/ProbeTarget', description: Probe this target instead of the endpoint.}
-        vantages: {$ref: '#/components/schemas/VantageRule'}
-        invert: {type: boolean, x-default: false, description: 'Treat a failed probe as a success, and the reverse.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        http: {$ref: '#/components/schemas/HTTPCheck', description: 'Sends an HTTP request, to port 80 by default.'}
+        https: {$ref: '#/components/schemas/HTTPCheck', description: 'Sends an HTTP request over TLS, to port 443 by default, and verifies the certificate.'}
+        tcp: {$ref: '#/components/schemas/TCPCheck', description: Opens a TCP connection.}
+        tls: {$ref: '#/components/schemas/TLSCheck', description: 'Makes a TLS handshake, and checks the certificate.'}
+        icmp: {$ref: '#/components/schemas/ICMPCheck', description: Sends a ping.}
+        dns: {$ref: '#/components/schemas/DNSCheck', description: Sends a DNS query.}
+        grpc: {$ref: '#/components/schemas/GRPCCheck', description: Calls the standard gRPC health service.}
+        udp: {$ref: '#/components/schemas/UDPCheck', description: 'Sends a UDP datagram, and checks the reply.'}
+        postgres: {$ref: '#/components/schemas/DatabaseCheck', description: 'Logs in to PostgreSQL, and runs a query. The port is 5432 and the database is `postgres` by default.'}
+        mysql: {$ref: '#/components/schemas/DatabaseCheck', description: 'Logs in to MySQL or MariaDB, and runs a query. The port is 3306 by default, and there is no default database.'}
+        redis: {$ref: '#/components/schemas/RedisCheck', description: Sends PING to Redis or Valkey.}
+        cassandra: {$ref: '#/components/schemas/CassandraCheck', description: Runs a query on Cassandra or ScyllaDB.}
+        mongodb: {$ref: '#/components/schemas/MongoDBCheck', description: Asks a MongoDB server for its state.}
+        exec: {$ref: '#/components/schemas/ExecCheck', description: Runs a program on each vantage.}
+        signal: {$ref: '#/components/schemas/SignalCheck', description: 'Follows a status that your own systems send, instead of probing.'}
+        interval: {$ref: '#/components/schemas/Duration', description: 'The time from the start of one probe to the start of the next: 200ms to 1h, 10s by default.'}
+        timeout: {$ref: '#/components/schemas/Duration', description: 'How long a probe may take, including the time to connect: 10ms to 1m, and no longer than the interval. The default is half the interval, up to 5s.'}
+        fall: {type: integer, minimum: 1, maximum: 100, x-default: 3, description: The number of failed probes in a row after which a vantage votes down.}
+        confirm:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            The time between the extra probes that confirm a failure: 10ms up to the interval, off by default.
+            After a failed probe, every vantage probes the endpoint this often, until a probe passes or `fall` have failed.
+            The vantages also probe the region's other endpoints whose monitors set `confirm`.
+        rise: {type: integer, minimum: 1, maximum: 100, x-default: 2, description: The number of successful probes in a row after which a vantage votes up. A newly monitored endpoint needs only one.}
+        quorum: {$ref: '#/components/schemas/Quorum', description: How many vantages must vote down before the endpoint is marked down. The default is a majority.}
+        maxFailureRate:
+          $ref: '#/components/schemas/Percent'
+          description: |-
+            The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, off by default.
+            They leave only for a monitored destination that fails less than half as often, and never for a last resort.
+            They leave a pool only when most of it is unreliable.
+            `minAvailable`, `fence` and `meridian force up` still apply, and database writers never move.
+        holdDown:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            The shortest time for which a failed endpoint stays down: 0 to 24h, 0 by default.
+            If its flap penalty, the wait for an endpoint that fails repeatedly, is longer, that applies instead.
+        ramp: {$ref: '#/components/schemas/Duration', description: 'The time over which a recovered endpoint gets its clients back, in steps of 10%: 0 to 24h, 0 by default. The others are steered as if it were drained, unless that would leave them on a last resort or on an endpoint that does not work.'}
+        target: {$ref: '#/components/schemas/ProbeTarget', description: 'An address or port to probe instead of the endpoint''s. With an address, one result applies to all of the endpoint''s addresses.'}
+        vantages: {$ref: '#/components/schemas/VantageRule', description: 'Which nodes and agents probe. By default, all do.'}
+        invert: {type: boolean, x-default: false, description: 'Treat a failed probe as a success, and a successful one as a failure.'}
         exclusive:
           type: boolean
           x-default: false
-          description: >-
-            Allow at most one endpoint per pool to be up.
-            The current one stays up while it passes; others wait (`waits: rival`), and each lists its `rivals`.
+          description: |-
+            Let only one endpoint of the pool be up at a time.
+            That is the first to come up, for as long as it passes its probes, even after its address changes.
+            The others that pass are healthy standbys, whose health shows `waits: rival` and lists their `rivals`.
             If several pass while none is up, all stay down.
-        resume: {type: string, enum: [auto, manual], x-default: auto, description: 'With manual, a failed endpoint stays down until an operator resumes it.'}
+        resume:
+          type: string
+          enum: [auto, manual]
+          x-default: auto
+          description: |-
+            How a failed endpoint returns once it passes its probes again.
+            With `auto`, it returns by itself.
+            With `manual`, it stays down until an operator runs `meridian resume`, even if its address changes.
       examples: [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}]
     Quorum:
       x-go-type: any
-      description: >-
-        How many vantages must agree that a check is down.
-        Use majority (the default), all, any or a number.
-        The mapping form can also require a number of regions, providers and continents.
-        More than half of the assigned vantages must always vote.
-        Without agreement, the verdict stays unchanged.
+      description: |-
+        How many vantages must vote down: `majority` (the default), `all`, `any` or a number.
+        With the keys below, you can also require votes from several regions, providers or continents.
+        The verdict changes only if more than half of the assigned vantages have voted, and Meridian never lowers a quorum that you set.
       oneOf:
         - {type: string, examples: [majority, '2']}
         - {type: integer, minimum: 1, maximum: 100}
         - type: object
           additionalProperties: false
           properties:
-            agree: {oneOf: [{type: string}, {type: integer, minimum: 1, maximum: 100}], description: 'majority, all, any or a number of vantages.'}
-            regions: {type: integer, minimum: 0, maximum: 20, description: 'The number of regions that must report down. The default, 0, requires none.'}
-            providers: {type: integer, minimum: 0, maximum: 20, description: The number of providers that must report down.}
-            continents: {type: integer, minimum: 0, maximum: 20, description: The number of continents that must report down.}
+            agree: {oneOf: [{type: string}, {type: integer, minimum: 1, maximum: 100}], description: 'How many vantages must vote down: `majority` (the default), `all`, `any` or a number.'}
+            regions: {type: integer, minimum: 0, maximum: 20, description: 'The number of different regions from which those votes must come. By default, there is no such condition.'}
+            providers: {type: integer, minimum: 0, maximum: 20, description: 'The number of different providers from which those votes must come. By default, there is no such condition.'}
+            continents: {type: integer, minimum: 0, maximum: 20, description: 'The number of different continents from which those votes must come. By default, there is no such condition.'}
     VantageRule:
       x-go-type: any
-      description: >-
-        Which vantages probe the endpoint.
-        Use all (the default), sameRegion, or a mapping whose selections are combined.
-        If the rule selects no vantage, all vantages probe.
+      description: |-
+        Which vantages probe the endpoint: `all` (the default), `sameRegion`, or a combination of the keys below, such as `{nearest: 3, others: 2}`.
+        If the rule selects no vantage, all probe.
+        If the selected ones are lost, other nodes stand in.
       oneOf:
         - {type: string, enum: [all, sameRegion]}
         - type: object
@@ -4391,129 +4507,201 @@ components:
             others: {type: integer, minimum: 0, maximum: 100, description: Select this many of the nearest vantages in other regions.}
     MonitorSet:
       type: object
-      description: Combines up to 16 monitors. The endpoint is up when all, any, or atLeast a number of them are up.
+      description: 'Combines up to 16 monitors, and says how many of them must find an endpoint up. Set `all`, `any`, or `atLeast` together with `of`.'
       additionalProperties: false
       properties:
-        all: {type: array, items: {type: string}, description: 'Monitors that must all be up.'}
-        any: {type: array, items: {type: string}, description: At least one of these monitors must be up.}
-        atLeast: {type: integer, minimum: 1, description: 'How many of the monitors in `of` must be up, from 1 to all.'}
+        all: {type: array, items: {type: string}, description: The endpoint is up if all of these monitors find it up.}
+        any: {type: array, items: {type: string}, description: The endpoint is up if at least one of these monitors finds it up.}
+        atLeast: {type: integer, minimum: 1, description: The endpoint is up if this many of the monitors in `of` find it up. It cannot exceed their number.}
         of: {type: array, items: {type: string}, description: 'The monitors that `atLeast` counts.'}
       examples: [{"atLeast": 2, "of": ["web", "api", "port"]}]
     HTTPCheck:
       type: object
-      description: An HTTP request. The response must have an expected status and meet the other conditions.
+      description: |-
+        An HTTP request, with the User-Agent `meridian-probe/1 (+health check)`.
+        The response must have an expected status and meet the other conditions.
+        Its body matters only if you set `body` or `maxLatency`.
       additionalProperties: false
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, description: '80 by default, 443 for https.'}
+        port: {type: integer, minimum: 1, maximum: 65535, description: 'The port to probe: 80 by default, or 443 for https.'}
         path: {type: string, x-default: /, description: 'The path and query string, starting with a slash.'}
-        host: {type: string, description: 'The Host header. {service} expands to the service name. Defaults to the address.'}
-        sni: {type: string, description: 'For https: the server name to send and verify. Defaults to the host.'}
-        status: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/StatusRange'}, x-default: [200], description: 'The status codes that count as success, 100 to 599.'}
-        insecure: {type: boolean, description: 'For https: skip certificate verification.'}
-        authorization: {$ref: '#/components/schemas/SecretRef', description: Value of the Authorization header.}
-        version: {type: string, enum: ['1.1', '2'], x-default: '1.1', description: The HTTP version. HTTP/2 uses ALPN for https and prior knowledge for http.}
+        host:
+          type: string
+          description: |-
+            The Host header, which defaults to the address.
+            `{service}` stands for the name of the service that uses the pool, or the first in alphabetical order if several do.
+        sni:
+          type: string
+          description: |-
+            For `https`: the server name to send and verify.
+            It defaults to `host`, or else to the endpoint's hostname or address.
+            `{service}` stands for the service's name.
+        status: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/StatusRange'}, x-default: [200], description: 'The status codes that count as success, or ranges of them, from 100 to 599.'}
+        insecure: {type: boolean, description: 'For `https`: do not verify the server''s certificate.'}
+        authorization: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the value of the Authorization header. It is never sent to a server with an invalid certificate, even with `insecure`.'}
+        version: {type: string, enum: ['1.1', '2'], x-default: '1.1', description: 'The HTTP version. HTTP/2 is negotiated through ALPN for https, and used from the start (h2c) for http.'}
         method: {type: string, enum: [GET, HEAD, POST, OPTIONS], x-default: GET, description: 'The method of the request.'}
-        requestBody: {type: string, maxLength: 4096, description: 'The request body, for POST.'}
-        requestHeaders: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 1024}, description: Request headers. They are not sent to redirect targets.}
-        secretHeaders: {type: object, maxProperties: 32, additionalProperties: {$ref: '#/components/schemas/SecretRef'}, description: 'Request headers whose values are secrets, such as an API key. They are not sent to redirect targets.'}
-        headers: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 512}, description: Regular expressions that response headers must match.}
-        body: {$ref: '#/components/schemas/BodyCheck'}
-        maxLatency: {$ref: '#/components/schemas/Duration', description: The maximum time for the full response. Cannot exceed the timeout.}
-        followRedirects: {type: integer, minimum: 0, maximum: 5, x-default: 0, description: The number of redirects to follow. Each target is subject to the same rules as the first.}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
+        requestBody: {type: string, maxLength: 4096, description: The body to send with a POST request.}
+        requestHeaders:
+          type: object
+          maxProperties: 32
+          additionalProperties: {type: string, maxLength: 1024}
+          description: |-
+            Request headers, which every viewer can read.
+            You cannot set Host, Authorization, Cookie or User-Agent, nor headers that manage the connection or give access to cloud metadata services.
+            After a redirect, they go only to the original scheme, host and port.
+        secretHeaders:
+          type: object
+          maxProperties: 32
+          additionalProperties: {$ref: '#/components/schemas/SecretRef'}
+          description: |-
+            Request headers whose values are secrets, such as `{X-Api-Key: {secret: probe-key}}`.
+            They share the limit and the rules of `requestHeaders`, except that Cookie is allowed.
+        headers: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 512}, description: 'Response headers, each with a regular expression (RE2) that its value must match.'}
+        body: {$ref: '#/components/schemas/BodyCheck', description: Conditions on the response's body.}
+        maxLatency: {$ref: '#/components/schemas/Duration', description: 'The time allowed to read the whole response. It defaults to the timeout, and cannot exceed it.'}
+        followRedirects:
+          type: integer
+          minimum: 0
+          maximum: 5
+          x-default: 0
+          description: |-
+            How many redirects to follow.
+            Each target is subject to the same rules as the first request, and only the last response is checked.
+            A redirect from HTTPS to HTTP is never followed, and `meridian get health` warns if one leads to another service's endpoints.
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
         roles:
-          description: Paths that reveal a database server's role, used instead of path. The server is up in either role.
+          description: |-
+            Paths that reveal a database server's role.
+            The server is up in either role, and otherwise down.
+            You cannot combine this with `path`, `method`, `headers`, `body` or `followRedirects`.
           type: object
           additionalProperties: false
           required: [primary, replica]
           properties:
             primary: {type: string, examples: [/primary], description: The path that returns an expected status on the primary.}
-            replica: {type: string, examples: ['/replica?lag=16MB'], description: The path that returns an expected status on a replica that is not lagging.}
+            replica:
+              type: string
+              examples: ['/replica?lag=16MB']
+              description: |-
+                The path that returns an expected status on a replica that is not lagging.
+                With Patroni, a replica tagged `noloadbalance` gets readers only when all other servers are down.
+                So does an asynchronous standby, if this path is `/sync`, `/quorum` or one of their `/read-only-` forms.
       examples: [{"port": 443, "host": "{service}", "path": "/healthz", "status": [200, "300-302"]}]
     StatusRange:
       type: [string, integer]
       x-go-type: any
-      description: A status (200), or a range of them as text ("200-299").
+      description: 'An HTTP status code such as `200`, or a range of codes such as `"200-299"`.'
       examples: [200, 200-299]
     BodyCheck:
       type: object
-      description: Conditions on the first 64 KiB of the body. All must hold.
+      description: |-
+        Conditions on the first 64 KiB of the body, all of which must hold.
+        The probe first decodes gzip and deflate, and removes a byte-order mark.
+        Other encodings, such as br and zstd, fail the check.
       additionalProperties: false
       properties:
         contains: {type: string, maxLength: 4096, description: Text that the body must contain.}
-        matches: {type: string, maxLength: 512, description: A regular expression (RE2).}
+        matches: {type: string, maxLength: 512, description: A regular expression (RE2) that the body must match.}
         json:
           description: A value that a JSON body must contain.
           type: object
           additionalProperties: false
           required: [path, equals]
           properties:
-            path: {type: string, maxLength: 4096, examples: ['$.checks[0].status'], description: 'A JSONPath expression, with names and indices only.'}
-            equals: {type: string, maxLength: 4096, description: 'The expected value: a string''s text, or a literal number, true, false or null.'}
+            path: {type: string, maxLength: 4096, examples: ['$.checks[0].status'], description: 'Where the value is, written with `$`, `.name`, `["name"]` and `[0]`, as in `$.checks[0].status`.'}
+            equals: {type: string, maxLength: 4096, description: 'The expected value: a string, a number, true, false or null. Values are compared as text, so 1.0 in the response does not match 1.'}
       examples: [{"contains": "ok", "json": {"path": "$.status", "equals": "up"}}]
     TLSCheck:
       type: object
-      description: A TLS handshake. The certificate must match the name and not expire too soon.
+      description: |-
+        A TLS handshake.
+        The certificate must be valid for the name, and must not expire too soon.
+        Under TLS 1.3, this probe cannot tell whether the server rejected a client certificate.
       additionalProperties: false
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, x-default: 443, description: The port to probe.}
-        sni: {type: string, maxLength: 255, description: 'The server name to send and verify. {service} expands to the service name.'}
-        insecure: {type: boolean, description: Do not verify the certificate's name and chain.}
+        sni: {type: string, maxLength: 255, description: 'The server name to send and verify, which defaults to the endpoint''s hostname or address. `{service}` stands for the service''s name.'}
+        insecure: {type: boolean, description: 'Check only the certificate''s expiry date, and not its name or chain.'}
         minDaysLeft: {type: integer, minimum: 0, maximum: 3650, x-default: 0, description: Fail if the certificate expires in fewer days than this.}
         alpn: {type: array, maxItems: 8, items: {type: string, minLength: 1, maxLength: 32}, description: The ALPN protocols to offer. The server must select one.}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"port": 443, "sni": "{service}", "minDaysLeft": 7}]
     ICMPCheck:
       type: object
-      description: An ICMP echo request (ping) that must get a reply.
+      description: |-
+        An ICMP echo request (ping) that must get a reply.
+        A vantage needs permission to ping, from `net.ipv4.ping_group_range` or `CAP_NET_RAW`, or it casts no vote.
       additionalProperties: false
       examples: [{}]
     DNSCheck:
       type: object
-      description: A DNS query. The response must have an expected code and, if answers is set, one of those answers.
+      description: 'A DNS query. The response must have one of the codes in `rcode`, and one of the `answers` if you list any.'
       additionalProperties: false
       required: [name]
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, x-default: 53, description: The port to probe.}
         protocol: {type: string, enum: [udp, tcp], x-default: udp, description: The transport protocol.}
-        name: {type: string, description: 'The name to query. {service} expands to the service name.'}
+        name: {type: string, description: 'The name to query. `{service}` stands for the service''s name.'}
         type: {type: string, enum: [A, AAAA, CAA, CNAME, DNSKEY, DS, HTTPS, MX, NAPTR, NS, PTR, SOA, SRV, SVCB, TLSA, TXT], x-default: A, description: The record type to query.}
         rcode: {type: array, items: {type: string, enum: [NOERROR, FORMERR, SERVFAIL, NXDOMAIN, NOTIMP, REFUSED]}, x-default: [NOERROR], description: The response codes that count as success.}
-        answers: {type: array, maxItems: 32, items: {type: string, maxLength: 1024}, description: 'Expected record data in master file format, with fully qualified names.'}
-        recursion: {type: boolean, x-default: false, description: Request recursion.}
+        answers: {type: array, maxItems: 32, items: {type: string, maxLength: 1024}, description: 'Record data in zone file syntax, with absolute names. The response must contain one of them.'}
+        recursion: {type: boolean, x-default: false, description: 'Ask the server for recursion, which you need in order to probe a resolver.'}
       examples: [{"name": "example.com", "type": "SOA"}]
     GRPCCheck:
       type: object
-      description: A call to grpc.health.v1.Health/Check that must return SERVING.
+      description: 'A call to the standard health service, `grpc.health.v1.Health/Check`, which must return SERVING.'
       additionalProperties: false
       required: [port]
       properties:
-        host: {type: string, maxLength: 255, description: 'The authority to request, by which an ingress routes. Defaults to sni, or the address. {service} expands to the service name.'}
+        host:
+          type: string
+          maxLength: 255
+          description: |-
+            The name to request (`:authority`).
+            Behind an ingress, set it to the name that the ingress routes by.
+            It defaults to `sni`, or else to the address.
+            `{service}` stands for the service's name.
         port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
-        service: {type: string, maxLength: 255, description: The gRPC service to check. Defaults to the whole server.}
-        tls: {type: boolean, x-default: false, description: 'Connect with TLS.'}
-        sni: {type: string, maxLength: 255, description: 'With tls: the server name to send and verify.'}
-        insecure: {type: boolean, description: 'With tls: do not verify the certificate.'}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
+        service: {type: string, maxLength: 255, description: 'The gRPC service to check, by default the whole server. A service that the server does not know fails the probe.'}
+        tls: {type: boolean, x-default: false, description: Connect with TLS. Otherwise the probe uses cleartext HTTP/2.}
+        sni: {type: string, maxLength: 255, description: 'With `tls`: the server name to send and verify. It defaults to `host`.'}
+        insecure: {type: boolean, description: 'With `tls`: do not verify the server''s certificate.'}
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"port": 50051, "service": "shop.v1.Cart"}]
     UDPCheck:
       type: object
-      description: A UDP datagram, given as text or hex. The response must contain the expected data.
+      description: 'A UDP datagram of up to 1024 bytes, given as either `send` or `sendHex`. The first reply must contain or match the expected data.'
       additionalProperties: false
       required: [port]
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
-        send: {type: string, maxLength: 1024, description: 'The payload, as text.'}
-        sendHex: {type: string, maxLength: 2048, description: 'The payload, in hex.'}
-        expect: {type: string, maxLength: 1024, description: Text that the response must contain.}
-        expectHex: {type: string, maxLength: 2048, description: 'Bytes that the response must contain, in hex.'}
-        matches: {type: string, maxLength: 512, description: A regular expression (RE2).}
+        send: {type: string, maxLength: 1024, description: 'The data to send, as text.'}
+        sendHex: {type: string, maxLength: 2048, description: 'The data to send, in hexadecimal, instead of `send`.'}
+        expect: {type: string, maxLength: 1024, description: Text that the reply must contain.}
+        expectHex: {type: string, maxLength: 2048, description: 'Bytes that the reply must contain, in hexadecimal.'}
+        matches: {type: string, maxLength: 512, description: A regular expression (RE2) that the reply must match.}
       examples: [{"port": 123, "sendHex": "e3"}]
     DatabaseCheck:
       type: object
@@ -4521,116 +4709,230 @@ components:
       additionalProperties: false
       required: [user]
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
-        database: {type: string, maxLength: 255, description: 'The database to open.'}
+        port: {type: integer, minimum: 1, maximum: 65535, description: 'The port to probe: by default 5432 for PostgreSQL, and 3306 for MySQL.'}
+        database: {type: string, maxLength: 255, description: 'The database to open: by default `postgres` for PostgreSQL, and none for MySQL.'}
         user: {type: string, maxLength: 255, description: The user to log in as.}
-        password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
-        sni: {type: string, maxLength: 255, description: The server name to send and verify.}
-        role: {type: string, enum: [primary, replica, observe], description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
-        maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum replica lag, 100ms to 24h. With role observe, a replica beyond it is reported as lagging but stays up.'}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        pin: {$ref: '#/components/schemas/SecretRef', description: 'The servers'' own certificates or public keys in PEM, used instead of ca. A server with one of these keys is verified.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
+        password:
+          $ref: '#/components/schemas/SecretRef'
+          description: |-
+            A secret with the user's password.
+            Only a server that is verified by its certificate or by `pin` gets the password itself.
+            Any other gets at most a proof of it (SCRAM, `mysql_native_password` or ed25519).
+        tls:
+          type: string
+          enum: [verify, require, disable]
+          x-default: verify
+          description: |-
+            Whether to use TLS.
+            With `verify`, the probe uses TLS and verifies the certificate.
+            With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
+        sni: {type: string, maxLength: 255, description: The server name to send and verify. It defaults to the endpoint's hostname or address.}
+        role:
+          type: string
+          enum: [primary, replica, observe]
+          description: |-
+            Which servers are up: only a `primary`, only a `replica`, or with `observe` any server.
+            With `observe`, Meridian records each role and lag so that services can choose by them, and you cannot set `exclusive`.
+            By default, the role is not checked.
+        maxLag:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            The most replication lag that you accept, 100ms to 24h, which MySQL measures in whole seconds.
+            A replica that exceeds it, or whose lag is unknown, is down with `role: replica`, and up but lagging with `role: observe`.
+            It needs one of those roles.
+            By default, there is no limit.
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        pin:
+          $ref: '#/components/schemas/SecretRef'
+          description: |-
+            A secret with the servers' own certificates or public keys in PEM, used instead of `ca`.
+            A server with one of those keys is trusted, whatever its certificate's name, issuer or expiry date.
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"user": "probe", "password": {"secret": "db"}, "role": "primary"}]
     RedisCheck:
       type: object
-      description: Sends PING to a Redis server and checks its role.
+      description: 'Sends PING to a Redis or Valkey server, and checks its role. A server that is still loading its data is down.'
       additionalProperties: false
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, x-default: 6379, description: The port to probe.}
         user: {type: string, maxLength: 255, description: The user to log in as. Defaults to the Redis default user.}
-        password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
-        sni: {type: string, maxLength: 255, description: The server name to send and verify.}
-        role: {type: string, enum: [primary, replica, observe], description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
-        maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum time since a replica last heard from its primary, 100ms to 24h.'}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
-        sentinels: {$ref: '#/components/schemas/Sentinels'}
+        password: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the user''s password. Without TLS, it travels in cleartext.'}
+        tls:
+          type: string
+          enum: [verify, require, disable]
+          x-default: verify
+          description: |-
+            Whether to use TLS.
+            With `verify`, the probe uses TLS and verifies the certificate.
+            With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
+        sni: {type: string, maxLength: 255, description: The server name to send and verify. It defaults to the endpoint's hostname or address.}
+        role:
+          type: string
+          enum: [primary, replica, observe]
+          description: |-
+            Which servers are up: only a `primary`, only a `replica`, or with `observe` any server.
+            With `observe`, Meridian records each role and lag so that services can choose by them, and you cannot set `exclusive`.
+            By default, the role is not checked.
+        maxLag:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            The longest time since a replica last heard from its primary, 100ms to 24h.
+            An idle primary contacts its replicas only every 10s, so allow more than that.
+            It needs `role: replica` or `role: observe`.
+            By default, there is no limit.
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
+        sentinels: {$ref: '#/components/schemas/Sentinels', description: The Sentinels that decide between servers that both claim to be the primary. You must also set `role`.}
       examples: [{"role": "replica", "maxLag": "10s"}]
     Sentinels:
       type: object
-      description: The Redis Sentinels that monitor the server. With role set, the primary named by a majority of them is reported as `decided`.
+      description: |-
+        The Redis Sentinels that monitor the server.
+        Each probe asks all of them for the primary, and the server that more than half of them name is reported as `decided`.
+        Without a majority, the probed server stays up.
+        Servers are matched by `run_id`, so the Sentinels may know them by other addresses.
       additionalProperties: false
       required: [master, addresses]
       properties:
-        master: {type: string, maxLength: 255, description: The master name configured in Sentinel.}
+        master: {type: string, maxLength: 255, description: The name in the Sentinels' `sentinel monitor` line.}
         addresses: {type: array, minItems: 1, maxItems: 9, items: {type: string, maxLength: 300}, description: 'All Sentinels, each as HOST or HOST:PORT. The default port is 26379.'}
-        user: {type: string, maxLength: 255, description: The user to log in as. Defaults to the Redis default user.}
-        password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], description: The TLS mode. Defaults to the server's.}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the setting for the server.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM. Defaults to the setting for the server.'}
+        user: {type: string, maxLength: 255, description: 'The user to log in to the Sentinels as, who needs the permission `+sentinel|master`. Defaults to the Redis default user.'}
+        password: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the user''s password. Without TLS, it travels in cleartext.'}
+        tls: {type: string, enum: [verify, require, disable], description: 'Whether to use TLS for the Sentinels, with the same values as the check''s own `tls`, which is the default.'}
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with the PEM certificates of the CAs to trust. Defaults to the check's own `ca`.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM. Defaults to the check''s own `clientCertificate`.'}
       examples: [{"master": "cache", "addresses": ["192.0.2.41", "198.51.100.41", "203.0.113.41"]}]
     CassandraCheck:
       type: object
-      description: Runs a query on an Apache Cassandra or ScyllaDB node.
+      description: 'Runs a query on Apache Cassandra 2.2 or later, or on ScyllaDB.'
       additionalProperties: false
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, x-default: 9042, description: The port to probe.}
         user: {type: string, maxLength: 255, description: The user to log in as.}
-        password: {$ref: '#/components/schemas/SecretRef'}
-        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
-        sni: {type: string, maxLength: 255, description: The server name to send and verify.}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
-        query: {type: string, maxLength: 4096, description: A SELECT statement. The default query reads only the node's own status.}
-        consistency: {type: string, enum: [ONE, TWO, THREE, QUORUM, ALL, LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE], x-default: LOCAL_QUORUM, description: 'With query: how many replicas must answer.'}
+        password: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the user''s password. Without TLS, it travels in cleartext.'}
+        tls:
+          type: string
+          enum: [verify, require, disable]
+          x-default: verify
+          description: |-
+            Whether to use TLS.
+            With `verify`, the probe uses TLS and verifies the certificate.
+            With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
+        sni: {type: string, maxLength: 255, description: The server name to send and verify. It defaults to the endpoint's hostname or address.}
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
+        query: {type: string, maxLength: 4096, description: 'A SELECT statement that must succeed. The default query reads only `system.local`, which also works on a server that is cut off from its ring.'}
+        consistency: {type: string, enum: [ONE, TWO, THREE, QUORUM, ALL, LOCAL_QUORUM, EACH_QUORUM, LOCAL_ONE], x-default: LOCAL_QUORUM, description: 'The consistency level of your `query`, which says how many replicas must answer it.'}
       examples: [{"user": "probe", "password": {"secret": "ring"}, "query": "SELECT id FROM shop.alive WHERE id = 1"}]
     MongoDBCheck:
       type: object
-      description: Checks that a MongoDB server is a primary, secondary or router, and has the required role.
+      description: |-
+        Sends MongoDB's `hello` command, which needs no login.
+        A primary, a secondary or a `mongos` router is up, if it has the required role.
+        A router passes even with `role: primary`, but has no role of its own.
       additionalProperties: false
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, x-default: 27017, description: The port to probe.}
-        tls: {type: string, enum: [verify, require, disable], x-default: verify, description: 'verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.'}
-        sni: {type: string, maxLength: 255, description: The server name to send and verify.}
-        role: {type: string, enum: [primary, replica, observe], x-default: observe, description: 'The required role. With observe, any role passes and the role is reported. Not checked by default.'}
-        maxLag: {$ref: '#/components/schemas/Duration', description: 'The maximum replica lag, 15s to 24h.'}
-        ca: {$ref: '#/components/schemas/SecretRef', description: Trusted CA certificates in PEM. Defaults to the system's.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
-        legacyTLS: {type: boolean, description: 'Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.'}
+        tls:
+          type: string
+          enum: [verify, require, disable]
+          x-default: verify
+          description: |-
+            Whether to use TLS.
+            With `verify`, the probe uses TLS and verifies the certificate.
+            With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
+        sni: {type: string, maxLength: 255, description: The server name to send and verify. It defaults to the endpoint's hostname or address.}
+        role:
+          type: string
+          enum: [primary, replica, observe]
+          x-default: observe
+          description: |-
+            Which servers are up: only a `primary`, only a `replica`, or with `observe` both.
+            With `observe`, Meridian records each role and lag so that services can choose by them.
+        maxLag:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            The greatest age of a secondary's last write, 15s to 24h.
+            The minimum allows for an idle primary, which writes only every 10s.
+            By default, there is no limit.
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
+        legacyTLS:
+          type: boolean
+          description: |-
+            For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+            Servers that offer only DHE, RC4 or 3DES cannot be probed.
+            With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
       examples: [{"tls": "disable", "maxLag": "30s"}]
     ExecCheck:
       type: object
-      description: Runs a program on the node. It must exit with status 0.
+      description: |-
+        Runs a program on each vantage, as the node's user.
+        Exit status 0 means up, and otherwise the first line of standard error is the reason.
+        When the program exits or times out, any processes that it started are killed.
       additionalProperties: false
       required: [command]
       properties:
-        command: {type: array, minItems: 1, maxItems: 32, items: {type: string, maxLength: 1024}, description: 'A name from probing.exec in the node''s configuration, and arguments.'}
+        command:
+          type: array
+          minItems: 1
+          maxItems: 32
+          items: {type: string, maxLength: 1024}
+          description: |-
+            The program's name from `probing.exec` in node.yaml, followed by its arguments.
+            Its environment has only `PATH`, `MERIDIAN_ENDPOINT`, `MERIDIAN_HOST` (the configured address or hostname), `MERIDIAN_ADDRESS` (the address to connect to) and `MERIDIAN_PORT` (if the endpoint's `probe` sets a port).
       examples: [{"command": ["check-queue", "--max", "100"]}]
     SignalCheck:
       type: object
       description: |-
-        Uses a status set by an external program (PUT /signals/{name}).
-        Nothing is probed, so you cannot set interval, timeout, fall, rise, quorum, vantages, target or exclusive.
+        Gives all endpoints the status of a signal, which your own systems send with `meridian signal` or `PUT /signals/{name}`.
+        Nothing is probed, so of the monitor's other settings you can use only `holdDown`, `ramp`, `resume` and `invert`.
+        The flap penalty applies too.
       additionalProperties: false
       required: [name]
       properties:
-        name: {type: string, maxLength: 63, description: The signal name. The signal does not need to exist yet., examples: [billing-ok]}
+        name: {type: string, maxLength: 63, description: 'The name of the signal, which does not need to exist yet.', examples: [billing-ok]}
         whenStale:
           type: string
           enum: [keep, up, down, unknown]
           x-default: keep
           description: |-
-            The verdict when the signal is stale or was never set.
-            keep: leave it unchanged.
-            unknown: serve the endpoint only while no sibling is up.
+            The verdict while the signal is stale or missing, regardless of `invert`.
+            `keep` leaves the verdict unchanged.
+            Use `up` if your systems send the signal only when something is wrong, and `down` if they must keep confirming that all is well.
+            `unknown` serves the endpoint only while no other in its pool is up.
+            With `unknown`, an endpoint that was down first waits as if it had recovered, including for a manual resume.
       examples: [{"name": "billing-ok", "whenStale": "keep"}]
     TCPCheck:
       type: object
-      description: A TCP connection that the server must accept.
+      description: A TCP connection that the server must accept. The probe sends nothing.
       additionalProperties: false
       required: [port]
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
       examples: [{"port": 25}]
     SecretRef:
-      description: 'A reference to a secret, which you set with PUT /secrets/{name}.'
+      description: |-
+        Names a secret, so that passwords and keys stay out of the configuration.
+        Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
       type: object
       additionalProperties: false
       required: [secret]
@@ -4639,15 +4941,19 @@ components:
       examples: [{"secret": "db"}]
     Pool:
       type: object
-      description: Endpoints that serve the same application.
+      description: 'A group of interchangeable endpoints, which serve the same application.'
       additionalProperties: false
       required: [name, endpoints]
       properties:
         name: {type: string, examples: [web-eu], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        region: {type: string, description: The region of the pool's endpoints.}
-        monitor: {type: string, description: 'The monitor for the endpoints. Without one, their status is unknown, which counts as available while no sibling is up.'}
-        monitors: {$ref: '#/components/schemas/MonitorSet', description: 'Several monitors, instead of one.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        region: {type: string, description: The default region of the pool's endpoints.}
+        monitor:
+          type: string
+          description: |-
+            The default monitor for the pool's endpoints.
+            An endpoint without a monitor stays unknown, and is served only while no other endpoint of the pool is up.
+        monitors: {$ref: '#/components/schemas/MonitorSet', description: 'Several monitors that are combined, instead of `monitor`.'}
         minAvailable:
           x-go-type: any
           description: 'How many endpoints must be available for the pool to be available: a number (1 by default) or a percentage, rounded up.'
@@ -4657,34 +4963,40 @@ components:
         panicThreshold:
           $ref: '#/components/schemas/Percent'
           description: |-
-            If less than this share of endpoints is up, but at least one is, serve the whole pool as if healthy.
-            Drains still apply.
-            Off by default.
-        capacity: {$ref: '#/components/schemas/Capacity'}
+            Once less than this share of the endpoints is up, serve all undrained ones, healthy or not: 1% to 100%, off by default.
+            Clients then fail over only when no endpoint with an address of their IP version is up.
+            The share leaves out endpoints that are drained, have weight 0 or have no verdict yet.
+        capacity: {$ref: '#/components/schemas/Capacity', description: 'How much load the pool can take. Meridian uses it to predict overloads, and to move clients away from one.'}
         onDrain:
           type: string
           enum: [wait, switchover, refuse]
           description: |-
-            How to drain the pool's primary, as identified by its monitor.
-            Readers always leave immediately.
-            wait (default): writers stay until another server is promoted.
-            switchover: Meridian requests a promotion.
-            refuse: reject the drain.
-        switchover: {$ref: '#/components/schemas/Switchover', x-go-type: '*Switchover'}
+            What happens when you drain the primary of a database pool.
+            With `wait` (the default), writers stay until another server is promoted.
+            With `switchover`, Meridian asks for a promotion, and with `refuse` it rejects the drain.
+            Readers leave a drained server at once.
+        switchover: {$ref: '#/components/schemas/Switchover', x-go-type: '*Switchover', description: 'How to promote another server, for `onDrain: switchover`.'}
         unconfirmed:
           type: string
           enum: [keep, refuse]
           description: |-
-            What writers get from a node that has no leader and sees no manager name a primary.
-            keep (default): the last primary, at the smallest TTL.
-            refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
-        endpoints: {type: array, items: {$ref: '#/components/schemas/Endpoint'}, description: 'The pool''s endpoints, at most 256. Only a pool with an owner may have none, or fewer than minAvailable. A write keeps the stored endpoints that it omits if they have an owner other than the pool''s.'}
+            For a database pool: what writers get from a node that is behind the cluster, once nothing has confirmed the primary for `cluster.grace`.
+            With `keep` (the default), they get the last primary at the shortest TTL.
+            With `refuse`, they get SERVFAIL so that resolvers ask another node, and may get no answer at all while the cluster has no leader.
+        endpoints:
+          type: array
+          items: {$ref: '#/components/schemas/Endpoint'}
+          description: |-
+            The pool's endpoints, 1 to 256.
+            Only a pool with an owner may have none, or fewer than `minAvailable`.
+            If you leave out an existing endpoint that has an owner other than the pool's, it is kept.
       examples: [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}]
     Capacity:
       x-go-type: any
       description: |-
-        The capacity of a region or pool, in the same unit as its load (PUT /load).
-        Give just the limit, or add watermarks between which shedding keeps the load.
+        How much load a region or pool can take, in the unit in which you report its load with `meridian load set` or `PUT /load`.
+        Near that limit, Meridian sheds clients, which means that it sends some of them elsewhere.
+        Write just the limit, or add the low and high marks between which shedding holds the load.
       oneOf:
         - {type: number, exclusiveMinimum: 0}
         - type: object
@@ -4692,81 +5004,137 @@ components:
           required: [limit]
           properties:
             limit: {type: number, exclusiveMinimum: 0, description: 'The capacity, in the same unit as the load.'}
-            low: {type: number, x-default: 0.8, description: The share of the limit below which shed clients return.}
-            high: {type: number, x-default: 1, description: The share of the limit that shedding keeps the load below.}
+            low:
+              type: number
+              x-default: 0.8
+              description: |-
+                The low mark, as a multiple of the limit.
+                It may exceed 1, but must be below `high`.
+                Shed clients return as the load falls towards it, and other pools' clients are sent here only up to it.
+                A predicted load above it is `tight`.
+            high: {type: number, x-default: 1, description: 'The high mark, as a multiple of the limit, up to 10. Shedding keeps the load below it. A predicted load above it is `overloaded`.'}
       examples: [1000]
     Endpoint:
       type: object
-      description: A server, given as IP addresses or as a host name returned in a CNAME.
+      description: 'One of your servers or load balancers, given by its IP addresses or its host name.'
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string, examples: [a], description: 'A name unique within the pool: 1 to 63 letters, digits, dots, dashes and underscores.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this endpoint, which can differ from the pool''s owner.'}
         address: {type: string, description: One IPv4 or IPv6 address., examples: [192.0.2.1]}
-        addresses: {type: array, items: {type: string}, description: 'Several IPv4 and IPv6 addresses, instead of address.'}
-        hostname: {type: string, description: 'A host name, returned as a CNAME for every query type.', examples: [x.elb.example.net]}
-        resolve: {type: string, description: 'With flatten, return the host name''s addresses instead of a CNAME. They come from Meridian''s zones, or else the vantages resolve them.'}
+        addresses:
+          type: array
+          items: {type: string}
+          description: |-
+            Several IPv4 and IPv6 addresses, instead of `address`.
+            Each is probed, and a dead one is left out of the answers while another of its IP version works.
+            `meridian force up` serves them all.
+        hostname:
+          type: string
+          description: |-
+            A host name instead of an address, which is returned as a CNAME for every query type.
+            Unless you flatten it with `resolve`, the service cannot be at a zone's apex, share its name with other records, or have endpoints with `records`.
+          examples: [x.elb.example.net]
+        resolve:
+          type: string
+          description: |-
+            Set this to `flatten` to return the host name's addresses instead of a CNAME.
+            They have the service's TTL or the host name's, whichever is shorter.
+            If the name is in one of Meridian's own zones, they come from there, and you cannot delete the last of them.
+            Otherwise the vantages look them up.
+            Probes go to those addresses, with the host name in the request and in TLS.
         records:
           type: object
           description: |-
             Other records to return for the endpoint, by type: MX, TXT, SRV, SVCB and HTTPS, 1 to 32 of each.
-            Use master file format with fully qualified names.
-            SVCB and HTTPS address hints must be the endpoint's own addresses.
+            Use zone file syntax with absolute names, as in `{MX: ["10 mail.example.com."]}`; TXT needs no quotes.
+            Address hints in SVCB and HTTPS records must be the endpoint's own addresses, and are served even while one of them is dead.
           additionalProperties: {type: array, items: {type: string}}
           examples: [{MX: [10 mail-us.example.com.], HTTPS: [1 . alpn=h2]}]
-        region: {type: string, description: The region. Defaults to the pool's.}
-        az: {type: string, description: 'One of its region''s availability zones.'}
-        weight: {type: integer, minimum: 0, maximum: 1000000, description: 'The relative weight, 1 by default. Use 0 for a standby.'}
-        labels: {type: object, additionalProperties: {type: string}, description: 'Your own key-value pairs. Steering ignores them; controls can target them as label/KEY=VALUE.'}
-        probe: {$ref: '#/components/schemas/ProbeTarget'}
+        region: {type: string, description: The endpoint's region. Defaults to the pool's.}
+        az: {type: string, description: 'The endpoint''s availability zone, which must be one of its region''s `azs`.'}
+        weight: {type: integer, minimum: 0, maximum: 1000000, description: 'The endpoint''s relative share of the pool''s clients, 1 by default. With 0, it is a reserve that is used only when no other is available.'}
+        labels: {type: object, additionalProperties: {type: string}, description: 'Your own keys and values. Steering ignores them, but a drain or other control can target them as `label/KEY=VALUE`.'}
+        probe:
+          $ref: '#/components/schemas/ProbeTarget'
+          description: |-
+            An address or port to probe instead of the endpoint's own address and the monitor's port.
+            An endpoint that has only `records` needs an address here to be monitored.
         monitor: {type: string, description: A monitor to use instead of the pool's.}
         monitors: {$ref: '#/components/schemas/MonitorSet', description: Several monitors to use instead of the pool's.}
-        removeAfter: {$ref: '#/components/schemas/Duration', description: 'Delete the endpoint once it has been down for this long, from 1s to 720h. Only time counts in which another endpoint of the pool is up and nobody else drains this one. Not for databases.'}
+        removeAfter:
+          $ref: '#/components/schemas/Duration'
+          description: |-
+            Delete the endpoint once it has been down for this long, from 1s to 720h.
+            Time counts only while its probes fail, another endpoint of the pool is up, and nobody but the token that registered it drains or forces it.
+            The count restarts when it recovers or a leader is elected.
+            The removal needs no approval, but obeys safety rules.
+            You cannot use this with a database or `exclusive` monitor, where a server that is down may be the next primary.
       examples: [{"name": "a", "address": "192.0.2.1", "az": "a"}]
     ProbeTarget:
       type: object
-      description: Overrides the address and port to probe.
+      description: 'An address or port to probe instead of the usual one, such as a server''s management interface.'
       additionalProperties: false
       properties:
-        address: {type: string, description: 'The address to probe; by default the endpoint''s.'}
-        port: {type: integer, minimum: 1, maximum: 65535, description: 'The port to probe; by default the monitor''s.'}
+        address: {type: string, description: The address to probe. Defaults to the endpoint's.}
+        port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe. Defaults to the monitor's.}
       examples: [{"address": "10.0.0.5", "port": 9000}]
     Service:
       type: object
-      description: One or more DNS names that share a steering tree.
+      description: 'One or more DNS names whose answers Meridian chooses with the same steering tree. Set `name`, `names` or both.'
       additionalProperties: false
       required: [steer]
       properties:
-        name: {type: string, examples: [www.example.com], description: The DNS name to steer. It can be a wildcard.}
-        names: {type: array, items: {type: string}, description: More names to steer the same way.}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
+        name: {type: string, examples: [www.example.com], description: 'The DNS name to steer, such as `www.example.com`. It can be a wildcard.'}
+        names: {type: array, items: {type: string}, description: More names to steer in the same way.}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
         ttl:
           x-go-type: any
-          description: The TTL of answers in whole seconds, 60 by default. With a range, the TTL drops as a monitor gets closer to changing a verdict.
+          description: |-
+            The TTL of answers: 0 to 86400 seconds, 60 by default.
+            With a range such as `{max: 300, min: 10}`, the TTL is the shortest time in which an endpoint could be marked down or up, kept within that range.
           oneOf:
             - {$ref: '#/components/schemas/Duration'}
             - type: object
               additionalProperties: false
               properties:
-                max: {$ref: '#/components/schemas/Duration', description: 'The maximum TTL, 0s to 24h.'}
-                min: {$ref: '#/components/schemas/Duration', description: 'The minimum TTL: above 0 and at most max.'}
+                max: {$ref: '#/components/schemas/Duration', description: 'The longest TTL, 0s to 24h.'}
+                min: {$ref: '#/components/schemas/Duration', description: 'The shortest TTL, which must be above 0 and no more than `max`.'}
           examples: [30]
-        steer: {$ref: '#/components/schemas/Steering'}
-        lastResort: {$ref: '#/components/schemas/LastResort'}
-        families: {type: string, x-default: together, description: Whether IPv4 and IPv6 are steered as one (together) or separately (independent).}
+        steer: {$ref: '#/components/schemas/Steering', description: 'The steering tree, which chooses the endpoints for each client.'}
+        lastResort: {$ref: '#/components/schemas/LastResort', description: What to serve when nothing in the tree is available.}
+        families:
+          type: string
+          x-default: together
+          description: |-
+            How IPv4 and IPv6 are steered: `together` or `independent`.
+            With `together`, a client's A and AAAA answers and its endpoints' other records come from the same region where possible, so regions that are available over both IPv4 and IPv6 are preferred.
+            A usable hostname counts as its region's IPv6.
+            With `independent`, each record type is steered separately.
         sticky:
           x-go-type: any
-          description: Give each client the same answer while it is available. Use client, or set the prefix lengths that identify a client.
+          description: |-
+            Give each client network the same endpoint, for both A and AAAA, while it is available.
+            Write `client` for /24 and /56 networks, or set the prefix lengths.
+            Adding or removing an endpoint moves no clients between the others.
           oneOf:
             - {type: string, enum: [client]}
             - type: object
               additionalProperties: false
               properties:
-                ipv4: {type: integer, minimum: 1, maximum: 32, x-default: 24, description: The IPv4 prefix length.}
-                ipv6: {type: integer, minimum: 1, maximum: 128, x-default: 56, description: The IPv6 prefix length.}
-        answers: {type: integer, minimum: 1, maximum: 64, x-default: 1, description: 'The number of distinct endpoints per answer, chosen by weight.'}
-        inside: {$ref: '#/components/schemas/Inside'}
+                ipv4: {type: integer, minimum: 1, maximum: 32, x-default: 24, description: The prefix length of the IPv4 networks that count as one client.}
+                ipv6: {type: integer, minimum: 1, maximum: 128, x-default: 56, description: The prefix length of the IPv6 networks that count as one client.}
+        answers:
+          type: integer
+          minimum: 1
+          maximum: 64
+          x-default: 1
+          description: |-
+            The most endpoints in one response, chosen by weight.
+            With 2, an endpoint that has 10% of the weight appears in 20% of the responses.
+            You cannot combine more than 1 with `sticky`, or with endpoints that are served as a CNAME.
+        inside: {$ref: '#/components/schemas/Inside', description: Separate answers for queries from your own networks.}
       examples: [{"name": "www.example.com", "ttl": 30, "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]
     Inside:
       type: object
@@ -4777,238 +5145,386 @@ components:
       required: [sources, steer]
       properties:
         sources: {type: array, minItems: 1, maxItems: 256, items: {type: string}, examples: [[10.0.0.0/8]], description: 'The networks that are inside, in CIDR notation. They are compared with the address that the query comes from, never with a client subnet.'}
-        steer: {$ref: '#/components/schemas/Steering'}
-        lastResort: {$ref: '#/components/schemas/LastResort'}
+        steer:
+          $ref: '#/components/schemas/Steering'
+          description: |-
+            The steering tree for inside queries, which never fall back to the outside tree.
+            Each of the two trees must keep an endpoint and meet the safety rules.
+        lastResort: {$ref: '#/components/schemas/LastResort', description: What inside queries get when nothing in the inside tree is available.}
       examples: [{"sources": ["10.0.0.0/8"], "steer": {"pool": "web-private"}}]
     LastResort:
       x-go-type: any
       description: |-
-        The fallback when nothing in the tree is available: all (every endpoint, as if healthy), responsive (those that probes get furthest with; needs feature level 15), lastGood (the last available endpoints), nodata, or another branch.
+        What to serve when nothing in the whole tree is available.
+        `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+        `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
+        `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
+        `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
       oneOf:
         - {type: string, enum: [all, lastGood, nodata, responsive]}
         - {$ref: '#/components/schemas/Steering'}
     Template:
       type: object
-      description: A steering tree that services share by name.
+      description: 'A steering tree that services share by name. Templates can use each other, but not in a loop.'
       additionalProperties: false
       required: [name, steer]
       properties:
         name: {type: string, examples: [worldwide], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        steer: {$ref: '#/components/schemas/Steering'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        steer: {$ref: '#/components/schemas/Steering', description: The steering tree.}
       examples: [{"name": "worldwide", "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]
     PlaceOverride:
       type: object
-      description: Overrides the location of a network. The longest cidr wins, and any cidr wins over an asn.
+      description: |-
+        Replaces the whole location of a network or an autonomous system, for clients that the geographic data places wrongly.
+        Set either `cidr` or `asn`, and at least one of `place`, `country` and `continent`.
+        The longest `cidr` wins, and any `cidr` wins over an `asn`.
       additionalProperties: false
       properties:
-        cidr: {type: string, examples: [192.0.2.0/24], description: The network. Set either cidr or asn.}
-        asn: {type: integer, format: uint32, minimum: 1, description: 'The autonomous system.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        place: {$ref: '#/components/schemas/Place'}
-        country: {type: string, description: 'The ISO 3166-1 alpha-2 code. Without place, the center of the country is used.', examples: [DE]}
-        continent: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA], description: Defaults to the country's continent.}
-        subdivision: {type: string, description: ISO 3166-2 without the country., examples: [BY]}
+        cidr: {type: string, examples: [192.0.2.0/24], description: 'The network, such as `192.0.2.0/24`.'}
+        asn: {type: integer, format: uint32, minimum: 1, description: 'The number of the autonomous system, instead of `cidr`.'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        place: {$ref: '#/components/schemas/Place', description: The coordinates. They default to the centre of the country.}
+        country: {type: string, description: 'The country, as a two-letter ISO 3166-1 code such as `DE`.', examples: [DE]}
+        continent: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA], description: The continent. Defaults to that of the country.}
+        subdivision: {type: string, description: 'The state or province, as the part of its ISO 3166-2 code after the dash, such as `BY` for `DE-BY`. It needs `country`.', examples: [BY]}
         city: {type: string, description: 'The city name, for display only.'}
       examples: [{"cidr": "192.0.2.0/24", "country": "DE"}]
     Match:
       type: object
       description: |-
-        The clients that a geo branch serves: those matching any entry.
-        The most specific match across all branches wins: longest CIDR, then AS number, subdivision, country and continent.
+        The clients that a child of a geo branch serves: those that match any entry.
+        The most specific match among all children wins: the longest CIDR, then AS number, subdivision, country and continent.
+        Each value may appear in only one child.
       additionalProperties: false
       properties:
-        cidrs: {type: array, items: {type: string}, examples: [[192.0.2.0/24]], description: 'Networks, IPv4 or IPv6.'}
-        asns: {type: array, items: {type: integer, format: uint32, minimum: 1}, description: AS numbers.}
-        subdivisions: {type: array, items: {type: string}, examples: [[US-CA]], description: 'ISO 3166-2.'}
-        countries: {type: array, items: {type: string}, examples: [[DE, AT]], description: 'ISO 3166-1 alpha-2.'}
-        continents: {type: array, items: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA]}, description: 'Continents.'}
+        cidrs: {type: array, items: {type: string}, examples: [[192.0.2.0/24]], description: 'IPv4 or IPv6 networks. They are compared with the client subnet in the query, which anybody can forge.'}
+        asns: {type: array, items: {type: integer, format: uint32, minimum: 1}, description: 'Autonomous system numbers. They need an ASN database, set as `geo.asn` in node.yaml.'}
+        subdivisions:
+          type: array
+          items: {type: string}
+          examples: [[US-CA]]
+          description: |-
+            States or provinces, as ISO 3166-2 codes such as `US-CA`.
+            The built-in data has those of seven large countries, and others need a City database.
+            Where a country has two levels, such as `GB-ENG` and `GB-WBK`, you can match either, and the smaller wins.
+        countries: {type: array, items: {type: string}, examples: [[DE, AT]], description: 'Countries, as two-letter ISO 3166-1 codes such as `DE`.'}
+        continents: {type: array, items: {type: string, enum: [AF, AN, AS, EU, NA, OC, SA]}, description: 'Continents: Africa, Antarctica, Asia, Europe, North America, Oceania or South America, by their two-letter codes.'}
       examples: [{"countries": ["DE", "AT"]}]
     Steering:
       type: object
-      description: 'A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.'
+      description: |-
+        A branch of the steering tree, which chooses the endpoints for a client.
+        Set exactly one of `pool`, `template`, `failover`, `weighted`, `nearest`, `latency` and `geo`.
+        The last five list children, which are branches themselves.
+        A tree can have up to 16 levels, 64 children in a branch and 4,096 branches, counting its templates.
       additionalProperties: false
       properties:
-        pool: {type: string, description: 'The name of a pool.'}
-        role: {type: string, enum: [primary, replica], description: 'For a pool whose monitor checks roles. primary: send writers to the primary, healthy or not, until another is promoted. replica: send readers to replicas.'}
+        pool: {type: string, description: 'Use this pool''s endpoints, in proportion to their weights or by role.'}
+        role:
+          type: string
+          enum: [primary, replica]
+          description: |-
+            With a `pool` whose monitor checks database roles: which of its servers to use.
+            `primary` sends writers to the primary, healthy or not, until another is promoted.
+            `replica` sends readers to the replicas.
         template: {type: string, description: Use the steering tree of this template.}
-        failover: {type: array, description: Use the first available branch., items: {$ref: '#/components/schemas/Branch'}}
-        weighted: {type: array, description: Split clients across the available branches by weight., items: {$ref: '#/components/schemas/Branch'}}
-        nearest: {type: array, description: Use the nearest branch by great-circle distance., items: {$ref: '#/components/schemas/Branch'}}
-        latency: {type: array, description: Use the branch with the lowest measured round-trip time. Falls back to distance., items: {$ref: '#/components/schemas/Branch'}}
-        geo: {type: array, description: 'Choose by client location: the best match first, then weaker matches, then default, then the rest.', items: {$ref: '#/components/schemas/Branch'}}
-        default: {allOf: [{$ref: '#/components/schemas/Steering'}], x-go-type: any, description: 'For geo: the branch to use when no branch matches, or no matching branch is available.'}
-        fence: {type: boolean, x-default: false, description: 'For geo: keep clients in their best match, even if it is unhealthy.'}
+        failover: {type: array, description: Use the first available child., items: {$ref: '#/components/schemas/Branch'}}
+        weighted: {type: array, description: Divide the queries among the available children by weight., items: {$ref: '#/components/schemas/Branch'}}
+        nearest:
+          type: array
+          description: |-
+            Use the available child that is closest to the client in a straight line.
+            The written order decides if the client's location is unknown, if two distances differ by less than 1 km, or if the three nearest children are all unavailable.
+          items: {$ref: '#/components/schemas/Branch'}
+        latency:
+          type: array
+          description: |-
+            Use the available child whose fastest region has the lowest measured round-trip time.
+            Within 1 ms, the child written first wins.
+            A child without a measurement is estimated at 1 ms for each 50 km, but never beats a nearer child that has one.
+            Without any measurements, this behaves like `nearest`.
+          items: {$ref: '#/components/schemas/Branch'}
+        geo:
+          type: array
+          description: |-
+            Choose by the client's network or location, using each child's `match`.
+            The most specific match comes first, then weaker matches, then `default`, and then the remaining children in order.
+          items: {$ref: '#/components/schemas/Branch'}
+        default: {allOf: [{$ref: '#/components/schemas/Steering'}], x-go-type: any, description: 'For `geo`: the branch to use when no child matches, or no matching child is available.'}
+        fence:
+          type: boolean
+          x-default: false
+          description: |-
+            For `geo`: keep each client with its best match, even when that is down.
+            Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
         minAvailable: {type: integer, minimum: 0, description: 'How many children must be available for this branch to be available, 1 by default.'}
-        lastResort: {$ref: '#/components/schemas/LastResort'}
+        lastResort: {$ref: '#/components/schemas/LastResort', description: What this branch serves when nothing in the whole tree is available.}
       examples: [{"failover": [{"pool": "web-eu"}, {"pool": "web-us-east"}]}]
     Branch:
       type: object
-      description: 'A child branch. Put its kind next to the other keys or under "to".'
+      description: |-
+        A child of a branch: a pool or another branch, with settings of its own, as in `{pool: web, weight: 3}`.
+        The long form is `{to: {pool: web}, weight: 3}`.
       additionalProperties: false
       properties:
-        pool: {type: string, description: 'The name of a pool.'}
-        role: {type: string, enum: [primary, replica], description: 'For a pool whose monitor checks roles. primary: send writers to the primary, healthy or not, until another is promoted. replica: send readers to replicas.'}
+        pool: {type: string, description: 'Use this pool''s endpoints, in proportion to their weights or by role.'}
+        role:
+          type: string
+          enum: [primary, replica]
+          description: |-
+            With a `pool` whose monitor checks database roles: which of its servers to use.
+            `primary` sends writers to the primary, healthy or not, until another is promoted.
+            `replica` sends readers to the replicas.
         template: {type: string, description: Use the steering tree of this template.}
-        failover: {type: array, description: Use the first available branch., items: {$ref: '#/components/schemas/Branch'}}
-        weighted: {type: array, description: Split clients across the available branches by weight., items: {$ref: '#/components/schemas/Branch'}}
-        nearest: {type: array, description: Use the nearest branch by great-circle distance., items: {$ref: '#/components/schemas/Branch'}}
-        latency: {type: array, description: Use the branch with the lowest measured round-trip time. Falls back to distance., items: {$ref: '#/components/schemas/Branch'}}
-        geo: {type: array, description: 'Choose by client location: the best match first, then weaker matches, then default.', items: {$ref: '#/components/schemas/Branch'}}
-        default: {allOf: [{$ref: '#/components/schemas/Steering'}], x-go-type: any, description: 'For geo: the branch to use when no branch matches, or no matching branch is available.'}
-        fence: {type: boolean, x-default: false, description: 'For geo: keep clients in their best match, even if it is unhealthy.'}
+        failover: {type: array, description: Use the first available child., items: {$ref: '#/components/schemas/Branch'}}
+        weighted: {type: array, description: Divide the queries among the available children by weight., items: {$ref: '#/components/schemas/Branch'}}
+        nearest:
+          type: array
+          description: |-
+            Use the available child that is closest to the client in a straight line.
+            The written order decides if the client's location is unknown, if two distances differ by less than 1 km, or if the three nearest children are all unavailable.
+          items: {$ref: '#/components/schemas/Branch'}
+        latency:
+          type: array
+          description: |-
+            Use the available child whose fastest region has the lowest measured round-trip time.
+            Within 1 ms, the child written first wins.
+            A child without a measurement is estimated at 1 ms for each 50 km, but never beats a nearer child that has one.
+            Without any measurements, this behaves like `nearest`.
+          items: {$ref: '#/components/schemas/Branch'}
+        geo:
+          type: array
+          description: |-
+            Choose by the client's network or location, using each child's `match`.
+            The most specific match comes first, then weaker matches, then `default`, and then the remaining children in order.
+          items: {$ref: '#/components/schemas/Branch'}
+        default: {allOf: [{$ref: '#/components/schemas/Steering'}], x-go-type: any, description: 'For `geo`: the branch to use when no child matches, or no matching child is available.'}
+        fence:
+          type: boolean
+          x-default: false
+          description: |-
+            For `geo`: keep each client with its best match, even when that is down.
+            Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
         minAvailable: {type: integer, minimum: 0, description: 'How many children must be available for this branch to be available, 1 by default.'}
-        lastResort: {$ref: '#/components/schemas/LastResort'}
-        to: {$ref: '#/components/schemas/Steering'}
-        weight: {type: integer, minimum: 0, maximum: 1000000, description: 'The relative weight, 1 by default. Applies in weighted, and between children at the same location in nearest and latency.'}
-        bias: {type: integer, minimum: -99, maximum: 99, description: 'For nearest and latency: grow or shrink the area that this branch serves, using Route 53''s formula.'}
-        place: {$ref: '#/components/schemas/Place'}
-        match: {$ref: '#/components/schemas/Match'}
+        lastResort: {$ref: '#/components/schemas/LastResort', description: What this branch serves when nothing in the whole tree is available.}
+        to: {$ref: '#/components/schemas/Steering', description: 'The child itself, in the long form.'}
+        weight:
+          type: integer
+          minimum: 0
+          maximum: 1000000
+          description: |-
+            The child's relative share, 1 by default.
+            With 0, it is a reserve that is used only when no other is available.
+            Weights apply under `weighted`, and between children in exactly the same place under `nearest` and `latency`.
+        bias:
+          type: integer
+          minimum: -99
+          maximum: 99
+          description: |-
+            Under `nearest` and `latency`: make the child seem nearer or farther, as in Route 53.
+            A bias of 10 shortens its distance or time by 10%, and -50 doubles it.
+        place: {$ref: '#/components/schemas/Place', description: 'Under `nearest` and `latency`: where the child is. The default is the weighted centre of its endpoints'' regions.'}
+        match: {$ref: '#/components/schemas/Match', description: 'Under `geo`: the clients that this child serves.'}
       examples: [{"pool": "web-eu", "bias": 10}]
     SafetyRule:
       type: object
-      description: >-
-        A limit that operator changes and drills must respect.
-        Set one or more of atLeast, atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween and freeze.
+      description: |-
+        A limit that operators' changes and drills must respect.
+        Most rules limit controls, which are manual overrides such as drains.
+        Set one or more of `atLeast`, `atMost`, `maxLoad`, `maxRemoved`, `neverTogether`, `gate`, `minBetween` and `freeze`.
         All that you set must hold.
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string, examples: [keep-one], description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.'}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
         service: {type: string, description: 'The service to protect. By default, the rule applies to each service separately.', examples: [www.example.com]}
-        overall: {type: boolean, x-default: false, description: Count atLeast across all services combined. Cannot be used with service.}
+        overall: {type: boolean, x-default: false, description: 'Apply `atLeast` to all services together, instead of to each. You cannot combine this with `service`.'}
         atLeast:
-          description: The minimum that must stay undrained. Health counts only if healthy is set.
+          description: The minimum that must stay undrained. Health counts only if you set `healthy`.
           type: object
           additionalProperties: false
           properties:
-            regions: {type: integer, minimum: 0, description: The number of regions with an undrained endpoint., examples: [2]}
-            providers: {type: integer, minimum: 0, description: The number of providers with an undrained endpoint., examples: [2]}
-            healthy: {type: boolean, x-default: false, description: Do not count endpoints that are down or await their first verdict. Needs feature level 12.}
+            regions: {type: integer, minimum: 0, description: 'The number of regions that must keep an undrained endpoint. Without `healthy`, one that is down or has weight 0 counts too.', examples: [2]}
+            providers: {type: integer, minimum: 0, description: 'The number of providers that must keep an undrained endpoint. Without `healthy`, one that is down or has weight 0 counts too.', examples: [2]}
+            healthy:
+              type: boolean
+              x-default: false
+              description: |-
+                Do not count endpoints that are down, unreliable or awaiting their first verdict, and refuse a change that sends more of a service's clients to endpoints that are down.
+                You can still drain a region that is down.
+                A gradual drain pauses if other regions fail and its next step would break the rule.
             capacity:
               type: string
               pattern: '^(100|[1-9][0-9]?)%$'
-              description: >-
-                The share of capacity, 1% to 100%.
-                Uses the declared capacity of pools and regions, or endpoint weights if any is missing.
+              description: |-
+                The share of the capacity that must stay undrained, 1% to 100%.
+                Meridian uses the declared capacities of the pools and regions, or the endpoints' weights if any capacity is missing.
                 A region's capacity is split among its endpoints by weight.
               examples: ['50%']
         atMost:
-          description: The maximum that can be drained at once. A target counts as drained when all its endpoints are, or with service, all of that service's endpoints in it.
+          description: |-
+            How many regions or other targets can be drained at once.
+            A target counts as drained when all its endpoints are.
+            If the rule has a `service`, only that service's endpoints count.
           type: object
           additionalProperties: false
           required: [drained]
           properties:
-            drained: {type: integer, minimum: 1, description: The maximum number., examples: [1]}
+            drained: {type: integer, minimum: 1, description: The most targets that can be drained at once., examples: [1]}
             of: {type: string, enum: [region, provider, az, pool], x-default: region, description: The kind of target to count.}
-        maxLoad: {type: string, pattern: '^[0-9]+%$', description: 'Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%. An unknown load or capacity refuses it too.', examples: ['90%']}
-        maxRemoved: {type: string, pattern: '^[0-9]+%$', description: 'Refuses a change that removes over ten names and over this share of a zone (1% to 100%), deletes every service, or replaces all NS records of a zone. Needs feature level 14.', examples: ['20%']}
-        neverTogether: {type: array, minItems: 2, items: {type: string}, description: At most one of these targets can be drained at a time., examples: [[region/us-east, region/us-west]]}
-        gate: {type: string, description: 'A switch (PUT /switches/{name}) that must be on to start or lift the controls that this rule covers.', examples: [change-window]}
-        twoPeople: {type: boolean, x-default: false, description: 'With gate: the switch and the control must be changed by different people.'}
+        maxLoad:
+          type: string
+          pattern: '^[0-9]+%$'
+          description: |-
+            Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%.
+            The control is also refused if a load or capacity is unknown.
+          examples: ['90%']
+        maxRemoved:
+          type: string
+          pattern: '^[0-9]+%$'
+          description: |-
+            Refuses a change that removes over ten names and over this share of a zone's names or steered names, 1% to 100%.
+            It also refuses one that deletes every service, or replaces all NS records of a zone.
+            You cannot combine this with `service`.
+          examples: ['20%']
+        neverTogether: {type: array, minItems: 2, items: {type: string}, description: 'Targets of which only one can be drained at a time, such as `[region/us-east, region/us-west]`.', examples: [[region/us-east, region/us-west]]}
+        gate:
+          type: string
+          description: |-
+            The name of a switch that must be on to start or lift the controls that this rule covers.
+            Set the switch with `meridian switch` or `PUT /switches/{name}`.
+            A control can still expire, and a drill can still lift its own.
+          examples: [change-window]
+        twoPeople: {type: boolean, x-default: false, description: 'With `gate`: the switch and the control must be changed by different people. Root on a node counts as neither.'}
         minBetween:
           $ref: '#/components/schemas/Duration'
-          description: The minimum time between changes to the covered controls, 1s to 24h.
+          description: |-
+            The wait after a covered control is created, changed or lifted before the next such action, 1s to 24h.
+            A control can still expire, and a drill can still lift its own.
         freeze:
           type: array
-          description: UTC windows in which covered controls cannot start. Lifting is still allowed.
+          description: |-
+            Periods, in UTC, in which the controls that this rule covers cannot start or be scheduled to start.
+            Gradual drains pause during them, but you can still lift a control.
           items:
             type: object
             additionalProperties: false
             required: [from, to]
             properties:
-              from: {type: string, description: 'The start: an RFC 3339 time, or HH:MM in UTC.', examples: ['2026-11-27T00:00:00Z', '22:00']}
-              to: {type: string, description: 'The end, in the same format. A time of day at or before `from` means the next day; 24:00 is the end of the day.', examples: ['2026-11-28T00:00:00Z', '06:00']}
-              days: {type: array, items: {type: string, enum: [mon, tue, wed, thu, fri, sat, sun]}, description: The days on which a recurring window starts. Every day by default., examples: [[fri, sat]]}
-        targets: {type: array, items: {type: string}, description: 'Limits gate, minBetween and freeze to controls that share an endpoint with these targets. Defaults to all controls, or with service, those that affect that service''s endpoints.', examples: [[region/us-east]]}
+              from: {type: string, description: 'The start: a time of day in UTC such as `22:00` for a recurring period, or a timestamp such as `2026-11-27T00:00:00Z`.', examples: ['2026-11-27T00:00:00Z', '22:00']}
+              to: {type: string, description: 'The end, in the same format. A time of day at or before `from` means the next day, and `24:00` is the end of the day.', examples: ['2026-11-28T00:00:00Z', '06:00']}
+              days: {type: array, items: {type: string, enum: [mon, tue, wed, thu, fri, sat, sun]}, description: The days on which a recurring period starts. The default is every day., examples: [[fri, sat]]}
+        targets:
+          type: array
+          items: {type: string}
+          description: |-
+            Limits `gate`, `minBetween` and `freeze` to controls that affect an endpoint in these targets, such as `[region/us-east]`.
+            By default, the rule covers all controls, or if it has a `service`, those that affect that service's endpoints.
+          examples: [[region/us-east]]
         appliesTo:
           type: array
           items: {type: string, enum: [operator, drill, automation]}
           x-default: [operator, drill]
-          description: >-
-            Who the rule applies to.
-            automation works only with atLeast: if nothing is available and lastResort would serve less than the minimum, all undrained endpoints are served.
-            Down endpoints are never served alongside healthy ones.
+          description: |-
+            Whose actions the rule limits.
+            `automation` means Meridian's own decisions, and works only with `atLeast`: if nothing is available and `lastResort` would serve less than the minimum, all undrained endpoints are served, provided that they satisfy the rule.
+            Endpoints that are down are never served beside healthy ones.
+            A rule for `automation` can also refuse a removal by `removeAfter`.
       examples: [{"name": "keep-one", "service": "www.example.com", "atLeast": {"regions": 1}}]
     Receiver:
       type: object
-      description: A destination for notifications. Set exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord.
+      description: 'A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.'
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string, description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.', examples: [oncall]}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
         webhook:
           type: object
-          description: Posts JSON to a URL.
+          description: Posts notifications as JSON to a URL of your own.
           additionalProperties: false
           required: [url]
           properties:
-            url: {type: string, maxLength: 2048, description: An https URL. Plain http works only for hosts in the nodes' notifications.allow., examples: ['https://alerts.example.com/meridian']}
-            secret: {$ref: '#/components/schemas/SecretRef', description: 'The key for the X-Meridian-Signature header. Without it, requests are unsigned.'}
+            url: {type: string, maxLength: 2048, description: The https URL to call. Plain http works only for hosts that `notifications.allow` lists in node.yaml., examples: ['https://alerts.example.com/meridian']}
+            secret: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the key that signs each request, in the X-Meridian-Signature header. Without it, requests are unsigned.'}
         slack:
           type: object
-          description: A Slack incoming webhook.
+          description: 'A Slack incoming webhook. A message has up to 10 lines, and its text is escaped, so that an object''s name cannot mention anybody.'
           additionalProperties: false
           required: [url]
           properties:
-            url: {$ref: '#/components/schemas/SecretRef', description: 'The webhook URL, stored as a secret.'}
+            url: {$ref: '#/components/schemas/SecretRef', description: A secret with the webhook's URL.}
         pagerduty:
           type: object
-          description: The PagerDuty Events API v2.
+          description: 'Sends alerts to PagerDuty, through its Events API v2.'
           additionalProperties: false
           required: [routingKey]
           properties:
-            routingKey: {$ref: '#/components/schemas/SecretRef', description: The integration key.}
-            url: {type: string, maxLength: 2048, x-default: 'https://events.pagerduty.com/v2/enqueue', description: The events URL. Change it for the EU service region., examples: ['https://events.eu.pagerduty.com/v2/enqueue']}
+            routingKey: {$ref: '#/components/schemas/SecretRef', description: A secret with the integration key of your PagerDuty service.}
+            url: {type: string, maxLength: 2048, x-default: 'https://events.pagerduty.com/v2/enqueue', description: 'The URL of the Events API. For the EU service region, use `https://events.eu.pagerduty.com/v2/enqueue`.', examples: ['https://events.eu.pagerduty.com/v2/enqueue']}
         alertmanager:
           type: object
-          description: A Prometheus Alertmanager. Firing alerts are resent every minute.
+          description: Sends alerts to a Prometheus Alertmanager. Those that are firing are sent again every minute.
           additionalProperties: false
           required: [url]
           properties:
-            url: {type: string, maxLength: 2048, description: 'The base URL, without /api/v2/alerts.', examples: ['https://alertmanager.example.com']}
-            authorization: {$ref: '#/components/schemas/SecretRef', description: Value of the Authorization header.}
+            url: {type: string, maxLength: 2048, description: 'The base URL of the Alertmanager, without `/api/v2/alerts`.', examples: ['https://alertmanager.example.com']}
+            authorization: {$ref: '#/components/schemas/SecretRef', description: A secret with the value of the Authorization header.}
         email:
           type: object
-          description: Sends email through an SMTP server. Needs feature level 14.
+          description: 'Sends email through an SMTP server, with up to 100 events in each. A 4xx reply is retried, and a 5xx reply is not.'
           additionalProperties: false
           required: [host, from, to]
           properties:
             host: {type: string, maxLength: 254, description: The mail server's name or address., examples: [smtp.example.com]}
-            port: {type: integer, minimum: 1, maximum: 65535, description: 'Defaults to 587, or to 465 with implicit TLS, or to 25 without TLS.', examples: [587]}
-            tls: {type: string, enum: [starttls, implicit, none], x-enum-varnames: [ReceiverEmailTlsStarttls, ReceiverEmailTlsImplicit, ReceiverEmailTlsNone], description: 'Defaults to starttls, or to implicit on port 465. none works only for hosts in the nodes'' notifications.allow, and without a password.'}
-            ca: {$ref: '#/components/schemas/SecretRef', description: 'PEM certificates to trust instead of the system''s.'}
-            username: {type: string, maxLength: 255, description: The name to log in with., examples: [meridian]}
-            password: {$ref: '#/components/schemas/SecretRef', description: The password for the username.}
-            from: {type: string, maxLength: 254, description: 'The sender''s address, without a name.', examples: [meridian@example.com]}
-            to: {type: array, minItems: 1, maxItems: 20, items: {type: string}, description: The recipients' addresses., examples: [[ops@example.com]]}
+            port: {type: integer, minimum: 1, maximum: 65535, description: 'The mail server''s port. Defaults to 587, or to 465 with implicit TLS, or to 25 without TLS.', examples: [587]}
+            tls:
+              type: string
+              enum: [starttls, implicit, none]
+              x-enum-varnames: [ReceiverEmailTlsStarttls, ReceiverEmailTlsImplicit, ReceiverEmailTlsNone]
+              description: |-
+                How the connection is encrypted.
+                Defaults to `starttls`, or to `implicit` on port 465.
+                `none` works only without a password, and for hosts that `notifications.allow` lists in node.yaml.
+            ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+            username: {type: string, maxLength: 255, description: 'The name to log in with, by AUTH PLAIN or LOGIN. OAuth is not supported.', examples: [meridian]}
+            password: {$ref: '#/components/schemas/SecretRef', description: A secret with the password for `username`. It needs TLS.}
+            from: {type: string, maxLength: 254, description: 'The sender''s address, in ASCII and without a name.', examples: [meridian@example.com]}
+            to: {type: array, minItems: 1, maxItems: 20, items: {type: string}, description: 'The recipients'' addresses, in ASCII and without names.', examples: [[ops@example.com]]}
         teams:
           type: object
-          description: A Microsoft Teams workflow with a webhook trigger. Needs feature level 14.
+          description: A Microsoft Teams workflow with a webhook trigger. It gets an Adaptive Card with up to 10 events.
           additionalProperties: false
           required: [url]
           properties:
-            url: {$ref: '#/components/schemas/SecretRef', description: 'The webhook URL, stored as a secret.'}
+            url: {$ref: '#/components/schemas/SecretRef', description: A secret with the webhook's URL.}
         discord:
           type: object
-          description: A Discord webhook. Needs feature level 14.
+          description: 'A Discord webhook. A message has up to 10 events, and mentions nobody.'
           additionalProperties: false
           required: [url]
           properties:
-            url: {$ref: '#/components/schemas/SecretRef', description: 'The webhook URL, stored as a secret.'}
-        route: {$ref: '#/components/schemas/Route'}
+            url: {$ref: '#/components/schemas/SecretRef', description: A secret with the webhook's URL.}
+        route: {$ref: '#/components/schemas/Route', description: 'Which notifications the receiver gets. By default, it gets all of them.'}
       examples: [{"name":"oncall","webhook":{"url":"https://alerts.example.com/meridian","secret":{"secret":"hook"}},"route":{"severities":["critical"]}}]
     Route:
       type: object
       description: Filters a receiver's notifications. A notification must match one value in each list that you set.
       additionalProperties: false
       properties:
-        regions: {type: array, items: {type: string}, description: The regions to notify about.}
-        services: {type: array, items: {type: string}, description: The services to notify about.}
-        severities: {type: array, items: {type: string, enum: [info, warning, critical]}, description: 'critical: pools, regions, services and members. warning: endpoints, rejections and leader changes. info: everything else. A recovery has the severity of the problem that it resolves.'}
-        events: {type: array, items: {type: string, enum: [endpoint, pool, region, service, control, safety, member, leader, config, drill, dnssec]}, description: The kinds of object to notify about.}
+        regions: {type: array, items: {type: string}, description: Send only notifications that concern one of these regions.}
+        services: {type: array, items: {type: string}, description: Send only notifications that concern one of these services.}
+        severities:
+          type: array
+          items: {type: string, enum: [info, warning, critical]}
+          description: |-
+            Send only notifications of these severities.
+            In general, problems of pools, regions, services and cluster members are `critical`.
+            Problems of single endpoints, rejected changes and leader changes are a `warning`, and everything else is `info`.
+            A recovery has the severity of the problem that it resolves.
+        events: {type: array, items: {type: string, enum: [endpoint, pool, region, service, control, safety, member, leader, config, drill, dnssec]}, description: Send only these kinds of event.}
       examples: [{"severities":["critical"],"regions":["us-east"]}]
     ReceiverStatus:
       type: object
@@ -5059,42 +5575,54 @@ components:
     TemplateList: {description: 'All templates.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Template'}}}, examples: [{"items": [{"name": "worldwide", "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]}]}
     ReviewRule:
       type: object
-      description: Requires approval for changes to some kinds of object. Changing or deleting the rule needs the same approval. Controls never need approval.
+      description: |-
+        Requires approval for changes to some kinds of object, so that they must go through a draft.
+        Changing or deleting the rule needs the same approval.
+        Drains and other controls never need approval.
       examples: [{"name": "four-eyes", "kinds": ["zone", "service"], "approvals": 1}]
       additionalProperties: false
       required: [name, kinds]
       properties:
-        name: {type: string, description: The name., examples: [four-eyes]}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        kinds: {type: array, minItems: 1, description: The kinds of object that need approval., items: {type: string, enum: [region, provider, monitor, pool, template, service, safety-rule, place, zone, secondary-zone, signing-policy, review-rule, drill-plan, zone-transfer, notification, key-rollover]}}
-        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 1, description: 'The number of approvals required, excluding the author. 0 means 1.'}
+        name: {type: string, description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.', examples: [four-eyes]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        kinds:
+          type: array
+          minItems: 1
+          description: |-
+            The kinds of object that need approval.
+            `zone` covers zones, records and dynamic updates, and also `secondary-zone`, `zone-transfer` and `signing-policy`.
+            `key-rollover` covers rollovers, unsigning and signing policies, but not automatic rollovers or an admin's key imports.
+          items: {type: string, enum: [region, provider, monitor, pool, template, service, safety-rule, place, zone, secondary-zone, signing-policy, review-rule, drill-plan, zone-transfer, notification, key-rollover]}
+        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 1, description: 'The number of approvals that a draft needs, from people other than its author. A value of 0 counts as 1.'}
     ReviewRuleList: {description: 'All review rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ReviewRule'}}}, examples: [{"items": [{"name": "four-eyes", "kinds": ["zone"]}]}]}
     SecondaryZoneList: {description: 'All secondary zones.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SecondaryZone'}}}, examples: [{"items": [{"name": "example.org", "primaries": ["192.0.2.1"]}]}]}
     SecondaryZone:
       type: object
-      description: A zone, or a catalog of zones, that is transferred from other nameservers. The first transfer replaces the records of an existing zone.
+      description: |-
+        A zone, or a catalog of zones, that Meridian copies from other nameservers, its primaries.
+        The first transfer replaces the records of an existing zone.
       examples: [{"name": "example.org", "primaries": ["192.0.2.1", "[2001:db8::1]:5353"]}]
       additionalProperties: false
       required: [name, primaries]
       properties:
         name: {type: string, description: The name of the zone., examples: [example.org]}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        primaries: {type: array, minItems: 1, maxItems: 16, items: {type: string}, description: 'The primaries as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with tls.'}
-        key: {type: string, description: The name of the TSIG key that signs requests and verifies responses.}
-        tls: {$ref: '#/components/schemas/PrimaryTLS', x-go-type: '*PrimaryTLS'}
-        catalog: {type: boolean, x-default: false, description: 'The zone is a catalog (RFC 9432). It is not served, and its members are transferred with these settings.'}
-        serveExpired: {type: boolean, x-default: false, description: Keep answering after the expire time in the SOA record.}
-        allowNotify: {type: array, items: {type: string}, description: 'Networks that may send NOTIFY, besides the primaries and holders of the key.', examples: [["192.0.2.0/24"]]}
-        maxRecords: {type: integer, minimum: 0, maximum: 2000000, x-default: 2000000, description: A transfer with more records is rejected.}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        primaries: {type: array, minItems: 1, maxItems: 16, items: {type: string}, description: 'The servers to copy from, as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with `tls`.'}
+        key: {type: string, description: The name of the TSIG key that signs requests and verifies responses. The clocks of the primary and the nodes must agree within 5 minutes.}
+        tls: {$ref: '#/components/schemas/PrimaryTLS', x-go-type: '*PrimaryTLS', description: 'Transfer the zone over TLS. Write `{}` for the default settings.'}
+        catalog: {type: boolean, x-default: false, description: 'The zone is a catalog (RFC 9432) of up to 100,000 zones. It is not served, and its members are transferred with these settings.'}
+        serveExpired: {type: boolean, x-default: false, description: Keep answering even if no refresh has succeeded within the expire time of the SOA record. Otherwise the zone's names then get SERVFAIL.}
+        allowNotify: {type: array, items: {type: string}, description: 'More networks that may send NOTIFY. The primaries, and any server that signs with the TSIG key, may always send it.', examples: [["192.0.2.0/24"]]}
+        maxRecords: {type: integer, minimum: 0, maximum: 2000000, x-default: 2000000, description: The most records that a transfer may have. A larger one is rejected.}
     PrimaryTLS:
       type: object
-      description: Transfer over TLS 1.3 (RFC 9103). The certificate of the primary is always verified.
+      description: The settings for transfers over TLS 1.3 (RFC 9103). The primary's certificate is always verified.
       examples: [{"serverName": "ns.example.net"}]
       additionalProperties: false
       properties:
-        serverName: {type: string, description: The name in the certificate. Defaults to the address of the primary.}
-        ca: {$ref: '#/components/schemas/SecretRef', description: The CA certificates in PEM. Defaults to those of the system.}
-        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'The client certificate, its intermediates and its unencrypted key, all in PEM.'}
+        serverName: {type: string, description: The name that the primary's certificate must have. Defaults to the primary's address.}
+        ca: {$ref: '#/components/schemas/SecretRef', description: A secret with PEM certificates that replace the system's CAs.}
+        clientCertificate: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the client certificate, its chain and its unencrypted key, all in PEM.'}
     SecondaryStatusList: {description: 'The status of all secondary zones.', type: object, required: [items], properties: {items: {type: array, description: In canonical DNS order., items: {$ref: '#/components/schemas/SecondaryStatus'}}}, examples: [{"items": [{"name": "example.org", "state": "current", "pending": false, "serial": 7, "records": 12}]}]}
     SecondaryStatus:
       type: object
@@ -5140,46 +5668,119 @@ components:
     DrillPlanList: {description: 'All drill plans.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/DrillPlan'}}}, examples: [{"items": [{"name": "weekly", "evacuate": ["region/us-east"]}]}]}
     DrillPlan:
       type: object
-      description: The plan for a drill. Set exactly one of evacuate, simulate or steps. A run keeps the plan it started with.
+      description: 'The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.'
       examples: [{"name": "weekly", "title": "Frankfurt is away", "evacuate": ["region/eu-central"], "hold": "15m", "rto": "90s", "abortWhen": ["signal:slo"], "schedule": {"cron": "0 9 * * 2", "jitter": "30m"}}]
       additionalProperties: false
       required: [name]
       properties:
-        name: {type: string, description: The name., examples: [weekly]}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
+        name: {type: string, description: 'A unique name: 1 to 63 letters, digits, dots, dashes and underscores.', examples: [weekly]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
         title: {type: string, maxLength: 1000, description: A one-line title.}
-        evacuate: {type: array, maxItems: 50, items: {type: string}, description: 'The targets to drain: region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME or label/KEY=VALUE. You cannot evacuate a service, because its clients would have nowhere to go.', examples: [["region/us-east"]]}
-        simulate: {$ref: '#/components/schemas/DrillSimulation', x-go-type: '*DrillSimulation'}
-        steps: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/DrillStep'}, description: 'A runbook of steps, run in order. Anything that a step does not restore is restored at the end.'}
-        hold: {type: string, x-default: 15m, description: 'How long the targets stay out after the TTL window closes, 0 to 24h. Cannot be used with steps.', examples: [15m]}
-        lowerTTL: {type: boolean, x-default: true, description: 'Before the drain, switch services with a TTL range to their minimum TTL and wait out their maximum. For evacuate only.', x-go-type: '*bool'}
-        ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: 'Drain gradually; immediate by default. For evacuate only. backWhen is not allowed: use abortWhen, which ends the run.'}
-        returnOver: {$ref: '#/components/schemas/Duration', description: 'Restore drained targets in equal steps over this time, 9s to 168h; immediate by default. For evacuate only.'}
-        expires: {type: string, description: 'The hard time limit from the first step, 1m to 24h. Each node enforces it by its own clock, even without a leader. Defaults to twice the total wait time plus 30 minutes, up to 24h.', examples: [1h]}
-        abortWhen: {type: array, maxItems: 50, items: {type: string}, description: 'Conditions that abort the run and restore everything: down:pool/NAME (more than half of a region, provider, az, pool or endpoint is down), signal:NAME (down or stale), load:region/NAME>90 or load:pool/NAME>90 (percent of capacity), or latency:region/NAME>250ms. A condition that cannot be evaluated also aborts the run.', examples: [["signal:slo"]]}
-        allowed: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: Windows in which a run can start. Any time by default.}
-        blocked: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: Windows in which a run cannot start.}
-        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'The number of approvals required first, excluding the person who starts the run.'}
-        rto: {type: string, description: 'The recovery time objective, 1s to 24h: from the start of the evacuation or outage until its TTL window closes. The report compares the result with it.', examples: [90s]}
-        schedule: {$ref: '#/components/schemas/DrillSchedule', x-go-type: '*DrillSchedule'}
-        practice: {type: boolean, x-default: false, description: 'Make every run a practice run, which does the preflight and changes nothing.'}
+        evacuate:
+          type: array
+          maxItems: 50
+          items: {type: string}
+          description: |-
+            The targets to drain: `region/NAME`, `provider/NAME`, `az/REGION/AZ`, `pool/NAME`, `endpoint/POOL/NAME` or `label/KEY=VALUE`.
+            You cannot evacuate a service, because its clients would have nowhere to go.
+          examples: [["region/us-east"]]
+        simulate: {$ref: '#/components/schemas/DrillSimulation', x-go-type: '*DrillSimulation', description: 'A failure to simulate, instead of a drain.'}
+        steps: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/DrillStep'}, description: 'Your own sequence of steps, which run in order. Anything that no step restores is restored at the end.'}
+        hold:
+          type: string
+          x-default: 15m
+          description: |-
+            How long the targets stay out after the TTL window has closed, up to 24h.
+            That window is the time in which resolvers may still have the old answers.
+            With `steps`, use a `wait` step instead.
+          examples: [15m]
+        lowerTTL: {type: boolean, x-default: true, description: 'For `evacuate`: before the drain, switch services that have a TTL range to their minimum TTL, and wait until answers with the maximum have expired.', x-go-type: '*bool'}
+        ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: 'For `evacuate`: drain gradually instead of at once. You cannot use `backWhen` here, so use `abortWhen`, which ends the run.'}
+        returnOver: {$ref: '#/components/schemas/Duration', description: 'For `evacuate`: bring the targets back in equal steps over this time, 9s to 168h. By default, they return at once.'}
+        expires:
+          type: string
+          description: |-
+            The hard time limit of a run, counted from its first step, 1m to 24h.
+            Defaults to twice the total wait time plus 30 minutes, up to 24h.
+            A node that is cut off ends the drill's drains by its own clock, five seconds after this limit.
+          examples: [1h]
+        abortWhen:
+          type: array
+          maxItems: 50
+          items: {type: string}
+          description: |-
+            Conditions that abort the run and restore everything.
+            `down:pool/NAME` holds if more than half of the target is down, and also takes a region, provider, availability zone or endpoint.
+            `signal:NAME` holds if that signal is down or stale.
+            `load:region/NAME>90` and `load:pool/NAME>90` compare the load with a percentage of the capacity, and `latency:region/NAME>250ms` compares the round-trip time.
+            A condition that cannot be evaluated also aborts the run.
+          examples: [["signal:slo"]]
+        allowed: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: 'The periods in which a run can start. By default, it can start at any time.'}
+        blocked: {type: array, maxItems: 50, items: {$ref: '#/components/schemas/TimeWindow'}, description: The periods in which a run cannot start.}
+        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'The number of approvals that a run needs before it begins, from people other than the one who starts it.'}
+        rto:
+          type: string
+          description: |-
+            The recovery time objective: the longest recovery time that you accept, 1s to 24h.
+            The report compares the result with it.
+            That time runs from when the first target leaves until the last TTL window closes, waits included.
+            It is not measured if a target is restored before its window has closed.
+          examples: [90s]
+        schedule: {$ref: '#/components/schemas/DrillSchedule', x-go-type: '*DrillSchedule', description: When to run the drill automatically.}
+        practice: {type: boolean, x-default: false, description: 'Make every run a practice run, which does the checks that precede a drill (the preflight), and changes nothing.'}
     ZoneTransferList: {description: 'All zone transfer settings.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/ZoneTransfer'}}}, examples: [{"items": [{"name": "provider", "zones": ["example.com"], "secondaries": ["192.0.2.53"]}]}]}
     ZoneTransfer:
       type: object
-      description: Lets other name servers copy zones. Set at least one of secondaries, allow and key. A request needs to satisfy only one of the settings that cover its zone.
+      description: |-
+        Lets other nameservers copy zones from Meridian.
+        Set at least one of `secondaries`, `allow` and `key`.
+        If several entries cover a zone, a request needs to satisfy only one of them.
       examples: [{"name": "provider", "zones": ["example.com"], "secondaries": ["192.0.2.53"], "followHealth": true}]
       additionalProperties: false
       required: [name, zones]
       properties:
-        name: {type: string, description: The name., examples: [provider]}
-        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner'}
-        zones: {type: array, minItems: 1, items: {type: string}, description: 'Zone names, "*.example.com" for all zones below a name, or "*" for all zones. Zones that are created later count too.', examples: [["example.com"]]}
-        secondaries: {type: array, maxItems: 32, items: {type: string}, description: 'The servers to notify, monitor and allow, as IP or IP:PORT. Private addresses must be in probing.allow.', examples: [["192.0.2.53"]]}
-        allow: {type: array, maxItems: 256, items: {type: string}, description: More addresses or networks that may transfer., examples: [["198.51.100.0/24"]]}
-        key: {type: string, description: 'The TSIG key that requests must be signed with. It also signs NOTIFY. Without secondaries and allow, it works from any address.', examples: [provider]}
-        requireTLS: {type: boolean, x-default: false, description: Refuse transfers without TLS (RFC 9103).}
-        followHealth: {type: boolean, x-default: false, description: 'Pass failovers and drains on to all secondaries of these zones. Otherwise every endpoint counts as available.'}
-        catalog: {type: string, description: The name of a catalog zone that lists these zones (RFC 9432)., examples: [catalog.invalid]}
+        name: {type: string, description: A unique name for this entry., examples: [provider]}
+        owner: {$ref: '#/components/schemas/Owner', x-go-type: '*Owner', description: 'The tool or team that manages this object, so that others leave it alone.'}
+        zones:
+          type: array
+          minItems: 1
+          items: {type: string}
+          description: |-
+            The zones that may be copied: their names, `*.example.com` for all zones below a name, or `*` for all zones.
+            Patterns also match zones that you create later.
+          examples: [["example.com"]]
+        secondaries:
+          type: array
+          maxItems: 32
+          items: {type: string}
+          description: |-
+            The servers that may transfer the zones, as IP or IP:PORT.
+            Meridian notifies them of changes, and checks their serials.
+            Private addresses must be listed under `probing.allow` in node.yaml.
+          examples: [["192.0.2.53"]]
+        allow: {type: array, maxItems: 256, items: {type: string}, description: 'More addresses or networks that may transfer. They are not notified or checked, and drains do not wait for them.', examples: [["198.51.100.0/24"]]}
+        key:
+          type: string
+          description: |-
+            The name of the TSIG key that requests must be signed with.
+            It also signs NOTIFY.
+            Without `secondaries` and `allow`, anybody who has the key can transfer the zones from any address.
+          examples: [provider]
+        requireTLS: {type: boolean, x-default: false, description: Refuse transfers without TLS 1.3 (RFC 9103). First set `dns.tls` in the node.yaml of every node.}
+        followHealth:
+          type: boolean
+          x-default: false
+          description: |-
+            Leave endpoints that are down or drained out of the transfers, so that secondaries follow failovers and drains.
+            This applies to every secondary of these zones.
+            Otherwise they are served as if every endpoint were available.
+        catalog:
+          type: string
+          description: |-
+            The name of a catalog zone to create, which lists these zones (RFC 9432).
+            The name must not be in use.
+            The list can be read only by a transfer, and not by queries.
+          examples: [catalog.invalid]
     TransferStatusList:
       type: object
       description: One page of transferred zones.
@@ -5226,13 +5827,21 @@ components:
       examples: [{"at": "2026-01-01T12:00:00Z", "node": "ns1", "type": "IXFR", "serial": 7, "records": 6}]
     DrillSimulation:
       type: object
-      description: A simulated failure. Set exactly one field.
+      description: 'A simulated failure. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.'
       additionalProperties: false
       properties:
-        outage: {type: array, maxItems: 50, items: {type: string}, description: 'The targets whose probes every vantage treats as timed out, so that the recovery time includes detection. Needs feature level 14.', examples: [["region/us-east"]]}
-        down: {type: array, maxItems: 50, items: {type: string}, description: The targets to treat as down., examples: [["region/us-east"]]}
-        vantage: {type: string, description: A node whose health reports are ignored.}
-        nameserver: {type: string, description: A node that stops answering DNS queries.}
+        outage:
+          type: array
+          maxItems: 50
+          items: {type: string}
+          description: |-
+            The targets whose probes every vantage treats as timed out, so that the recovery time includes detection.
+            A node that is cut off ends the outage by itself after `cluster.grace`.
+            You cannot use this for databases or `exclusive` monitors.
+          examples: [["region/us-east"]]
+        down: {type: array, maxItems: 50, items: {type: string}, description: 'The targets to force down at once, without detection.', examples: [["region/us-east"]]}
+        vantage: {type: string, description: The name of a node whose probe results are ignored.}
+        nameserver: {type: string, description: 'The name of a node that drops all DNS queries. If it loses the cluster, it answers again after `cluster.grace`.'}
       examples: [{"down": ["region/us-east"]}]
     DrillSchedule:
       type: object
@@ -5241,66 +5850,106 @@ components:
       required: [cron]
       properties:
         cron: {type: string, description: 'A five-field cron expression in UTC: minute, hour, day of month, month, day of week.', examples: ['0 9 * * 2']}
-        jitter: {type: string, x-default: 0s, description: 'Delay each run by up to this long, 0 to 24h. The delay depends only on the scheduled time and the plan name.', examples: [30m]}
+        jitter: {type: string, x-default: 0s, description: 'Delay each run by up to this long, 0 to 24h. The delay depends only on the scheduled time and the plan''s name.', examples: [30m]}
       examples: [{"cron": "0 9 * * 2", "jitter": "30m"}]
     TimeWindow:
       type: object
-      description: 'A time window in UTC: either weekly between two times of day (it can cross midnight), or once between two timestamps.'
+      description: 'A period in UTC. It either recurs between two times of day, and can then cross midnight, or occurs once between two timestamps.'
       additionalProperties: false
       required: [from, to]
       properties:
-        days: {type: array, items: {type: string, enum: [mon, tue, wed, thu, fri, sat, sun]}, description: The days on which a recurring window starts. Every day by default.}
-        from: {type: string, description: 'The start: a time of day (22:00) or a timestamp (2026-12-24T00:00:00Z).', examples: ['22:00']}
-        to: {type: string, description: 'The exclusive end, in the same format. 24:00 is the end of the day.', examples: ['06:00']}
+        days: {type: array, items: {type: string, enum: [mon, tue, wed, thu, fri, sat, sun]}, description: The days on which a recurring period starts. The default is every day.}
+        from: {type: string, description: 'The start: a time of day such as `22:00`, or a timestamp such as `2026-12-24T00:00:00Z`.', examples: ['22:00']}
+        to: {type: string, description: 'The end, in the same format, which is not itself part of the period. `24:00` is the end of the day.', examples: ['06:00']}
       examples: [{"days": ["fri"], "from": "22:00", "to": "06:00"}]
     DrillStep:
       type: object
-      description: |
-        One step of a plan.
-        It has exactly one action, besides name, floor, ramp, over, timeout and onFailure.
+      description: |-
+        One step of a drill plan.
+        Give it a `name` and exactly one action.
+        The keys `ramp`, `floor`, `over`, `timeout` and `onFailure` are options, and all others are actions.
+        Targets are written as for `evacuate`, such as `region/us-east`.
       additionalProperties: false
       required: [name]
       properties:
         name: {type: string, description: A name unique within the plan., examples: [drain-a]}
-        lowerTTL: {type: array, maxItems: 50, items: {type: string}, description: Switch the services of these targets to their minimum TTL and wait out their maximum.}
-        drain: {type: array, maxItems: 50, items: {type: string}, description: The targets to drain., examples: [["region/us-east"]]}
-        ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: 'With drain: drain gradually; immediate by default. backWhen is not allowed.'}
-        outage: {type: array, maxItems: 50, items: {type: string}, description: 'Treat the probes of these targets as timed out, and wait until they have left the answers. Needs feature level 14.'}
-        forceDown: {type: array, maxItems: 50, items: {type: string}, description: The targets to treat as down.}
-        ignoreVantage: {type: string, description: A node whose health reports are ignored.}
-        silenceNode: {type: string, description: A node that stops answering DNS queries.}
-        window: {type: boolean, x-default: false, description: Wait for the TTL window to close.}
-        untilBelow: {type: string, description: 'Wait for the TTL window to close, and until fresh measurements show less than this share of the drained traffic.', examples: ['1%']}
-        floor: {type: number, format: double, minimum: 0, description: 'With untilBelow: also accept this rate from a source, in its own unit. Needs feature level 13.', examples: [0.5]}
-        restore: {type: string, description: 'Reverse an earlier step, given by name, or all.', examples: [drain-a]}
-        over: {$ref: '#/components/schemas/Duration', description: 'With restore: bring drained targets back in equal steps over this time, 9s to 168h; immediate by default.'}
-        webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook'}
-        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'Wait for this many approvals, excluding the person who started the run.'}
-        waitFor: {type: string, description: 'Wait for a condition: up:pool/NAME (more than half is up) or signal:NAME (the signal is up).', examples: ['up:pool/web-eu']}
+        lowerTTL: {type: array, maxItems: 50, items: {type: string}, description: 'Switch the services of these targets to their minimum TTL, and wait until answers with the maximum have expired.'}
+        drain: {type: array, maxItems: 50, items: {type: string}, description: 'Drain these targets. With `ramp`, the step lasts until all traffic has moved.', examples: [["region/us-east"]]}
+        ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: 'With `drain`: drain gradually instead of at once. You cannot use `backWhen` here.'}
+        outage:
+          type: array
+          maxItems: 50
+          items: {type: string}
+          description: |-
+            Treat the probes of these targets as timed out until they are restored.
+            The step lasts until they have left the answers, and cannot have `onFailure: continue`.
+        forceDown: {type: array, maxItems: 50, items: {type: string}, description: 'Force these targets down at once, without detection.'}
+        ignoreVantage: {type: string, description: Ignore the probe results of the node with this name.}
+        silenceNode: {type: string, description: Make the node with this name drop all DNS queries.}
+        window:
+          type: boolean
+          x-default: false
+          description: |-
+            Wait for the TTL window of what earlier steps took out, so that resolvers no longer have the old answers.
+            `meridian drill show` says what keeps the window open.
+        untilBelow: {type: string, description: 'Wait for the TTL window to close, and until fresh measurements show that less than this share of the drained traffic remains, such as `1%`.', examples: ['1%']}
+        floor:
+          type: number
+          format: double
+          minimum: 0
+          description: |-
+            With `untilBelow`: a rate that is low enough whatever its share, in the unit in which each source measures the traffic.
+            Use it for servers that have little traffic.
+            Needs feature level 13.
+          examples: [0.5]
+        restore: {type: string, description: 'Undo the earlier step with this name, or write `all` to undo them all.', examples: [drain-a]}
+        over: {$ref: '#/components/schemas/Duration', description: 'With `restore`: bring drained targets back in equal steps over this time, 9s to 168h, for which the step lasts. By default, they return at once.'}
+        webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook', description: 'Call a webhook, for example to scale up the remaining regions.'}
+        approvals: {type: integer, minimum: 0, maximum: 10, x-default: 0, description: 'Wait for this many approvals, from people other than the one who started the run.'}
+        waitFor:
+          type: string
+          description: |-
+            Wait for a condition.
+            `up:pool/NAME` holds if more than half of the target is up, and also takes a region or an endpoint.
+            `signal:NAME` holds if that signal is up.
+          examples: ['up:pool/web-eu']
         wait: {type: string, description: 'Wait this long, 1s to 24h.', examples: [5m]}
-        parallel: {type: array, items: {$ref: '#/components/schemas/DrillStep'}, description: Steps to run at the same time. They cannot be nested.}
-        timeout: {type: string, description: 'The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, twice the detection time plus 75s for outage, and no limit otherwise.', examples: [10m]}
-        onFailure: {type: string, enum: [abort, continue], x-default: abort, description: 'Whether a failure aborts the run and restores everything, or lets it continue.'}
+        parallel: {type: array, items: {$ref: '#/components/schemas/DrillStep'}, description: Run these steps at the same time. They cannot have `parallel` themselves.}
+        timeout:
+          type: string
+          description: |-
+            The time after which the step fails, 1s to 24h.
+            The default is 15m for `webhook`, `waitFor` and `untilBelow`, and twice the detection time plus 75s for `outage`.
+            Other steps have no limit by default.
+          examples: [10m]
+        onFailure: {type: string, enum: [abort, continue], x-default: abort, description: 'Whether a failure of this step aborts the run and restores everything, or lets the run continue.'}
       examples: [{"name": "drain-a", "drain": ["region/us-east"]}]
     Switchover:
       type: object
-      description: How to promote a new primary. Set either patroni or webhook. Meridian calls it once, then relies on the observed roles rather than the response.
+      description: |-
+        How to promote a new database primary.
+        Set either `patroni` or `webhook`.
+        Meridian asks once, and then learns the result from its probes rather than from the response.
       additionalProperties: false
       properties:
-        patroni: {$ref: '#/components/schemas/PatroniSwitchover', x-go-type: '*PatroniSwitchover'}
-        webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook', description: 'The webhook to call. The default body has pool, from, to, control, actor and reason.'}
+        patroni:
+          $ref: '#/components/schemas/PatroniSwitchover'
+          x-go-type: '*PatroniSwitchover'
+          description: |-
+            Ask Patroni to promote a replica.
+            Meridian chooses the one with the highest `failover_priority`, among the synchronous or quorum standbys if there are any, and never one with `nofailover` or priority 0.
+        webhook: {$ref: '#/components/schemas/DrillWebhook', x-go-type: '*DrillWebhook', description: 'Call a webhook of your own that promotes a server. Its default body has the fields `pool`, `from`, `to`, `control`, `actor` and `reason`.'}
         timeout: {$ref: '#/components/schemas/Duration', description: 'How long to wait for a new primary: 5s to 1h, 60s by default.'}
       examples: [{"patroni": {}, "timeout": "60s"}]
     PatroniSwitchover:
       type: object
       description: |-
-        Calls Patroni's REST API on the endpoints.
-        Endpoint names must match Patroni member names.
-        Uses the connection settings and certificates of the pool's http or https monitor.
+        Calls Patroni's REST API on the endpoints, whose names must match Patroni's member names.
+        The call uses the connection settings and certificates of the pool's `http` or `https` monitor.
       additionalProperties: false
       properties:
-        port: {type: integer, minimum: 1, maximum: 65535, description: Defaults to the monitor's port.}
-        authorization: {$ref: '#/components/schemas/SecretRef', x-go-type: '*SecretRef', description: 'The value of the Authorization header.'}
+        port: {type: integer, minimum: 1, maximum: 65535, description: The port of Patroni's REST API. Defaults to the monitor's port.}
+        authorization: {$ref: '#/components/schemas/SecretRef', x-go-type: '*SecretRef', description: A secret with the whole value of the Authorization header.}
       examples: [{"port": 8008}]
     PrimaryList:
       type: object
@@ -5343,13 +5992,24 @@ components:
       examples: [{"pool": "orders", "from": "pg1", "control": "c17", "phase": "waiting", "at": "2026-01-02T03:04:05Z"}]
     DrillWebhook:
       type: object
-      description: A POST that must return a 2xx status. Meridian retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+      description: |-
+        A POST request from a drill step or a switchover, which must get a 2xx status.
+        It is signed like a notification, and has the same limits on private addresses.
+        A switchover calls it only once.
+        A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+        A call that an abort interrupts counts as failed, although the receiver may have acted on it.
       additionalProperties: false
       required: [url]
       properties:
-        url: {type: string, description: An https URL. Plain http works only for hosts in the nodes' notifications.allow., examples: ['https://ops.example.com/promote']}
-        secret: {$ref: '#/components/schemas/SecretRef', x-go-type: '*SecretRef'}
-        body: {type: string, maxLength: 16384, description: The JSON body. By default it identifies the drill and step.}
+        url: {type: string, description: The https URL to call. Plain http works only for hosts that `notifications.allow` lists in node.yaml., examples: ['https://ops.example.com/promote']}
+        secret: {$ref: '#/components/schemas/SecretRef', x-go-type: '*SecretRef', description: 'A secret with the key that signs each request, in the X-Meridian-Signature header. Without it, requests are unsigned.'}
+        body:
+          type: string
+          maxLength: 16384
+          description: |-
+            The JSON body.
+            In a drill, `"{{forecast}}"` in it is replaced with the predicted loads, or with null if there are none.
+            A drill's default body looks like `{"drill": "d17", "plan": "out", "step": "scale", "actor": "anna", "forecast": {"sources": ["requests"], "loads": [{"target": "region/eu", "limit": 2000, "before": 700, "predicted": 1400}]}}`.
       examples: [{"url": "https://ops.example.com/promote"}]
     DrillStart:
       type: object
@@ -5359,7 +6019,7 @@ components:
         plan: {type: string, description: The name of the plan., examples: [weekly]}
         outage: {type: array, maxItems: 50, items: {type: string}, x-go-type-skip-optional-pointer: false, description: 'The targets of a simulated outage that has no stored plan. Needs feature level 14.', examples: [["region/us-east"]]}
         rto: {type: string, description: 'With outage: the recovery time objective, 1s to 24h.', examples: [1m]}
-        hold: {type: string, x-default: 1m, description: 'With outage: how long it lasts after the TTL window closes, 1s to 12h.', examples: [5m]}
+        hold: {type: string, x-default: 1m, description: 'With outage: how long it lasts after the TTL window closes, 1s to 12h, 1m by default.', examples: [5m]}
         practice: {type: boolean, x-default: false, description: 'Do the preflight and schedule the steps, but change nothing.'}
         reason: {type: string, description: 'Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.', examples: [weekly CI job]}
       examples: [{"plan": "weekly"}]
@@ -5430,7 +6090,7 @@ components:
         reason: {type: string, description: The reason given.}
         due: {type: string, format: date-time, description: The scheduled time. Absent for manual runs.}
         practice: {type: boolean, description: 'This is a practice run, which changes nothing.'}
-        phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted.'}
+        phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.'}
         over: {type: boolean, description: The run has ended.}
         finished: {type: boolean, x-omitempty: false, x-omitzero: false, description: 'The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.'}
         met: {type: boolean, x-go-type: '*bool', description: 'Whether the run completed and its measured recovery time was within the plan''s `rto`. Absent until the run has finished, and if the plan has no `rto`.'}
@@ -5485,7 +6145,7 @@ components:
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
         practice: {type: boolean, description: 'The report is from a practice run, which changed nothing.'}
         reason: {type: string, description: The reason given.}
-        missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown.'}
+        missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown. A figure without data is absent from the report.'}
         at: {$ref: '#/components/schemas/ReportTimes'}
         outage: {$ref: '#/components/schemas/ReportOutage', x-go-type: '*ReportOutage'}
         rto: {type: string, description: The plan's recovery time objective., examples: [1m30s]}
@@ -5517,7 +6177,7 @@ components:
       description: What a real failure did to clients.
       required: [id, node, title, state, summary, began, duration, services, serviceCount, targets]
       properties:
-        id: {type: string, description: The incident ID.}
+        id: {type: string, description: 'The incident ID, which is the time at which it began. It can change when a node returns with earlier records, but the old ID still works.'}
         node: {type: string, description: 'The first of `nodes`.'}
         nodes: {type: array, items: {type: string}, description: 'The nodes whose records it comes from, sorted.'}
         missing: {type: array, items: {type: string}, description: 'The nodes that could not be asked, and may know more. A list names them once, for all its incidents.'}
@@ -5533,7 +6193,7 @@ components:
         services: {type: array, items: {type: string}, description: The first 100 affected services.}
         serviceCount: {type: integer, description: The number of affected services.}
         targets: {type: array, items: {type: string}, description: The first 100 targets that failed.}
-        timeline: {type: array, items: {$ref: '#/components/schemas/IncidentEvent'}, description: 'Up to 200 events, oldest first.'}
+        timeline: {type: array, items: {$ref: '#/components/schemas/IncidentEvent'}, description: 'Up to 200 events, oldest first. Operators'' actions come from the audit log, and last only as long as its entries.'}
         servers: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'The first 100 servers that failed, in order of time. History from release 0.5.0 lacks those of whole pools.'}
         serverCount: {type: integer, description: The number of servers that failed.}
         moves: {type: array, items: {$ref: '#/components/schemas/IncidentMove'}, description: 'Who moved, with one entry for each pair of places, and the largest group first.'}
@@ -5609,8 +6269,8 @@ components:
         up: {type: number, format: double, description: All clients had their first choice.}
         fallback: {type: number, format: double, description: 'Some were served elsewhere, because of a failure, drain or drill.'}
         degraded: {type: number, format: double, description: Some got servers that were failing or overloaded.}
-        down: {type: number, format: double, description: Nothing worked for some or all clients.}
-        unknown: {type: number, format: double, description: 'No node has a record, the probes had no finding, or an operator had switched the service off.'}
+        down: {type: number, format: double, description: 'Nothing worked for some or all clients, or controls on its endpoints left them no address.'}
+        unknown: {type: number, format: double, description: 'No node was recording, as during an election, or too few vantages had voted for 30 s. Or the service had no monitor or verdict, did not exist, or was switched off by an operator.'}
         available: {type: number, format: double, description: 'The share of the known time that it was up or on a fallback, from 0 to 1. Absent if no time is known.', x-go-type: '*float64'}
         unconfirmed: {type: number, format: double, description: 'The part of the known time in which no node was up to date, so that it comes from nodes that were cut off or had no leader.'}
         failovers: {$ref: '#/components/schemas/FailoverCost', x-go-type: '*FailoverCost'}
@@ -5724,7 +6384,7 @@ components:
       examples: [{"zone": "example.com"}]
     DraftWritten:
       type: object
-      description: The result of creating or updating a draft.
+      description: 'The result of creating or updating a draft, or of starting a drill.'
       examples: [{"id": "d17", "index": 90}]
       required: [id, index]
       properties:
@@ -6017,7 +6677,7 @@ components:
       additionalProperties: false
       required: [target, action, reason]
       properties:
-        target: {type: string, description: 'region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, service/NAME (the endpoints as that service uses them) or label/KEY=VALUE (every endpoint with that label).', examples: [region/us-east]}
+        target: {type: string, description: 'region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, label/KEY=VALUE (every endpoint with that label), or for a drain address/IP (every endpoint with that address). force-up and force-down also take service/NAME, which does not affect other services that use the same endpoints.', examples: [region/us-east]}
         action: {type: string, description: 'drain: remove the target from answers, unless nothing else is left. force-up, force-down: override its verdicts. share: keep only a percentage of its clients.', examples: [drain]}
         share: {type: integer, minimum: 0, maximum: 100, x-go-type: '*int', description: 'For the share action: the percentage of its usual clients that the target keeps. 0 acts as a drain.', examples: [20]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: Apply a drain or share gradually. Immediate by default.}
@@ -6028,7 +6688,7 @@ components:
         startsIn:
           $ref: '#/components/schemas/Duration'
           description: The delay before the control starts, up to 90 days. Immediate by default. Services with a TTL range lower their TTL ahead of the start.
-        expiresIn: {$ref: '#/components/schemas/Duration', description: Lift the control automatically this long after it starts. By default it never expires.}
+        expiresIn: {$ref: '#/components/schemas/Duration', description: 'Lift the control automatically this long after it starts, up to 10 years. By default it never expires.'}
         override: {type: array, items: {type: string}, description: 'The safety rules to override, as in X-Override.', examples: [[keep-two]]}
       examples: [{"target": "region/us-east", "action": "drain", "reason": "maintenance", "expiresIn": "2h"}]
     Control:
@@ -6042,7 +6702,7 @@ components:
         share: {type: integer, x-go-type: '*int', description: 'For the share action: the final percentage of its usual clients that the target keeps.'}
         kept: {type: integer, x-go-type: '*int', description: The percentage of its usual clients that the target keeps now. For active drains and shares only.}
         ramp: {$ref: '#/components/schemas/Ramp', x-go-type: '*Ramp', description: The progress of a gradual control.}
-        source: {type: string, enum: [operator, drill, automation], description: 'The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties.'}
+        source: {type: string, enum: [operator, drill, automation], description: 'The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.'}
         drill: {type: string, description: The ID of the drill that created the control.}
         covers: {$ref: '#/components/schemas/Coverage', x-go-type: '*Coverage', description: The endpoints that the control covers.}
         overrides: {type: array, items: {type: string}, description: The IDs of controls that this one overrides on shared endpoints.}
@@ -6078,19 +6738,30 @@ components:
       examples: [{"id": "c17", "target": "region/us-east", "action": "drain", "reason": "maintenance", "actor": "0a1b2c3d", "createdAt": "2026-01-02T03:04:05Z", "phase": "in-force", "window": {"state": "drained", "publishedAt": "2026-01-02T03:04:06Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z"}]}}]
     RampPlan:
       type: object
-      description: A gradual change, given as a duration or as explicit steps. The first step applies immediately.
+      description: 'A gradual move of traffic. Set either `over`, or `steps` and `every`. The first step applies at once.'
       additionalProperties: false
       properties:
-        over: {$ref: '#/components/schemas/Duration', description: 'The total time for ten equal steps, 9s to 168h.'}
-        steps: {type: array, maxItems: 100, items: {type: integer, minimum: 0, maximum: 99}, description: 'The percentage of clients that the target keeps after each step, in descending order. The last must be 0 for a drain, or the final share.', examples: [[75, 50, 25, 0]]}
-        every: {$ref: '#/components/schemas/Duration', description: 'The time between steps, 1s to 24h. Requires steps.'}
+        over: {$ref: '#/components/schemas/Duration', description: 'Move the traffic in ten equal steps over this time, 9s to 168h.'}
+        steps:
+          type: array
+          maxItems: 100
+          items: {type: integer, minimum: 0, maximum: 99}
+          description: |-
+            The percentage of its clients that the target keeps after each step, in descending order, such as `[75, 50, 25, 0]`.
+            The last must be 0 for a drain, or otherwise the final share.
+          examples: [[75, 50, 25, 0]]
+        every: {$ref: '#/components/schemas/Duration', description: 'With `steps`: the time between them, 1s to 24h.'}
         pauseWhen:
           type: array
           maxItems: 20
           items: {type: string}
-          description: 'Conditions that pause the ramp: down:TARGET (more than half is down), signal:NAME (not up, or stale), load:pool/NAME>90 or load:region/NAME>90 (percent of capacity), latency:region/NAME>250ms (median round-trip time). A condition that cannot be evaluated also pauses it.'
+          description: |-
+            Conditions that pause the ramp.
+            `down:TARGET` holds if more than half of the target is down, and `signal:NAME` if that signal is not up or is stale.
+            `load:pool/NAME>90` and `load:region/NAME>90` compare the load with a percentage of the capacity, and `latency:region/NAME>250ms` compares the median round-trip time.
+            A condition that cannot be evaluated also pauses the ramp.
           examples: [['load:region/eu-central>90']]
-        backWhen: {type: array, maxItems: 20, items: {type: string}, description: Conditions that reverse an unfinished ramp step by step and then lift the control., examples: [['signal:errors']]}
+        backWhen: {type: array, maxItems: 20, items: {type: string}, description: 'Conditions, written as for `pauseWhen`, that reverse an unfinished ramp step by step and then lift the control. You cannot use this in a drill.', examples: [['signal:errors']]}
       examples: [{"over": "10m", "pauseWhen": ["load:region/eu-central>90"]}]
     Ramp:
       type: object
@@ -6146,7 +6817,7 @@ components:
         maxTTL: {type: integer, minimum: 0, maximum: 2147483647, description: 'The highest TTL that any node served for the affected endpoints, in seconds.', examples: [30]}
         closesAt: {type: string, format: date-time, description: When the last cached answer expires. Absent until all nodes have published and none serves the endpoints.}
         lastAnswerAt: {type: string, format: date-time, description: The last known time that a node returned any of the endpoints.}
-        stillServed: {type: array, items: {type: string}, description: 'Endpoints that some node still serves, because nothing else is left or another control takes precedence. If no node lists any, these are the endpoints that a secondary may still serve. The state cannot be drained while any remain.', examples: [[endpoint/web/a]]}
+        stillServed: {type: array, items: {type: string}, description: 'Endpoints that some node still serves, because nothing else is left or another control takes precedence. If no node lists any, these are the endpoints that a secondary may still serve. The state cannot be drained while any remain. `GET /windows` lists the zones whose secondaries are awaited under `awaitedZones`.', examples: [[endpoint/web/a]]}
         nodes: {type: array, items: {$ref: '#/components/schemas/NodeWindow'}, description: The progress of each node.}
       examples: [{"state": "draining", "decidedAt": "2026-01-02T03:04:05Z", "publishedAt": "2026-01-02T03:04:06Z", "maxTTL": 30, "closesAt": "2026-01-02T03:04:37Z", "nodes": [{"node": "ns1", "id": "6f1c", "reachable": true, "publishedAt": "2026-01-02T03:04:05Z", "maxTTL": 30, "closesAt": "2026-01-02T03:04:36Z"}]}]
     NodeWindow:
@@ -6210,7 +6881,7 @@ components:
         endpoint: {type: string, description: 'The endpoint''s address, host name or ID.', examples: [192.0.2.10]}
         service: {type: string, description: 'The queried name, from a query log. Either endpoint or service is required.', examples: [www.example.com]}
         count: {type: integer, minimum: 1, maximum: 1000000000, x-default: 1, description: The number of occurrences.}
-        errors: {type: integer, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: false, description: 'How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known.'}
+        errors: {type: integer, minimum: 0, maximum: 1000000000, x-go-type-skip-optional-pointer: false, description: 'How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known. Requests without this field are left out of the share of errors. Counts that arrive more than 30s plus the source''s heartbeat interval late are ignored, so send heartbeats too.'}
         source: {type: string, maxLength: 64, description: The log that the observation came from., examples: [nginx]}
         heartbeat: {type: string, description: 'In place of client and count: the source has sent all of the endpoint''s requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.', examples: [1s]}
       examples: [{"client": "91.10.3.77", "endpoint": "192.0.2.10", "count": 3, "source": "nginx"}]
@@ -6226,8 +6897,8 @@ components:
       description: Whether a server should close its clients' connections.
       required: [drained, state]
       properties:
-        close: {type: boolean, x-go-type-skip-optional-pointer: false, description: 'A failure or control has kept the server out of this node''s answers for the TTL window, and its clients have a working place to go. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.'}
-        drained: {type: boolean, description: 'The endpoint is drained, this node''s part of the TTL window has closed, and its clients have somewhere else to go.'}
+        close: {type: boolean, x-go-type-skip-optional-pointer: false, description: 'A failure, control or drill has kept the server out of all of this node''s answers for the TTL window, and its clients have a working place to go; unreliable endpoints count as one only if this server is down. Failures include a pool below minAvailable and a standby that fails its requests, but a healthy standby is never told to close. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.'}
+        drained: {type: boolean, description: 'The endpoint is drained, this node''s part of the TTL window has closed, and its clients have somewhere else to go. Other nodes and secondaries are ignored, because they often fail together with a region.'}
         state:
           type: string
           examples: [drained]
@@ -6245,11 +6916,7 @@ components:
         result:
           type: string
           examples: [unknown]
-          description: >-
-            safe: the TTL window has closed, and every row is complete and below the threshold.
-            quiet: the same, but the servers may still be needed, and `text` says why.
-            unsafe: clients still come, or may be sent here.
-            unknown: some evidence is missing.
+          description: 'safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the drain gives way, a static record or unlisted secondary may have the address, or some of the clients'' new servers are in trouble. unsafe: clients still come or may be sent here, or the drained servers work while their clients get ones that are down, unreliable, overloaded, failing or not yet probed. unknown: a source is missing, silent or has gaps, or a node cannot be reached.'
         text: {type: string, description: The reasons in words.}
         lasting: {type: boolean, description: 'The result is quiet because of the configuration or a drain, so waiting will not make it safe.'}
         below: {type: number, format: double, description: 'The threshold, as a share from 0 to 1.'}
@@ -6404,7 +7071,7 @@ components:
       properties:
         lost: {type: string, description: The target that is lost., examples: [region/us-east]}
         at: {type: string, format: date-time, description: When the loads were reported. Absent for the current loads.}
-        result: {type: string, description: 'The worst result among the affected targets: `ok`, `tight`, `unknown`, `stranded` (some clients have nowhere to go) or `overloaded`.', examples: [overloaded]}
+        result: {type: string, description: 'The worst result among the affected targets: `ok`, `tight`, `unknown`, `stranded` (some clients have nowhere to go) or `overloaded`. A load above the high watermark counts as overloaded even where no clients are added.', examples: [overloaded]}
         headroom: {type: number, format: double, x-go-type-skip-optional-pointer: false, description: 'The smallest unused share of a capacity; negative for an overload. Absent if unknown.'}
         moved: {type: number, format: double, description: 'The share of all clients that move.'}
         stranded: {type: number, format: double, description: 'The share of all clients that have nowhere to go.'}
@@ -6580,8 +7247,8 @@ components:
       type: object
       additionalProperties: false
       properties:
-        uses: {type: array, items: {type: string}, description: 'Any of probe, switchover, notification, drill, certificate, ca and oidc.'}
-        destinations: {type: array, maxItems: 1000, items: {type: string}, description: 'Networks, addresses, host names or `*.DOMAIN`, each with an optional port, or exact URLs.'}
+        uses: {type: array, items: {type: string}, description: 'Any of probe (a monitor''s password, authorization or secretHeaders), switchover (Patroni''s credentials or a webhook''s key), notification, drill (a webhook''s key), certificate (a clientCertificate), ca (a ca or pin) and oidc (the client secret).'}
+        destinations: {type: array, maxItems: 1000, items: {type: string}, description: 'Networks, addresses, host names or `*.DOMAIN`, each with an optional port, or exact URLs. A network or an address allows no host name.'}
       examples: [{"uses": ["probe"], "destinations": ["10.0.1.0/24:5432"]}]
     SecretUse:
       description: One place where a secret is used.
@@ -6865,11 +7532,11 @@ components:
         issuer: {type: string, description: 'The issuer URL, as it appears in the provider''s tokens. Must be https, except on loopback.', examples: ['https://id.example.com']}
         clientID: {type: string, description: Meridian's client ID at the provider., examples: [meridian]}
         clientSecret: {$ref: '#/components/schemas/CredentialRef'}
-        redirectURL: {type: string, description: 'The callback URL of this API, as browsers reach it.', examples: ['https://gtm.example.com/api/v1/auth/oidc/callback']}
+        redirectURL: {type: string, description: The path /api/v1/auth/oidc/callback at the address that browsers use. Any node can serve it., examples: ['https://gtm.example.com/api/v1/auth/oidc/callback']}
         scopes: {type: array, items: {type: string}, description: 'The OAuth scopes to request. Defaults to openid, email and profile.', examples: [[openid, email, groups]]}
-        groupsClaim: {type: string, description: 'The claim that holds the groups, as a string or list. Dots lead into a nested claim. Defaults to groups.', examples: [groups]}
-        domains: {type: array, items: {type: string}, description: Allow only verified email addresses in these domains. By default there is no restriction., examples: [[example.com]]}
-        trustEmail: {type: boolean, x-default: false, description: Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.}
+        groupsClaim: {type: string, description: 'The claim that holds the groups, as a string or list, from the ID token or else from UserInfo. Dots lead into a nested claim. Defaults to groups.', examples: [groups]}
+        domains: {type: array, items: {type: string}, description: 'Allow only verified email addresses in these domains. By default there is no restriction, and a user without a verified address is named oidc/sub/SUBJECT.', examples: [[example.com]]}
+        trustEmail: {type: boolean, x-default: false, description: 'Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted. If the request to UserInfo fails, this does not apply, and a user whose role comes from a group in the ID token logs in as oidc/sub/SUBJECT, unless domains is set or their address would give them fewer rights.'}
         trustEmailWithoutUserInfo: {type: boolean, x-default: false, description: 'Apply `trustEmail` also if the request to UserInfo fails, as with AD FS. UserInfo can then not mark an address unverified.'}
         roles: {type: array, minItems: 1, maxItems: 100, items: {$ref: '#/components/schemas/OIDCRole'}, description: 'Role mappings. The first match wins, and users without a match are rejected.'}
       examples: [{"issuer": "https://id.example.com", "clientID": "meridian", "clientSecret": {"secret": "oidc"}, "redirectURL": "https://gtm.example.com/api/v1/auth/oidc/callback", "roles": [{"group": "dns-team", "role": "editor", "limits": ["zone/example.com"]}]}]
@@ -7562,9 +8229,9 @@ components:
       properties:
         check: {type: string, description: 'POOL/ENDPOINT@MONITOR.'}
         destination: {type: string, description: 'The host, and the port if the monitor has one.'}
-        result: {type: string, description: '`passed`, `failed`, `unknown` if no node could send the probe, or `skipped`.'}
+        result: {type: string, description: '`passed` if fewer nodes saw it fail than the monitor''s quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`. `skipped` for an exec or signal check, one that only agents probe, or one that would send a secret to a host name in your own zones.'}
         detail: {type: string, description: Why it did not pass on every node.}
-        blocking: {type: boolean, description: 'It failed or is unknown, and its endpoint would get clients.'}
+        blocking: {type: boolean, description: 'It failed or is unknown, and a service uses its undrained endpoint. It is false for an exclusive standby or a database with another role while another endpoint of the pool passes, and for a monitor without which the endpoint can be up.'}
         alreadyDown: {type: boolean, description: 'Its endpoint or address is down by the present checks. It does not block a change whose monitor passes on another endpoint.'}
       examples: [{"check": "web/a@web", "destination": "192.0.2.11:443", "result": "failed", "detail": "ns1: connection refused", "blocking": true}]
     ProbeResult:
@@ -7831,7 +8498,7 @@ components:
         work: {type: array, description: 'Up to 50 running drills, and drains and other controls, oldest first.', items: {$ref: '#/components/schemas/StatusWork'}}
         moreWork: {type: integer, description: The number of those that are not listed.}
         cluster: {$ref: '#/components/schemas/StatusCluster'}
-      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are in eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/troubleshooting#an-endpoint-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
+      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are in eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/operate/troubleshooting#an-endpoint-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
     StatusServices:
       type: object
       description: The number of services in each state. Each counts once, under its worst.
@@ -7866,8 +8533,8 @@ components:
         next: {type: string, description: 'What to do, without a final full stop. A colon and `command` can follow it.'}
         command: {type: string, description: The command for that step.}
         revision: {type: integer, format: uint64, description: The revision that `command` undoes.}
-        manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/troubleshooting#an-endpoint-is-down']}
-      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/troubleshooting#an-endpoint-is-down"}]
+        manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/operate/troubleshooting#an-endpoint-is-down']}
+      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#an-endpoint-is-down"}]
     StatusWork:
       type: object
       description: A drill that has not ended, or a drain or other control.
@@ -8014,7 +8681,7 @@ components:
       required: [seq, type, at, node, text]
       properties:
         seq: {type: integer, format: uint64, description: 'A sequence number, counted per node.'}
-        type: {type: string, description: 'verdict, address, primary, control, signal, shedding, requests, config, zone, dnssec, hostname, window, member, leader, island or drill.'}
+        type: {type: string, description: 'verdict, address, primary, control, signal, shedding, requests, config, zone, dnssec, hostname, window, member, leader, island or drill. The type gap means that events were lost in an overflow or a restart, so fetch the current state again.'}
         at: {type: string, format: date-time, description: 'The time, by the node''s clock.'}
         node: {type: string, description: The node that reported the event.}
         index: {type: integer, format: uint64, description: The Raft index of the change.}

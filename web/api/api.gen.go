@@ -913,7 +913,7 @@ type AvailabilityPeriod struct {
 	// Degraded Some got servers that were failing or overloaded.
 	Degraded float64 `json:"degraded"`
 
-	// Down Nothing worked for some or all clients.
+	// Down Nothing worked for some or all clients, or controls on its endpoints left them no address.
 	Down float64 `json:"down"`
 
 	// Failovers The seconds in which some clients were sent to a failed server that was in the answers. Each failure counts from its first failed probe until its recovery or the end of its TTL window, whichever is first.
@@ -935,7 +935,7 @@ type AvailabilityPeriod struct {
 	// Unconfirmed The part of the known time in which no node was up to date, so that it comes from nodes that were cut off or had no leader.
 	Unconfirmed float64 `json:"unconfirmed,omitempty,omitzero"`
 
-	// Unknown No node has a record, the probes had no finding, or an operator had switched the service off.
+	// Unknown No node was recording, as during an election, or too few vantages had voted for 30 s. Or the service had no monitor or verdict, did not exist, or was switched off by an operator.
 	Unknown float64 `json:"unknown"`
 
 	// Up All clients had their first choice.
@@ -1000,7 +1000,9 @@ type BeaconTaken struct {
 	Measurements int `json:"measurements"`
 }
 
-// BodyCheck Conditions on the first 64 KiB of the body. All must hold.
+// BodyCheck Conditions on the first 64 KiB of the body, all of which must hold.
+// The probe first decodes gzip and deflate, and removes a byte-order mark.
+// Other encodings, such as br and zstd, fail the check.
 //
 // Examples: {"contains":"ok","json":{"equals":"up","path":"$.status"}}
 type BodyCheck struct {
@@ -1009,46 +1011,58 @@ type BodyCheck struct {
 
 	// Json A value that a JSON body must contain.
 	Json struct {
-		// Equals The expected value: a string's text, or a literal number, true, false or null.
+		// Equals The expected value: a string, a number, true, false or null. Values are compared as text, so 1.0 in the response does not match 1.
 		Equals string `json:"equals"`
 
-		// Path A JSONPath expression, with names and indices only.
+		// Path Where the value is, written with `$`, `.name`, `["name"]` and `[0]`, as in `$.checks[0].status`.
 		//
 		// Examples: $.checks[0].status
 		Path string `json:"path"`
 	} `json:"json,omitempty,omitzero"`
 
-	// Matches A regular expression (RE2).
+	// Matches A regular expression (RE2) that the body must match.
 	Matches string `json:"matches,omitempty,omitzero"`
 }
 
-// Branch A child branch. Put its kind next to the other keys or under "to".
+// Branch A child of a branch: a pool or another branch, with settings of its own, as in `{pool: web, weight: 3}`.
+// The long form is `{to: {pool: web}, weight: 3}`.
 //
 // Examples: {"bias":10,"pool":"web-eu"}
 type Branch struct {
-	// Bias For nearest and latency: grow or shrink the area that this branch serves, using Route 53's formula.
+	// Bias Under `nearest` and `latency`: make the child seem nearer or farther, as in Route 53.
+	// A bias of 10 shortens its distance or time by 10%, and -50 doubles it.
 	Bias int `json:"bias,omitempty,omitzero"`
 
-	// Default For geo: the branch to use when no branch matches, or no matching branch is available.
+	// Default For `geo`: the branch to use when no child matches, or no matching child is available.
 	Default any `json:"default,omitempty,omitzero"`
 
-	// Failover Use the first available branch.
+	// Failover Use the first available child.
 	Failover []Branch `json:"failover,omitempty,omitzero"`
 
-	// Fence For geo: keep clients in their best match, even if it is unhealthy.
+	// Fence For `geo`: keep each client with its best match, even when that is down.
+	// Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
 	Fence bool `json:"fence,omitempty,omitzero"`
 
-	// Geo Choose by client location: the best match first, then weaker matches, then default.
+	// Geo Choose by the client's network or location, using each child's `match`.
+	// The most specific match comes first, then weaker matches, then `default`, and then the remaining children in order.
 	Geo []Branch `json:"geo,omitempty,omitzero"`
 
-	// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), responsive (those that probes get furthest with; needs feature level 15), lastGood (the last available endpoints), nodata, or another branch.
+	// LastResort What to serve when nothing in the whole tree is available.
+	// `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+	// `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
+	// `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
+	// `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
 	LastResort LastResort `json:"lastResort,omitempty,omitzero"`
 
-	// Latency Use the branch with the lowest measured round-trip time. Falls back to distance.
+	// Latency Use the available child whose fastest region has the lowest measured round-trip time.
+	// Within 1 ms, the child written first wins.
+	// A child without a measurement is estimated at 1 ms for each 50 km, but never beats a nearer child that has one.
+	// Without any measurements, this behaves like `nearest`.
 	Latency []Branch `json:"latency,omitempty,omitzero"`
 
-	// Match The clients that a geo branch serves: those matching any entry.
-	// The most specific match across all branches wins: longest CIDR, then AS number, subdivision, country and continent.
+	// Match The clients that a child of a geo branch serves: those that match any entry.
+	// The most specific match among all children wins: the longest CIDR, then AS number, subdivision, country and continent.
+	// Each value may appear in only one child.
 	//
 	// Examples: {"countries":["DE","AT"]}
 	Match Match `json:"match,omitempty,omitzero"`
@@ -1056,36 +1070,46 @@ type Branch struct {
 	// MinAvailable How many children must be available for this branch to be available, 1 by default.
 	MinAvailable int `json:"minAvailable,omitempty,omitzero"`
 
-	// Nearest Use the nearest branch by great-circle distance.
+	// Nearest Use the available child that is closest to the client in a straight line.
+	// The written order decides if the client's location is unknown, if two distances differ by less than 1 km, or if the three nearest children are all unavailable.
 	Nearest []Branch `json:"nearest,omitempty,omitzero"`
 
-	// Place A location. Set iata, cloud, or both lat and lon.
+	// Place A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.
 	//
 	// Examples: {"lat":50.11,"lon":8.68}
 	Place Place `json:"place,omitempty,omitzero"`
 
-	// Pool The name of a pool.
+	// Pool Use this pool's endpoints, in proportion to their weights or by role.
 	Pool string `json:"pool,omitempty,omitzero"`
 
-	// Role For a pool whose monitor checks roles. primary: send writers to the primary, healthy or not, until another is promoted. replica: send readers to replicas.
+	// Role With a `pool` whose monitor checks database roles: which of its servers to use.
+	// `primary` sends writers to the primary, healthy or not, until another is promoted.
+	// `replica` sends readers to the replicas.
 	Role BranchRole `json:"role,omitempty,omitzero"`
 
 	// Template Use the steering tree of this template.
 	Template string `json:"template,omitempty,omitzero"`
 
-	// To A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
+	// To A branch of the steering tree, which chooses the endpoints for a client.
+	// Set exactly one of `pool`, `template`, `failover`, `weighted`, `nearest`, `latency` and `geo`.
+	// The last five list children, which are branches themselves.
+	// A tree can have up to 16 levels, 64 children in a branch and 4,096 branches, counting its templates.
 	//
 	// Examples: {"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}
 	To Steering `json:"to,omitempty,omitzero"`
 
-	// Weight The relative weight, 1 by default. Applies in weighted, and between children at the same location in nearest and latency.
+	// Weight The child's relative share, 1 by default.
+	// With 0, it is a reserve that is used only when no other is available.
+	// Weights apply under `weighted`, and between children in exactly the same place under `nearest` and `latency`.
 	Weight int `json:"weight,omitempty,omitzero"`
 
-	// Weighted Split clients across the available branches by weight.
+	// Weighted Divide the queries among the available children by weight.
 	Weighted []Branch `json:"weighted,omitempty,omitzero"`
 }
 
-// BranchRole For a pool whose monitor checks roles. primary: send writers to the primary, healthy or not, until another is promoted. replica: send readers to replicas.
+// BranchRole With a `pool` whose monitor checks database roles: which of its servers to use.
+// `primary` sends writers to the primary, healthy or not, until another is promoted.
+// `replica` sends readers to the replicas.
 type BranchRole string
 
 // Canary A trial of a draft on some nodes.
@@ -1142,7 +1166,7 @@ type CanaryWrite struct {
 	// Examples: ["down:pool/web-eu","signal:slo"]
 	AbortWhen []string `json:"abortWhen,omitempty,omitzero"`
 
-	// For A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// For A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	For Duration `json:"for"`
@@ -1156,8 +1180,9 @@ type CanaryWrite struct {
 	Nodes []string `json:"nodes"`
 }
 
-// Capacity The capacity of a region or pool, in the same unit as its load (PUT /load).
-// Give just the limit, or add watermarks between which shedding keeps the load.
+// Capacity How much load a region or pool can take, in the unit in which you report its load with `meridian load set` or `PUT /load`.
+// Near that limit, Meridian sheds clients, which means that it sends some of them elsewhere.
+// Write just the limit, or add the low and high marks between which shedding holds the load.
 //
 // Examples: 1000
 type Capacity = any
@@ -1190,27 +1215,32 @@ type CapacityReport struct {
 	Peak bool `json:"peak"`
 }
 
-// CassandraCheck Runs a query on an Apache Cassandra or ScyllaDB node.
+// CassandraCheck Runs a query on Apache Cassandra 2.2 or later, or on ScyllaDB.
 //
 // Examples: {"password":{"secret":"ring"},"query":"SELECT id FROM shop.alive WHERE id = 1","user":"probe"}
 type CassandraCheck struct {
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// Consistency With query: how many replicas must answer.
+	// Consistency The consistency level of your `query`, which says how many replicas must answer it.
 	Consistency CassandraCheckConsistency `json:"consistency,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
-	// Password A reference to a secret, which you set with PUT /secrets/{name}.
+	// Password Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Password SecretRef `json:"password,omitempty,omitzero"`
@@ -1218,23 +1248,27 @@ type CassandraCheck struct {
 	// Port The port to probe.
 	Port int `json:"port,omitempty,omitzero"`
 
-	// Query A SELECT statement. The default query reads only the node's own status.
+	// Query A SELECT statement that must succeed. The default query reads only `system.local`, which also works on a server that is cut off from its ring.
 	Query string `json:"query,omitempty,omitzero"`
 
-	// Sni The server name to send and verify.
+	// Sni The server name to send and verify. It defaults to the endpoint's hostname or address.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Tls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+	// Tls Whether to use TLS.
+	// With `verify`, the probe uses TLS and verifies the certificate.
+	// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 	Tls CassandraCheckTls `json:"tls,omitempty,omitzero"`
 
 	// User The user to log in as.
 	User string `json:"user,omitempty,omitzero"`
 }
 
-// CassandraCheckConsistency With query: how many replicas must answer.
+// CassandraCheckConsistency The consistency level of your `query`, which says how many replicas must answer it.
 type CassandraCheckConsistency string
 
-// CassandraCheckTls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+// CassandraCheckTls Whether to use TLS.
+// With `verify`, the probe uses TLS and verifies the certificate.
+// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 type CassandraCheckTls string
 
 // Cause Why a probe failed: timeout, refused, reset, unreachable, dns, tls, certificate, status, content, protocol, role, lag,
@@ -1446,7 +1480,7 @@ type CityList struct {
 //
 // Examples: {"difference":"-1.2ms","off":false,"uncertainty":"400µs"}
 type ClockDifference struct {
-	// Difference A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Difference A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Difference Duration `json:"difference"`
@@ -1454,7 +1488,7 @@ type ClockDifference struct {
 	// Off The offset exceeds 500 ms, even allowing for the margin of error.
 	Off bool `json:"off"`
 
-	// Uncertainty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Uncertainty A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Uncertainty Duration `json:"uncertainty"`
@@ -1512,7 +1546,7 @@ type ClusterStatus struct {
 	// Examples: {"vantages":1,"voters":1}
 	Spare *Spare `json:"spare,omitempty,omitzero"`
 
-	// StateAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// StateAge A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	StateAge Duration `json:"stateAge"`
@@ -1541,14 +1575,16 @@ type ConditionState struct {
 	Problem string `json:"problem,omitempty,omitzero"`
 }
 
-// Config The replicated configuration document.
+// Config The whole configuration, which all nodes share. Every key is optional.
 //
 // Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
 type Config struct {
 	// DrillPlans Drills to run on demand or on a schedule.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty,omitzero"`
 
-	// Geolocation Switches the built-in geolocation data to `countries` or `subdivisions`. If it is absent, the data stays as it is. Responses omit it.
+	// Geolocation Switches the built-in geolocation data to `countries` or `subdivisions`; without this key, the data stays as it is.
+	// Responses omit the key, and undo, rollbacks and restores leave the setting alone, except that a new cluster restored from a backup takes the old cluster's.
+	// A review rule for service or place covers the switch.
 	//
 	// Examples: subdivisions
 	Geolocation string `json:"geolocation,omitempty,omitzero"`
@@ -1556,19 +1592,19 @@ type Config struct {
 	// Monitors Health checks for endpoints.
 	Monitors []Monitor `json:"monitors,omitempty,omitzero"`
 
-	// Notifications Receivers of notifications.
+	// Notifications The receivers to which alerts are sent.
 	Notifications []Receiver `json:"notifications,omitempty,omitzero"`
 
 	// Places Network locations that override the geographic data.
 	Places []PlaceOverride `json:"places,omitempty,omitzero"`
 
-	// Pools Endpoints that serve the same application.
+	// Pools Groups of interchangeable endpoints, which are your servers or load balancers.
 	Pools []Pool `json:"pools,omitempty,omitzero"`
 
-	// Providers Providers, each a failure domain that spans its regions.
+	// Providers Settings for hosting providers. You need an entry only to set a provider's `downWhen`.
 	Providers []Provider `json:"providers,omitempty,omitzero"`
 
-	// Regions The failure domains that contain endpoints.
+	// Regions The locations of your endpoints and nodes, such as cloud regions or data centres.
 	Regions []Region `json:"regions,omitempty,omitzero"`
 
 	// ReviewRules Rules for which changes need approval.
@@ -1580,7 +1616,7 @@ type Config struct {
 	// SecondaryZones Zones and catalogs that are transferred from other nameservers.
 	SecondaryZones []SecondaryZone `json:"secondaryZones,omitempty,omitzero"`
 
-	// Services The DNS names to steer.
+	// Services The DNS names whose answers Meridian chooses from the pools.
 	Services []Service `json:"services,omitempty,omitzero"`
 
 	// SigningPolicies Which zones are signed with DNSSEC, and how.
@@ -1589,7 +1625,7 @@ type Config struct {
 	// Templates Steering trees that services share.
 	Templates []Template `json:"templates,omitempty,omitzero"`
 
-	// ZoneTransfers Which name servers may copy which zones.
+	// ZoneTransfers Which other nameservers may copy which zones.
 	ZoneTransfers []ZoneTransfer `json:"zoneTransfers,omitempty,omitzero"`
 }
 
@@ -1597,7 +1633,7 @@ type Config struct {
 //
 // Examples: {"document":{"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}]},"merge":true}
 type ConfigPut struct {
-	// Document The replicated configuration document.
+	// Document The whole configuration, which all nodes share. Every key is optional.
 	//
 	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
 	Document Config `json:"document"`
@@ -1656,7 +1692,7 @@ type ConfigResult struct {
 	// Others Dry run only: descriptions of what else would change: the names that wildcards answer, and the transfers and signing of zones. No answers change only if this, `effects`, `records`, `ttls` and `rechecked` are all empty.
 	Others []string `json:"others,omitempty,omitzero"`
 
-	// Rechecked Dry run only: the number of services whose answers depend on results that are not known yet, as when endpoints would be checked in a new way. `effects` assumes that their health stays the same.
+	// Rechecked Dry run only: the number of services whose answers depend on results that are not known yet: a changed health check, new endpoints whose failure would trip downWhen or panicThreshold, a hostname that has not resolved, or load that may be shed. `effects` assumes that their health stays the same.
 	Rechecked int `json:"rechecked,omitempty,omitzero"`
 
 	// Records Dry run only: the number of static records that would change. These affect all clients.
@@ -1766,7 +1802,7 @@ type Control struct {
 	// Share For the share action: the final percentage of its usual clients that the target keeps.
 	Share *int `json:"share,omitempty,omitzero"`
 
-	// Source The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties.
+	// Source The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.
 	Source ControlSource `json:"source,omitempty,omitzero"`
 
 	// StartsAt The scheduled start, by the cluster's clock. Absent if not scheduled.
@@ -1794,7 +1830,7 @@ type Control struct {
 // ControlPhase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
 type ControlPhase string
 
-// ControlSource The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties.
+// ControlSource The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.
 type ControlSource string
 
 // ControlCreated A newly created control.
@@ -1892,7 +1928,7 @@ type ControlCreated struct {
 	// Share For the share action: the final percentage of its usual clients that the target keeps.
 	Share *int `json:"share,omitempty,omitzero"`
 
-	// Source The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties.
+	// Source The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.
 	Source ControlCreatedSource `json:"source,omitempty,omitzero"`
 
 	// StartsAt The scheduled start, by the cluster's clock. Absent if not scheduled.
@@ -1929,7 +1965,7 @@ type ControlCreated struct {
 // ControlCreatedPhase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
 type ControlCreatedPhase string
 
-// ControlCreatedSource The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties.
+// ControlCreatedSource The origin of the control. Where controls overlap, operator wins over drill and drill over automation; the newest breaks ties. A drained endpoint that is also forced down stays drained, and shares compete only with other shares.
 type ControlCreatedSource string
 
 // ControlList Active, planned and rejected controls.
@@ -1949,7 +1985,7 @@ type ControlPut struct {
 	// Examples: drain
 	Action string `json:"action"`
 
-	// ExpiresIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// ExpiresIn A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -1959,7 +1995,7 @@ type ControlPut struct {
 	// Examples: ["keep-two"]
 	Override []string `json:"override,omitempty,omitzero"`
 
-	// Ramp A gradual change, given as a duration or as explicit steps. The first step applies immediately.
+	// Ramp A gradual move of traffic. Set either `over`, or `steps` and `every`. The first step applies at once.
 	//
 	// Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 	Ramp *RampPlan `json:"ramp,omitempty,omitzero"`
@@ -1972,7 +2008,7 @@ type ControlPut struct {
 	// Examples: 20
 	Share *int `json:"share,omitempty,omitzero"`
 
-	// StartsIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// StartsIn A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	StartsIn Duration `json:"startsIn,omitempty,omitzero"`
@@ -2040,7 +2076,7 @@ type ControlRequest struct {
 	// Examples: drain
 	Action string `json:"action"`
 
-	// ExpiresIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// ExpiresIn A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -2058,7 +2094,7 @@ type ControlRequest struct {
 	// Examples: ["keep-two"]
 	Override []string `json:"override,omitempty,omitzero"`
 
-	// Ramp A gradual change, given as a duration or as explicit steps. The first step applies immediately.
+	// Ramp A gradual move of traffic. Set either `over`, or `steps` and `every`. The first step applies at once.
 	//
 	// Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 	Ramp *RampPlan `json:"ramp,omitempty,omitzero"`
@@ -2071,12 +2107,12 @@ type ControlRequest struct {
 	// Examples: 20
 	Share *int `json:"share,omitempty,omitzero"`
 
-	// StartsIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// StartsIn A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	StartsIn Duration `json:"startsIn,omitempty,omitzero"`
 
-	// Target region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, service/NAME (the endpoints as that service uses them) or label/KEY=VALUE (every endpoint with that label).
+	// Target region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, label/KEY=VALUE (every endpoint with that label), or for a drain address/IP (every endpoint with that address). force-up and force-down also take service/NAME, which does not affect other services that use the same endpoints.
 	//
 	// Examples: region/us-east
 	Target string `json:"target"`
@@ -2146,14 +2182,14 @@ type CredentialRef struct {
 	Secret string `json:"secret"`
 }
 
-// DNSCheck A DNS query. The response must have an expected code and, if answers is set, one of those answers.
+// DNSCheck A DNS query. The response must have one of the codes in `rcode`, and one of the `answers` if you list any.
 //
 // Examples: {"name":"example.com","type":"SOA"}
 type DNSCheck struct {
-	// Answers Expected record data in master file format, with fully qualified names.
+	// Answers Record data in zone file syntax, with absolute names. The response must contain one of them.
 	Answers []string `json:"answers,omitempty,omitzero"`
 
-	// Name The name to query. {service} expands to the service name.
+	// Name The name to query. `{service}` stands for the service's name.
 	Name string `json:"name"`
 
 	// Port The port to probe.
@@ -2165,7 +2201,7 @@ type DNSCheck struct {
 	// Rcode The response codes that count as success.
 	Rcode []DNSCheckRcode `json:"rcode,omitempty,omitzero"`
 
-	// Recursion Request recursion.
+	// Recursion Ask the server for recursion, which you need in order to probe a resolver.
 	Recursion bool `json:"recursion,omitempty,omitzero"`
 
 	// Type The record type to query.
@@ -2185,57 +2221,71 @@ type DNSCheckType string
 //
 // Examples: {"password":{"secret":"db"},"role":"primary","user":"probe"}
 type DatabaseCheck struct {
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// Database The database to open.
+	// Database The database to open: by default `postgres` for PostgreSQL, and none for MySQL.
 	Database string `json:"database,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
-	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxLag A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxLag Duration `json:"maxLag,omitempty,omitzero"`
 
-	// Password A reference to a secret, which you set with PUT /secrets/{name}.
+	// Password Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Password SecretRef `json:"password,omitempty,omitzero"`
 
-	// Pin A reference to a secret, which you set with PUT /secrets/{name}.
+	// Pin Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Pin SecretRef `json:"pin,omitempty,omitzero"`
 
-	// Port The port to probe.
+	// Port The port to probe: by default 5432 for PostgreSQL, and 3306 for MySQL.
 	Port int `json:"port,omitempty,omitzero"`
 
-	// Role The required role. With observe, any role passes and the role is reported. Not checked by default.
+	// Role Which servers are up: only a `primary`, only a `replica`, or with `observe` any server.
+	// With `observe`, Meridian records each role and lag so that services can choose by them, and you cannot set `exclusive`.
+	// By default, the role is not checked.
 	Role DatabaseCheckRole `json:"role,omitempty,omitzero"`
 
-	// Sni The server name to send and verify.
+	// Sni The server name to send and verify. It defaults to the endpoint's hostname or address.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Tls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+	// Tls Whether to use TLS.
+	// With `verify`, the probe uses TLS and verifies the certificate.
+	// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 	Tls DatabaseCheckTls `json:"tls,omitempty,omitzero"`
 
 	// User The user to log in as.
 	User string `json:"user"`
 }
 
-// DatabaseCheckRole The required role. With observe, any role passes and the role is reported. Not checked by default.
+// DatabaseCheckRole Which servers are up: only a `primary`, only a `replica`, or with `observe` any server.
+// With `observe`, Meridian records each role and lag so that services can choose by them, and you cannot set `exclusive`.
+// By default, the role is not checked.
 type DatabaseCheckRole string
 
-// DatabaseCheckTls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+// DatabaseCheckTls Whether to use TLS.
+// With `verify`, the probe uses TLS and verifies the certificate.
+// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 type DatabaseCheckTls string
 
 // DatabaseRole The role of a database server. The primary accepts writes.
@@ -2488,7 +2538,7 @@ type Dnssec struct {
 	// Until When the wait ends. Absent if that depends on others.
 	Until time.Time `json:"until,omitempty,omitzero"`
 
-	// Validity A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Validity A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Validity Duration `json:"validity,omitempty,omitzero"`
@@ -2753,7 +2803,7 @@ type DraftWrite struct {
 	Unsign *DraftUnsign `json:"unsign,omitempty,omitzero"`
 }
 
-// DraftWritten The result of creating or updating a draft.
+// DraftWritten The result of creating or updating a draft, or of starting a drill.
 //
 // Examples: {"id":"d17","index":90}
 type DraftWritten struct {
@@ -2797,10 +2847,10 @@ type DrainOutlook struct {
 //
 // Examples: {"close":true,"drained":true,"state":"drained"}
 type DrainStatus struct {
-	// Close A failure or control has kept the server out of this node's answers for the TTL window, and its clients have a working place to go. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.
+	// Close A failure, control or drill has kept the server out of all of this node's answers for the TTL window, and its clients have a working place to go; unreliable endpoints count as one only if this server is down. Failures include a pool below minAvailable and a standby that fails its requests, but a healthy standby is never told to close. It never means that the server may be powered off. Older nodes leave it out; use `drained` then.
 	Close *bool `json:"close,omitempty"`
 
-	// Drained The endpoint is drained, this node's part of the TTL window has closed, and its clients have somewhere else to go.
+	// Drained The endpoint is drained, this node's part of the TTL window has closed, and its clients have somewhere else to go. Other nodes and secondaries are ignored, because they often fail together with a region.
 	Drained bool `json:"drained"`
 
 	// State serving: not drained. draining: DNS may still send clients here. needed: drained, but a service has nothing else that works. drained: drained, and this node's part of the TTL window has closed.
@@ -2825,7 +2875,7 @@ type DrainVerdict struct {
 	// More The number of rows not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the servers may still be needed, and `text` says why. unsafe: clients still come, or may be sent here. unknown: some evidence is missing.
+	// Result safe: the TTL window has closed, and every row is complete and below the threshold. quiet: the same, but the drain gives way, a static record or unlisted secondary may have the address, or some of the clients' new servers are in trouble. unsafe: clients still come or may be sent here, or the drained servers work while their clients get ones that are down, unreliable, overloaded, failing or not yet probed. unknown: a source is missing, silent or has gaps, or a node cannot be reached.
 	//
 	// Examples: unknown
 	Result string `json:"result"`
@@ -2890,10 +2940,10 @@ type Drill struct {
 	// Over The run has ended.
 	Over bool `json:"over"`
 
-	// Phase The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted.
+	// Phase The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
 	Phase DrillPhase `json:"phase"`
 
-	// Plan The plan for a drill. Set exactly one of evacuate, simulate or steps. A run keeps the plan it started with.
+	// Plan The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.
 	//
 	// Examples: {"abortWhen":["signal:slo"],"evacuate":["region/eu-central"],"hold":"15m","name":"weekly","rto":"90s","schedule":{"cron":"0 9 * * 2","jitter":"30m"},"title":"Frankfurt is away"}
 	Plan DrillPlan `json:"plan"`
@@ -2920,7 +2970,7 @@ type Drill struct {
 	Timeline []DrillNote `json:"timeline"`
 }
 
-// DrillPhase The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted.
+// DrillPhase The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
 type DrillPhase string
 
 // DrillCheck The result of one preflight check.
@@ -2993,70 +3043,84 @@ type DrillNote struct {
 	Text string `json:"text"`
 }
 
-// DrillPlan The plan for a drill. Set exactly one of evacuate, simulate or steps. A run keeps the plan it started with.
+// DrillPlan The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.
 //
 // Examples: {"abortWhen":["signal:slo"],"evacuate":["region/eu-central"],"hold":"15m","name":"weekly","rto":"90s","schedule":{"cron":"0 9 * * 2","jitter":"30m"},"title":"Frankfurt is away"}
 type DrillPlan struct {
-	// AbortWhen Conditions that abort the run and restore everything: down:pool/NAME (more than half of a region, provider, az, pool or endpoint is down), signal:NAME (down or stale), load:region/NAME>90 or load:pool/NAME>90 (percent of capacity), or latency:region/NAME>250ms. A condition that cannot be evaluated also aborts the run.
+	// AbortWhen Conditions that abort the run and restore everything.
+	// `down:pool/NAME` holds if more than half of the target is down, and also takes a region, provider, availability zone or endpoint.
+	// `signal:NAME` holds if that signal is down or stale.
+	// `load:region/NAME>90` and `load:pool/NAME>90` compare the load with a percentage of the capacity, and `latency:region/NAME>250ms` compares the round-trip time.
+	// A condition that cannot be evaluated also aborts the run.
 	//
 	// Examples: ["signal:slo"]
 	AbortWhen []string `json:"abortWhen,omitempty,omitzero"`
 
-	// Allowed Windows in which a run can start. Any time by default.
+	// Allowed The periods in which a run can start. By default, it can start at any time.
 	Allowed []TimeWindow `json:"allowed,omitempty,omitzero"`
 
-	// Approvals The number of approvals required first, excluding the person who starts the run.
+	// Approvals The number of approvals that a run needs before it begins, from people other than the one who starts it.
 	Approvals int `json:"approvals,omitempty,omitzero"`
 
-	// Blocked Windows in which a run cannot start.
+	// Blocked The periods in which a run cannot start.
 	Blocked []TimeWindow `json:"blocked,omitempty,omitzero"`
 
-	// Evacuate The targets to drain: region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME or label/KEY=VALUE. You cannot evacuate a service, because its clients would have nowhere to go.
+	// Evacuate The targets to drain: `region/NAME`, `provider/NAME`, `az/REGION/AZ`, `pool/NAME`, `endpoint/POOL/NAME` or `label/KEY=VALUE`.
+	// You cannot evacuate a service, because its clients would have nowhere to go.
 	//
 	// Examples: ["region/us-east"]
 	Evacuate []string `json:"evacuate,omitempty,omitzero"`
 
-	// Expires The hard time limit from the first step, 1m to 24h. Each node enforces it by its own clock, even without a leader. Defaults to twice the total wait time plus 30 minutes, up to 24h.
+	// Expires The hard time limit of a run, counted from its first step, 1m to 24h.
+	// Defaults to twice the total wait time plus 30 minutes, up to 24h.
+	// A node that is cut off ends the drill's drains by its own clock, five seconds after this limit.
 	//
 	// Examples: 1h
 	Expires string `json:"expires,omitempty,omitzero"`
 
-	// Hold How long the targets stay out after the TTL window closes, 0 to 24h. Cannot be used with steps.
+	// Hold How long the targets stay out after the TTL window has closed, up to 24h.
+	// That window is the time in which resolvers may still have the old answers.
+	// With `steps`, use a `wait` step instead.
 	//
 	// Examples: 15m
 	Hold string `json:"hold,omitempty,omitzero"`
 
-	// LowerTTL Before the drain, switch services with a TTL range to their minimum TTL and wait out their maximum. For evacuate only.
+	// LowerTTL For `evacuate`: before the drain, switch services that have a TTL range to their minimum TTL, and wait until answers with the maximum have expired.
 	LowerTTL *bool `json:"lowerTTL,omitempty,omitzero"`
 
-	// Name The name.
+	// Name A unique name: 1 to 63 letters, digits, dots, dashes and underscores.
 	//
 	// Examples: weekly
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Practice Make every run a practice run, which does the preflight and changes nothing.
+	// Practice Make every run a practice run, which does the checks that precede a drill (the preflight), and changes nothing.
 	Practice bool `json:"practice,omitempty,omitzero"`
 
-	// Ramp A gradual change, given as a duration or as explicit steps. The first step applies immediately.
+	// Ramp A gradual move of traffic. Set either `over`, or `steps` and `every`. The first step applies at once.
 	//
 	// Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 	Ramp *RampPlan `json:"ramp,omitempty,omitzero"`
 
-	// ReturnOver A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// ReturnOver A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	ReturnOver Duration `json:"returnOver,omitempty,omitzero"`
 
-	// Rto The recovery time objective, 1s to 24h: from the start of the evacuation or outage until its TTL window closes. The report compares the result with it.
+	// Rto The recovery time objective: the longest recovery time that you accept, 1s to 24h.
+	// The report compares the result with it.
+	// That time runs from when the first target leaves until the last TTL window closes, waits included.
+	// It is not measured if a target is restored before its window has closed.
 	//
 	// Examples: 90s
 	Rto string `json:"rto,omitempty,omitzero"`
@@ -3066,12 +3130,12 @@ type DrillPlan struct {
 	// Examples: {"cron":"0 9 * * 2","jitter":"30m"}
 	Schedule *DrillSchedule `json:"schedule,omitempty,omitzero"`
 
-	// Simulate A simulated failure. Set exactly one field.
+	// Simulate A simulated failure. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.
 	//
 	// Examples: {"down":["region/us-east"]}
 	Simulate *DrillSimulation `json:"simulate,omitempty,omitzero"`
 
-	// Steps A runbook of steps, run in order. Anything that a step does not restore is restored at the end.
+	// Steps Your own sequence of steps, which run in order. Anything that no step restores is restored at the end.
 	Steps []DrillStep `json:"steps,omitempty,omitzero"`
 
 	// Title A one-line title.
@@ -3095,30 +3159,32 @@ type DrillSchedule struct {
 	// Examples: 0 9 * * 2
 	Cron string `json:"cron"`
 
-	// Jitter Delay each run by up to this long, 0 to 24h. The delay depends only on the scheduled time and the plan name.
+	// Jitter Delay each run by up to this long, 0 to 24h. The delay depends only on the scheduled time and the plan's name.
 	//
 	// Examples: 30m
 	Jitter string `json:"jitter,omitempty,omitzero"`
 }
 
-// DrillSimulation A simulated failure. Set exactly one field.
+// DrillSimulation A simulated failure. Set exactly one key. Targets are written as for `evacuate`, such as `region/us-east`.
 //
 // Examples: {"down":["region/us-east"]}
 type DrillSimulation struct {
-	// Down The targets to treat as down.
+	// Down The targets to force down at once, without detection.
 	//
 	// Examples: ["region/us-east"]
 	Down []string `json:"down,omitempty,omitzero"`
 
-	// Nameserver A node that stops answering DNS queries.
+	// Nameserver The name of a node that drops all DNS queries. If it loses the cluster, it answers again after `cluster.grace`.
 	Nameserver string `json:"nameserver,omitempty,omitzero"`
 
-	// Outage The targets whose probes every vantage treats as timed out, so that the recovery time includes detection. Needs feature level 14.
+	// Outage The targets whose probes every vantage treats as timed out, so that the recovery time includes detection.
+	// A node that is cut off ends the outage by itself after `cluster.grace`.
+	// You cannot use this for databases or `exclusive` monitors.
 	//
 	// Examples: ["region/us-east"]
 	Outage []string `json:"outage,omitempty,omitzero"`
 
-	// Vantage A node whose health reports are ignored.
+	// Vantage The name of a node whose probe results are ignored.
 	Vantage string `json:"vantage,omitempty,omitzero"`
 }
 
@@ -3126,7 +3192,7 @@ type DrillSimulation struct {
 //
 // Examples: {"plan":"weekly"}
 type DrillStart struct {
-	// Hold With outage: how long it lasts after the TTL window closes, 1s to 12h.
+	// Hold With outage: how long it lasts after the TTL window closes, 1s to 12h, 1m by default.
 	//
 	// Examples: 5m
 	Hold string `json:"hold,omitempty,omitzero"`
@@ -3155,31 +3221,35 @@ type DrillStart struct {
 	Rto string `json:"rto,omitempty,omitzero"`
 }
 
-// DrillStep One step of a plan.
-// It has exactly one action, besides name, floor, ramp, over, timeout and onFailure.
+// DrillStep One step of a drill plan.
+// Give it a `name` and exactly one action.
+// The keys `ramp`, `floor`, `over`, `timeout` and `onFailure` are options, and all others are actions.
+// Targets are written as for `evacuate`, such as `region/us-east`.
 //
 // Examples: {"drain":["region/us-east"],"name":"drain-a"}
 type DrillStep struct {
-	// Approvals Wait for this many approvals, excluding the person who started the run.
+	// Approvals Wait for this many approvals, from people other than the one who started the run.
 	Approvals int `json:"approvals,omitempty,omitzero"`
 
-	// Drain The targets to drain.
+	// Drain Drain these targets. With `ramp`, the step lasts until all traffic has moved.
 	//
 	// Examples: ["region/us-east"]
 	Drain []string `json:"drain,omitempty,omitzero"`
 
-	// Floor With untilBelow: also accept this rate from a source, in its own unit. Needs feature level 13.
+	// Floor With `untilBelow`: a rate that is low enough whatever its share, in the unit in which each source measures the traffic.
+	// Use it for servers that have little traffic.
+	// Needs feature level 13.
 	//
 	// Examples: 0.5
 	Floor float64 `json:"floor,omitempty,omitzero"`
 
-	// ForceDown The targets to treat as down.
+	// ForceDown Force these targets down at once, without detection.
 	ForceDown []string `json:"forceDown,omitempty,omitzero"`
 
-	// IgnoreVantage A node whose health reports are ignored.
+	// IgnoreVantage Ignore the probe results of the node with this name.
 	IgnoreVantage string `json:"ignoreVantage,omitempty,omitzero"`
 
-	// LowerTTL Switch the services of these targets to their minimum TTL and wait out their maximum.
+	// LowerTTL Switch the services of these targets to their minimum TTL, and wait until answers with the maximum have expired.
 	LowerTTL []string `json:"lowerTTL,omitempty,omitzero"`
 
 	// Name A name unique within the plan.
@@ -3187,39 +3257,42 @@ type DrillStep struct {
 	// Examples: drain-a
 	Name string `json:"name"`
 
-	// OnFailure Whether a failure aborts the run and restores everything, or lets it continue.
+	// OnFailure Whether a failure of this step aborts the run and restores everything, or lets the run continue.
 	OnFailure DrillStepOnFailure `json:"onFailure,omitempty,omitzero"`
 
-	// Outage Treat the probes of these targets as timed out, and wait until they have left the answers. Needs feature level 14.
+	// Outage Treat the probes of these targets as timed out until they are restored.
+	// The step lasts until they have left the answers, and cannot have `onFailure: continue`.
 	Outage []string `json:"outage,omitempty,omitzero"`
 
-	// Over A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Over A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Over Duration `json:"over,omitempty,omitzero"`
 
-	// Parallel Steps to run at the same time. They cannot be nested.
+	// Parallel Run these steps at the same time. They cannot have `parallel` themselves.
 	Parallel []DrillStep `json:"parallel,omitempty,omitzero"`
 
-	// Ramp A gradual change, given as a duration or as explicit steps. The first step applies immediately.
+	// Ramp A gradual move of traffic. Set either `over`, or `steps` and `every`. The first step applies at once.
 	//
 	// Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 	Ramp *RampPlan `json:"ramp,omitempty,omitzero"`
 
-	// Restore Reverse an earlier step, given by name, or all.
+	// Restore Undo the earlier step with this name, or write `all` to undo them all.
 	//
 	// Examples: drain-a
 	Restore string `json:"restore,omitempty,omitzero"`
 
-	// SilenceNode A node that stops answering DNS queries.
+	// SilenceNode Make the node with this name drop all DNS queries.
 	SilenceNode string `json:"silenceNode,omitempty,omitzero"`
 
-	// Timeout The time limit, 1s to 24h. Defaults to 15m for webhook, waitFor and untilBelow, twice the detection time plus 75s for outage, and no limit otherwise.
+	// Timeout The time after which the step fails, 1s to 24h.
+	// The default is 15m for `webhook`, `waitFor` and `untilBelow`, and twice the detection time plus 75s for `outage`.
+	// Other steps have no limit by default.
 	//
 	// Examples: 10m
 	Timeout string `json:"timeout,omitempty,omitzero"`
 
-	// UntilBelow Wait for the TTL window to close, and until fresh measurements show less than this share of the drained traffic.
+	// UntilBelow Wait for the TTL window to close, and until fresh measurements show that less than this share of the drained traffic remains, such as `1%`.
 	//
 	// Examples: 1%
 	UntilBelow string `json:"untilBelow,omitempty,omitzero"`
@@ -3229,21 +3302,28 @@ type DrillStep struct {
 	// Examples: 5m
 	Wait string `json:"wait,omitempty,omitzero"`
 
-	// WaitFor Wait for a condition: up:pool/NAME (more than half is up) or signal:NAME (the signal is up).
+	// WaitFor Wait for a condition.
+	// `up:pool/NAME` holds if more than half of the target is up, and also takes a region or an endpoint.
+	// `signal:NAME` holds if that signal is up.
 	//
 	// Examples: up:pool/web-eu
 	WaitFor string `json:"waitFor,omitempty,omitzero"`
 
-	// Webhook A POST that must return a 2xx status. Meridian retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+	// Webhook A POST request from a drill step or a switchover, which must get a 2xx status.
+	// It is signed like a notification, and has the same limits on private addresses.
+	// A switchover calls it only once.
+	// A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+	// A call that an abort interrupts counts as failed, although the receiver may have acted on it.
 	//
 	// Examples: {"url":"https://ops.example.com/promote"}
 	Webhook *DrillWebhook `json:"webhook,omitempty,omitzero"`
 
-	// Window Wait for the TTL window to close.
+	// Window Wait for the TTL window of what earlier steps took out, so that resolvers no longer have the old answers.
+	// `meridian drill show` says what keeps the window open.
 	Window bool `json:"window,omitempty,omitzero"`
 }
 
-// DrillStepOnFailure Whether a failure aborts the run and restores everything, or lets it continue.
+// DrillStepOnFailure Whether a failure of this step aborts the run and restores everything, or lets the run continue.
 type DrillStepOnFailure string
 
 // DrillStepRun A step of a run.
@@ -3315,25 +3395,32 @@ type DrillStepRunKind string
 // DrillStepRunState The step's state. would marks a practice run, whose times are estimates.
 type DrillStepRunState string
 
-// DrillWebhook A POST that must return a 2xx status. Meridian retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+// DrillWebhook A POST request from a drill step or a switchover, which must get a 2xx status.
+// It is signed like a notification, and has the same limits on private addresses.
+// A switchover calls it only once.
+// A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+// A call that an abort interrupts counts as failed, although the receiver may have acted on it.
 //
 // Examples: {"url":"https://ops.example.com/promote"}
 type DrillWebhook struct {
-	// Body The JSON body. By default it identifies the drill and step.
+	// Body The JSON body.
+	// In a drill, `"{{forecast}}"` in it is replaced with the predicted loads, or with null if there are none.
+	// A drill's default body looks like `{"drill": "d17", "plan": "out", "step": "scale", "actor": "anna", "forecast": {"sources": ["requests"], "loads": [{"target": "region/eu", "limit": 2000, "before": 700, "predicted": 1400}]}}`.
 	Body string `json:"body,omitempty,omitzero"`
 
-	// Secret A reference to a secret, which you set with PUT /secrets/{name}.
+	// Secret Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Secret *SecretRef `json:"secret,omitempty,omitzero"`
 
-	// Url An https URL. Plain http works only for hosts in the nodes' notifications.allow.
+	// Url The https URL to call. Plain http works only for hosts that `notifications.allow` lists in node.yaml.
 	//
 	// Examples: https://ops.example.com/promote
 	Url string `json:"url"`
 }
 
-// Duration A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+// Duration A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 //
 // Examples: 30s
 type Duration = string
@@ -3451,7 +3538,7 @@ type Effect struct {
 	// More The number of moves not listed.
 	More int `json:"more,omitempty,omitzero"`
 
-	// Moved The share of the service's clients that get a different answer.
+	// Moved The share of the service's clients that get a different answer, including clients who only trade places, as when `sticky` is added.
 	Moved float64 `json:"moved"`
 
 	// Moves Up to 30 moves, largest first.
@@ -3522,7 +3609,7 @@ type EndedDrainList struct {
 	Items []EndedDrain `json:"items"`
 }
 
-// Endpoint A server, given as IP addresses or as a host name returned in a CNAME.
+// Endpoint One of your servers or load balancers, given by its IP addresses or its host name.
 //
 // Examples: {"address":"192.0.2.1","az":"a","name":"a"}
 type Endpoint struct {
@@ -3531,24 +3618,27 @@ type Endpoint struct {
 	// Examples: 192.0.2.1
 	Address string `json:"address,omitempty,omitzero"`
 
-	// Addresses Several IPv4 and IPv6 addresses, instead of address.
+	// Addresses Several IPv4 and IPv6 addresses, instead of `address`.
+	// Each is probed, and a dead one is left out of the answers while another of its IP version works.
+	// `meridian force up` serves them all.
 	Addresses []string `json:"addresses,omitempty,omitzero"`
 
-	// Az One of its region's availability zones.
+	// Az The endpoint's availability zone, which must be one of its region's `azs`.
 	Az string `json:"az,omitempty,omitzero"`
 
-	// Hostname A host name, returned as a CNAME for every query type.
+	// Hostname A host name instead of an address, which is returned as a CNAME for every query type.
+	// Unless you flatten it with `resolve`, the service cannot be at a zone's apex, share its name with other records, or have endpoints with `records`.
 	//
 	// Examples: x.elb.example.net
 	Hostname string `json:"hostname,omitempty,omitzero"`
 
-	// Labels Your own key-value pairs. Steering ignores them; controls can target them as label/KEY=VALUE.
+	// Labels Your own keys and values. Steering ignores them, but a drain or other control can target them as `label/KEY=VALUE`.
 	Labels map[string]string `json:"labels,omitempty,omitzero"`
 
 	// Monitor A monitor to use instead of the pool's.
 	Monitor string `json:"monitor,omitempty,omitzero"`
 
-	// Monitors Combines up to 16 monitors. The endpoint is up when all, any, or atLeast a number of them are up.
+	// Monitors Combines up to 16 monitors, and says how many of them must find an endpoint up. Set `all`, `any`, or `atLeast` together with `of`.
 	//
 	// Examples: {"atLeast":2,"of":["web","api","port"]}
 	Monitors MonitorSet `json:"monitors,omitempty,omitzero"`
@@ -3558,39 +3648,45 @@ type Endpoint struct {
 	// Examples: a
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Probe Overrides the address and port to probe.
+	// Probe An address or port to probe instead of the usual one, such as a server's management interface.
 	//
 	// Examples: {"address":"10.0.0.5","port":9000}
 	Probe ProbeTarget `json:"probe,omitempty,omitzero"`
 
 	// Records Other records to return for the endpoint, by type: MX, TXT, SRV, SVCB and HTTPS, 1 to 32 of each.
-	// Use master file format with fully qualified names.
-	// SVCB and HTTPS address hints must be the endpoint's own addresses.
+	// Use zone file syntax with absolute names, as in `{MX: ["10 mail.example.com."]}`; TXT needs no quotes.
+	// Address hints in SVCB and HTTPS records must be the endpoint's own addresses, and are served even while one of them is dead.
 	//
 	// Examples: {"HTTPS":["1 . alpn=h2"],"MX":["10 mail-us.example.com."]}
 	Records map[string][]string `json:"records,omitempty,omitzero"`
 
-	// Region The region. Defaults to the pool's.
+	// Region The endpoint's region. Defaults to the pool's.
 	Region string `json:"region,omitempty,omitzero"`
 
-	// RemoveAfter A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// RemoveAfter A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	RemoveAfter Duration `json:"removeAfter,omitempty,omitzero"`
 
-	// Resolve With flatten, return the host name's addresses instead of a CNAME. They come from Meridian's zones, or else the vantages resolve them.
+	// Resolve Set this to `flatten` to return the host name's addresses instead of a CNAME.
+	// They have the service's TTL or the host name's, whichever is shorter.
+	// If the name is in one of Meridian's own zones, they come from there, and you cannot delete the last of them.
+	// Otherwise the vantages look them up.
+	// Probes go to those addresses, with the host name in the request and in TLS.
 	Resolve string `json:"resolve,omitempty,omitzero"`
 
-	// Weight The relative weight, 1 by default. Use 0 for a standby.
+	// Weight The endpoint's relative share of the pool's clients, 1 by default. With 0, it is a reserve that is used only when no other is available.
 	Weight int `json:"weight,omitempty,omitzero"`
 }
 
@@ -3655,7 +3751,7 @@ type EndpointHealth struct {
 	// FailureRate The percentage of the endpoint's recent probes that failed: the median across vantages, under the monitor that finds the most. Absent if it has not been measured, or if the endpoint is down and not unreliable.
 	FailureRate *int `json:"failureRate,omitempty"`
 
-	// Lag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Lag A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Lag Duration `json:"lag,omitempty,omitzero"`
@@ -3730,7 +3826,7 @@ type EndpointHistory struct {
 	// Missing The labels of unreachable nodes.
 	Missing []string `json:"missing"`
 
-	// Step A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Step A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Step Duration `json:"step"`
@@ -3743,7 +3839,7 @@ type EndpointHistory struct {
 //
 // Examples: {"endpoint":{"address":"192.0.2.3","name":"c","owner":"terraform:eu"},"pool":"web-eu"}
 type EndpointPut struct {
-	// Endpoint A server, given as IP addresses or as a host name returned in a CNAME.
+	// Endpoint One of your servers or load balancers, given by its IP addresses or its host name.
 	//
 	// Examples: {"address":"192.0.2.1","az":"a","name":"a"}
 	Endpoint Endpoint `json:"endpoint"`
@@ -3802,7 +3898,7 @@ type Event struct {
 	// Text A readable one-line summary.
 	Text string `json:"text"`
 
-	// Type verdict, address, primary, control, signal, shedding, requests, config, zone, dnssec, hostname, window, member, leader, island or drill.
+	// Type verdict, address, primary, control, signal, shedding, requests, config, zone, dnssec, hostname, window, member, leader, island or drill. The type gap means that events were lost in an overflow or a restart, so fetch the current state again.
 	Type string `json:"type"`
 }
 
@@ -3854,17 +3950,20 @@ type Evidence struct {
 	// TlsVersion The TLS version. For on-demand probes only.
 	TlsVersion string `json:"tlsVersion,omitempty,omitzero"`
 
-	// Took A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Took A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Took Duration `json:"took"`
 }
 
-// ExecCheck Runs a program on the node. It must exit with status 0.
+// ExecCheck Runs a program on each vantage, as the node's user.
+// Exit status 0 means up, and otherwise the first line of standard error is the reason.
+// When the program exits or times out, any processes that it started are killed.
 //
 // Examples: {"command":["check-queue","--max","100"]}
 type ExecCheck struct {
-	// Command A name from probing.exec in the node's configuration, and arguments.
+	// Command The program's name from `probing.exec` in node.yaml, followed by its arguments.
+	// Its environment has only `PATH`, `MERIDIAN_ENDPOINT`, `MERIDIAN_HOST` (the configured address or hostname), `MERIDIAN_ADDRESS` (the address to connect to) and `MERIDIAN_PORT` (if the endpoint's `probe` sets a port).
 	Command []string `json:"command"`
 }
 
@@ -4019,7 +4118,7 @@ type FailureVerdict struct {
 	// Examples: unreliable
 	State string `json:"state"`
 
-	// Wait A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Wait A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Wait Duration `json:"wait,omitempty,omitzero"`
@@ -4038,7 +4137,7 @@ type FeatureStatus struct {
 	// Level The active level.
 	Level int `json:"level"`
 
-	// RaisedIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// RaisedIn A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	RaisedIn Duration `json:"raisedIn,omitempty,omitzero"`
@@ -4094,7 +4193,7 @@ type Forecast struct {
 	// Moves Up to 300 moves between regions, largest first.
 	Moves []ForecastMove `json:"moves"`
 
-	// Result The worst result among the affected targets: `ok`, `tight`, `unknown`, `stranded` (some clients have nowhere to go) or `overloaded`.
+	// Result The worst result among the affected targets: `ok`, `tight`, `unknown`, `stranded` (some clients have nowhere to go) or `overloaded`. A load above the high watermark counts as overloaded even where no clients are added.
 	//
 	// Examples: overloaded
 	Result string `json:"result"`
@@ -4187,7 +4286,7 @@ type ForecastMove struct {
 //
 // Examples: {"algorithm":"ed25519","record":"example.com. 3600 IN DNSKEY 257 3 15 l02Woi0iS8Aa25FQkUd9RMzZHJpBoRQwAQEX1SxZJA4=","tag":3613,"type":"DNSKEY"}
 type ForeignKey struct {
-	// Algorithm ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8), by name or number. Responses use the name.
+	// Algorithm A DNSSEC algorithm, by name or number: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8). Meridian always shows the name.
 	//
 	// Examples: ed25519
 	Algorithm SigningAlgorithm `json:"algorithm"`
@@ -4216,39 +4315,46 @@ type ForeignKeysEdit struct {
 	Remove string `json:"remove,omitempty,omitzero"`
 }
 
-// GRPCCheck A call to grpc.health.v1.Health/Check that must return SERVING.
+// GRPCCheck A call to the standard health service, `grpc.health.v1.Health/Check`, which must return SERVING.
 //
 // Examples: {"port":50051,"service":"shop.v1.Cart"}
 type GRPCCheck struct {
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// Host The authority to request, by which an ingress routes. Defaults to sni, or the address. {service} expands to the service name.
+	// Host The name to request (`:authority`).
+	// Behind an ingress, set it to the name that the ingress routes by.
+	// It defaults to `sni`, or else to the address.
+	// `{service}` stands for the service's name.
 	Host string `json:"host,omitempty,omitzero"`
 
-	// Insecure With tls: do not verify the certificate.
+	// Insecure With `tls`: do not verify the server's certificate.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// Port The port to probe.
 	Port int `json:"port"`
 
-	// Service The gRPC service to check. Defaults to the whole server.
+	// Service The gRPC service to check, by default the whole server. A service that the server does not know fails the probe.
 	Service string `json:"service,omitempty,omitzero"`
 
-	// Sni With tls: the server name to send and verify.
+	// Sni With `tls`: the server name to send and verify. It defaults to `host`.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Tls Connect with TLS.
+	// Tls Connect with TLS. Otherwise the probe uses cleartext HTTP/2.
 	Tls bool `json:"tls,omitempty,omitzero"`
 }
 
@@ -4288,46 +4394,58 @@ type GeoSource struct {
 // GeoSourceKind The level of detail.
 type GeoSourceKind string
 
-// HTTPCheck An HTTP request. The response must have an expected status and meet the other conditions.
+// HTTPCheck An HTTP request, with the User-Agent `meridian-probe/1 (+health check)`.
+// The response must have an expected status and meet the other conditions.
+// Its body matters only if you set `body` or `maxLatency`.
 //
 // Examples: {"host":"{service}","path":"/healthz","port":443,"status":[200,"300-302"]}
 type HTTPCheck struct {
-	// Authorization A reference to a secret, which you set with PUT /secrets/{name}.
+	// Authorization Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Authorization SecretRef `json:"authorization,omitempty,omitzero"`
 
-	// Body Conditions on the first 64 KiB of the body. All must hold.
+	// Body Conditions on the first 64 KiB of the body, all of which must hold.
+	// The probe first decodes gzip and deflate, and removes a byte-order mark.
+	// Other encodings, such as br and zstd, fail the check.
 	//
 	// Examples: {"contains":"ok","json":{"equals":"up","path":"$.status"}}
 	Body BodyCheck `json:"body,omitempty,omitzero"`
 
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// FollowRedirects The number of redirects to follow. Each target is subject to the same rules as the first.
+	// FollowRedirects How many redirects to follow.
+	// Each target is subject to the same rules as the first request, and only the last response is checked.
+	// A redirect from HTTPS to HTTP is never followed, and `meridian get health` warns if one leads to another service's endpoints.
 	FollowRedirects int `json:"followRedirects,omitempty,omitzero"`
 
-	// Headers Regular expressions that response headers must match.
+	// Headers Response headers, each with a regular expression (RE2) that its value must match.
 	Headers map[string]string `json:"headers,omitempty,omitzero"`
 
-	// Host The Host header. {service} expands to the service name. Defaults to the address.
+	// Host The Host header, which defaults to the address.
+	// `{service}` stands for the name of the service that uses the pool, or the first in alphabetical order if several do.
 	Host string `json:"host,omitempty,omitzero"`
 
-	// Insecure For https: skip certificate verification.
+	// Insecure For `https`: do not verify the server's certificate.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
-	// MaxLatency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxLatency A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxLatency Duration `json:"maxLatency,omitempty,omitzero"`
@@ -4338,16 +4456,20 @@ type HTTPCheck struct {
 	// Path The path and query string, starting with a slash.
 	Path string `json:"path,omitempty,omitzero"`
 
-	// Port 80 by default, 443 for https.
+	// Port The port to probe: 80 by default, or 443 for https.
 	Port int `json:"port,omitempty,omitzero"`
 
-	// RequestBody The request body, for POST.
+	// RequestBody The body to send with a POST request.
 	RequestBody string `json:"requestBody,omitempty,omitzero"`
 
-	// RequestHeaders Request headers. They are not sent to redirect targets.
+	// RequestHeaders Request headers, which every viewer can read.
+	// You cannot set Host, Authorization, Cookie or User-Agent, nor headers that manage the connection or give access to cloud metadata services.
+	// After a redirect, they go only to the original scheme, host and port.
 	RequestHeaders map[string]string `json:"requestHeaders,omitempty,omitzero"`
 
-	// Roles Paths that reveal a database server's role, used instead of path. The server is up in either role.
+	// Roles Paths that reveal a database server's role.
+	// The server is up in either role, and otherwise down.
+	// You cannot combine this with `path`, `method`, `headers`, `body` or `followRedirects`.
 	Roles struct {
 		// Primary The path that returns an expected status on the primary.
 		//
@@ -4355,28 +4477,33 @@ type HTTPCheck struct {
 		Primary string `json:"primary"`
 
 		// Replica The path that returns an expected status on a replica that is not lagging.
+		// With Patroni, a replica tagged `noloadbalance` gets readers only when all other servers are down.
+		// So does an asynchronous standby, if this path is `/sync`, `/quorum` or one of their `/read-only-` forms.
 		//
 		// Examples: /replica?lag=16MB
 		Replica string `json:"replica"`
 	} `json:"roles,omitempty,omitzero"`
 
-	// SecretHeaders Request headers whose values are secrets, such as an API key. They are not sent to redirect targets.
+	// SecretHeaders Request headers whose values are secrets, such as `{X-Api-Key: {secret: probe-key}}`.
+	// They share the limit and the rules of `requestHeaders`, except that Cookie is allowed.
 	SecretHeaders map[string]SecretRef `json:"secretHeaders,omitempty,omitzero"`
 
-	// Sni For https: the server name to send and verify. Defaults to the host.
+	// Sni For `https`: the server name to send and verify.
+	// It defaults to `host`, or else to the endpoint's hostname or address.
+	// `{service}` stands for the service's name.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Status The status codes that count as success, 100 to 599.
+	// Status The status codes that count as success, or ranges of them, from 100 to 599.
 	Status []StatusRange `json:"status,omitempty,omitzero"`
 
-	// Version The HTTP version. HTTP/2 uses ALPN for https and prior knowledge for http.
+	// Version The HTTP version. HTTP/2 is negotiated through ALPN for https, and used from the start (h2c) for http.
 	Version HTTPCheckVersion `json:"version,omitempty,omitzero"`
 }
 
 // HTTPCheckMethod The method of the request.
 type HTTPCheckMethod string
 
-// HTTPCheckVersion The HTTP version. HTTP/2 uses ALPN for https and prior knowledge for http.
+// HTTPCheckVersion The HTTP version. HTTP/2 is negotiated through ALPN for https, and used from the start (h2c) for http.
 type HTTPCheckVersion string
 
 // Handover The handover from a drained primary. Writers stay with it until the handover completes.
@@ -4464,7 +4591,7 @@ type HealthVoice struct {
 	// Against The number of consecutive samples that contradict the status, up to 255.
 	Against int `json:"against,omitempty,omitzero"`
 
-	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Age A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -4482,12 +4609,12 @@ type HealthVoice struct {
 	// Fresh The report is recent enough to count.
 	Fresh bool `json:"fresh"`
 
-	// Lag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Lag A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Lag Duration `json:"lag,omitempty,omitzero"`
 
-	// Latency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Latency A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Latency Duration `json:"latency,omitempty,omitzero"`
@@ -4523,6 +4650,7 @@ type HiddenRRset struct {
 }
 
 // ICMPCheck An ICMP echo request (ping) that must get a reply.
+// A vantage needs permission to ping, from `net.ipv4.ping_group_range` or `CAP_NET_RAW`, or it casts no vote.
 //
 // Examples: {}
 type ICMPCheck = map[string]interface{}
@@ -4548,7 +4676,7 @@ type Incident struct {
 	// Examples: Region sa-east went down
 	Headline string `json:"headline,omitempty,omitzero"`
 
-	// Id The incident ID.
+	// Id The incident ID, which is the time at which it began. It can change when a node returns with earlier records, but the old ID still works.
 	Id string `json:"id"`
 
 	// Missing The nodes that could not be asked, and may know more. A list names them once, for all its incidents.
@@ -4593,7 +4721,7 @@ type Incident struct {
 	// Targets The first 100 targets that failed.
 	Targets []string `json:"targets"`
 
-	// Timeline Up to 200 events, oldest first.
+	// Timeline Up to 200 events, oldest first. Operators' actions come from the audit log, and last only as long as its entries.
 	Timeline []IncidentEvent `json:"timeline,omitempty,omitzero"`
 
 	// Title A one-line title.
@@ -4711,7 +4839,11 @@ type IncidentServer struct {
 //
 // Examples: {"sources":["10.0.0.0/8"],"steer":{"pool":"web-private"}}
 type Inside struct {
-	// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), responsive (those that probes get furthest with; needs feature level 15), lastGood (the last available endpoints), nodata, or another branch.
+	// LastResort What to serve when nothing in the whole tree is available.
+	// `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+	// `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
+	// `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
+	// `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
 	LastResort LastResort `json:"lastResort,omitempty,omitzero"`
 
 	// Sources The networks that are inside, in CIDR notation. They are compared with the address that the query comes from, never with a client subnet.
@@ -4719,7 +4851,10 @@ type Inside struct {
 	// Examples: ["10.0.0.0/8"]
 	Sources []string `json:"sources"`
 
-	// Steer A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
+	// Steer A branch of the steering tree, which chooses the endpoints for a client.
+	// Set exactly one of `pool`, `template`, `failover`, `weighted`, `nearest`, `latency` and `geo`.
+	// The last five list children, which are branches themselves.
+	// A tree can have up to 16 levels, 64 children in a branch and 4,096 branches, counting its templates.
 	//
 	// Examples: {"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}
 	Steer Steering `json:"steer"`
@@ -4780,7 +4915,11 @@ type KeyImport struct {
 	Policy SigningPolicy `json:"policy,omitempty,omitzero"`
 }
 
-// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), responsive (those that probes get furthest with; needs feature level 15), lastGood (the last available endpoints), nodata, or another branch.
+// LastResort What to serve when nothing in the whole tree is available.
+// `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+// `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
+// `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
+// `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
 type LastResort = any
 
 // Latency The round-trip times for a group of clients.
@@ -4813,7 +4952,7 @@ type LatencyPage struct {
 //
 // Examples: {"measurements":[{"client":"192.0.2.0/24","ms":12.5,"region":"us-east"}]}
 type LatencyPut struct {
-	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge,omitempty,omitzero"`
@@ -4837,7 +4976,7 @@ type LeaderChange struct {
 //
 // Examples: {"age":"10s","at":"2026-01-02T03:04:05Z","expiresAt":"2026-01-02T03:05:05Z","target":"pool/web-us-east","value":850}
 type Load struct {
-	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Age A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -4877,7 +5016,7 @@ type LoadPut struct {
 //
 // Examples: {"maxAge":"1m","target":"pool/web-us-east","value":850}
 type LoadValue struct {
-	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge,omitempty,omitzero"`
@@ -4943,28 +5082,31 @@ type LoginMethods struct {
 	Password bool `json:"password"`
 }
 
-// Match The clients that a geo branch serves: those matching any entry.
-// The most specific match across all branches wins: longest CIDR, then AS number, subdivision, country and continent.
+// Match The clients that a child of a geo branch serves: those that match any entry.
+// The most specific match among all children wins: the longest CIDR, then AS number, subdivision, country and continent.
+// Each value may appear in only one child.
 //
 // Examples: {"countries":["DE","AT"]}
 type Match struct {
-	// Asns AS numbers.
+	// Asns Autonomous system numbers. They need an ASN database, set as `geo.asn` in node.yaml.
 	Asns []uint32 `json:"asns,omitempty,omitzero"`
 
-	// Cidrs Networks, IPv4 or IPv6.
+	// Cidrs IPv4 or IPv6 networks. They are compared with the client subnet in the query, which anybody can forge.
 	//
 	// Examples: ["192.0.2.0/24"]
 	Cidrs []string `json:"cidrs,omitempty,omitzero"`
 
-	// Continents Continents.
+	// Continents Continents: Africa, Antarctica, Asia, Europe, North America, Oceania or South America, by their two-letter codes.
 	Continents []MatchContinents `json:"continents,omitempty,omitzero"`
 
-	// Countries ISO 3166-1 alpha-2.
+	// Countries Countries, as two-letter ISO 3166-1 codes such as `DE`.
 	//
 	// Examples: ["DE","AT"]
 	Countries []string `json:"countries,omitempty,omitzero"`
 
-	// Subdivisions ISO 3166-2.
+	// Subdivisions States or provinces, as ISO 3166-2 codes such as `US-CA`.
+	// The built-in data has those of seven large countries, and others need a City database.
+	// Where a country has two levels, such as `GB-ENG` and `GB-WBK`, you can match either, and the smaller wins.
 	//
 	// Examples: ["US-CA"]
 	Subdivisions []string `json:"subdivisions,omitempty,omitzero"`
@@ -5056,7 +5198,7 @@ type MemberStatus struct {
 	// Id Raft server ID.
 	Id string `json:"id"`
 
-	// LastHeard A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// LastHeard A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	LastHeard Duration `json:"lastHeard"`
@@ -5094,7 +5236,7 @@ type MemberStatus struct {
 //
 // Examples: {"column":13,"line":7,"message":"there is no region \"mars\"","pointer":"/pools/0/region"}
 type Mistake struct {
-	// Code A stable code for `message`: the kind of error, or a more specific one such as `syntax`.
+	// Code A stable code for `message`. It is the kind of error, or `syntax` for a bad pattern, URL or schedule, `bad-address` for a bad IP address, or `unknown-airport`.
 	//
 	// Examples: syntax
 	Code string `json:"code,omitempty,omitzero"`
@@ -5122,24 +5264,30 @@ type Mistake struct {
 	Rule string `json:"rule,omitempty,omitzero"`
 }
 
-// MongoDBCheck Checks that a MongoDB server is a primary, secondary or router, and has the required role.
+// MongoDBCheck Sends MongoDB's `hello` command, which needs no login.
+// A primary, a secondary or a `mongos` router is up, if it has the required role.
+// A router passes even with `role: primary`, but has no role of its own.
 //
 // Examples: {"maxLag":"30s","tls":"disable"}
 type MongoDBCheck struct {
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
-	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxLag A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxLag Duration `json:"maxLag,omitempty,omitzero"`
@@ -5147,91 +5295,112 @@ type MongoDBCheck struct {
 	// Port The port to probe.
 	Port int `json:"port,omitempty,omitzero"`
 
-	// Role The required role. With observe, any role passes and the role is reported. Not checked by default.
+	// Role Which servers are up: only a `primary`, only a `replica`, or with `observe` both.
+	// With `observe`, Meridian records each role and lag so that services can choose by them.
 	Role MongoDBCheckRole `json:"role,omitempty,omitzero"`
 
-	// Sni The server name to send and verify.
+	// Sni The server name to send and verify. It defaults to the endpoint's hostname or address.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Tls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+	// Tls Whether to use TLS.
+	// With `verify`, the probe uses TLS and verifies the certificate.
+	// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 	Tls MongoDBCheckTls `json:"tls,omitempty,omitzero"`
 }
 
-// MongoDBCheckRole The required role. With observe, any role passes and the role is reported. Not checked by default.
+// MongoDBCheckRole Which servers are up: only a `primary`, only a `replica`, or with `observe` both.
+// With `observe`, Meridian records each role and lag so that services can choose by them.
 type MongoDBCheckRole string
 
-// MongoDBCheckTls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+// MongoDBCheckTls Whether to use TLS.
+// With `verify`, the probe uses TLS and verifies the certificate.
+// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 type MongoDBCheckTls string
 
-// Monitor A health check for endpoints. Set exactly one kind of check, such as http or tcp.
+// Monitor A health check for endpoints.
+// Set exactly one kind of check, such as `http` or `tcp`.
+// The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
+// Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 //
 // Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
 type Monitor struct {
-	// Cassandra Runs a query on an Apache Cassandra or ScyllaDB node.
+	// Cassandra Runs a query on Apache Cassandra 2.2 or later, or on ScyllaDB.
 	//
 	// Examples: {"password":{"secret":"ring"},"query":"SELECT id FROM shop.alive WHERE id = 1","user":"probe"}
 	Cassandra CassandraCheck `json:"cassandra,omitempty,omitzero"`
 
-	// Confirm A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Confirm A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Confirm Duration `json:"confirm,omitempty,omitzero"`
 
-	// Dns A DNS query. The response must have an expected code and, if answers is set, one of those answers.
+	// Dns A DNS query. The response must have one of the codes in `rcode`, and one of the `answers` if you list any.
 	//
 	// Examples: {"name":"example.com","type":"SOA"}
 	Dns DNSCheck `json:"dns,omitempty,omitzero"`
 
-	// Exclusive Allow at most one endpoint per pool to be up. The current one stays up while it passes; others wait (`waits: rival`), and each lists its `rivals`. If several pass while none is up, all stay down.
+	// Exclusive Let only one endpoint of the pool be up at a time.
+	// That is the first to come up, for as long as it passes its probes, even after its address changes.
+	// The others that pass are healthy standbys, whose health shows `waits: rival` and lists their `rivals`.
+	// If several pass while none is up, all stay down.
 	Exclusive bool `json:"exclusive,omitempty,omitzero"`
 
-	// Exec Runs a program on the node. It must exit with status 0.
+	// Exec Runs a program on each vantage, as the node's user.
+	// Exit status 0 means up, and otherwise the first line of standard error is the reason.
+	// When the program exits or times out, any processes that it started are killed.
 	//
 	// Examples: {"command":["check-queue","--max","100"]}
 	Exec ExecCheck `json:"exec,omitempty,omitzero"`
 
-	// Fall Consecutive failures before a vantage reports down.
+	// Fall The number of failed probes in a row after which a vantage votes down.
 	Fall int `json:"fall,omitempty,omitzero"`
 
-	// Grpc A call to grpc.health.v1.Health/Check that must return SERVING.
+	// Grpc A call to the standard health service, `grpc.health.v1.Health/Check`, which must return SERVING.
 	//
 	// Examples: {"port":50051,"service":"shop.v1.Cart"}
 	Grpc GRPCCheck `json:"grpc,omitempty,omitzero"`
 
-	// HoldDown A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// HoldDown A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	HoldDown Duration `json:"holdDown,omitempty,omitzero"`
 
-	// Http An HTTP request. The response must have an expected status and meet the other conditions.
+	// Http An HTTP request, with the User-Agent `meridian-probe/1 (+health check)`.
+	// The response must have an expected status and meet the other conditions.
+	// Its body matters only if you set `body` or `maxLatency`.
 	//
 	// Examples: {"host":"{service}","path":"/healthz","port":443,"status":[200,"300-302"]}
 	Http HTTPCheck `json:"http,omitempty,omitzero"`
 
-	// Https An HTTP request. The response must have an expected status and meet the other conditions.
+	// Https An HTTP request, with the User-Agent `meridian-probe/1 (+health check)`.
+	// The response must have an expected status and meet the other conditions.
+	// Its body matters only if you set `body` or `maxLatency`.
 	//
 	// Examples: {"host":"{service}","path":"/healthz","port":443,"status":[200,"300-302"]}
 	Https HTTPCheck `json:"https,omitempty,omitzero"`
 
 	// Icmp An ICMP echo request (ping) that must get a reply.
+	// A vantage needs permission to ping, from `net.ipv4.ping_group_range` or `CAP_NET_RAW`, or it casts no vote.
 	//
 	// Examples: {}
 	Icmp ICMPCheck `json:"icmp,omitempty,omitzero"`
 
-	// Interval A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Interval A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Interval Duration `json:"interval,omitempty,omitzero"`
 
-	// Invert Treat a failed probe as a success, and the reverse.
+	// Invert Treat a failed probe as a success, and a successful one as a failure.
 	Invert bool `json:"invert,omitempty,omitzero"`
 
-	// MaxFailureRate A whole percentage, 1% to 100%.
+	// MaxFailureRate A whole percentage with the % sign, from 1% to 100%.
 	//
 	// Examples: 50%
 	MaxFailureRate Percent `json:"maxFailureRate,omitempty,omitzero"`
 
-	// Mongodb Checks that a MongoDB server is a primary, secondary or router, and has the required role.
+	// Mongodb Sends MongoDB's `hello` command, which needs no login.
+	// A primary, a secondary or a `mongos` router is up, if it has the required role.
+	// A router passes even with `role: primary`, but has no role of its own.
 	//
 	// Examples: {"maxLag":"30s","tls":"disable"}
 	Mongodb MongoDBCheck `json:"mongodb,omitempty,omitzero"`
@@ -5246,11 +5415,13 @@ type Monitor struct {
 	// Examples: web
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
@@ -5260,61 +5431,72 @@ type Monitor struct {
 	// Examples: {"password":{"secret":"db"},"role":"primary","user":"probe"}
 	Postgres DatabaseCheck `json:"postgres,omitempty,omitzero"`
 
-	// Quorum How many vantages must agree that a check is down. Use majority (the default), all, any or a number. The mapping form can also require a number of regions, providers and continents. More than half of the assigned vantages must always vote. Without agreement, the verdict stays unchanged.
+	// Quorum How many vantages must vote down: `majority` (the default), `all`, `any` or a number.
+	// With the keys below, you can also require votes from several regions, providers or continents.
+	// The verdict changes only if more than half of the assigned vantages have voted, and Meridian never lowers a quorum that you set.
 	Quorum Quorum `json:"quorum,omitempty,omitzero"`
 
-	// Ramp A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Ramp A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Ramp Duration `json:"ramp,omitempty,omitzero"`
 
-	// Redis Sends PING to a Redis server and checks its role.
+	// Redis Sends PING to a Redis or Valkey server, and checks its role. A server that is still loading its data is down.
 	//
 	// Examples: {"maxLag":"10s","role":"replica"}
 	Redis RedisCheck `json:"redis,omitempty,omitzero"`
 
-	// Resume With manual, a failed endpoint stays down until an operator resumes it.
+	// Resume How a failed endpoint returns once it passes its probes again.
+	// With `auto`, it returns by itself.
+	// With `manual`, it stays down until an operator runs `meridian resume`, even if its address changes.
 	Resume MonitorResume `json:"resume,omitempty,omitzero"`
 
-	// Rise Consecutive successes before a vantage reports up again.
+	// Rise The number of successful probes in a row after which a vantage votes up. A newly monitored endpoint needs only one.
 	Rise int `json:"rise,omitempty,omitzero"`
 
-	// Signal Uses a status set by an external program (PUT /signals/{name}).
-	// Nothing is probed, so you cannot set interval, timeout, fall, rise, quorum, vantages, target or exclusive.
+	// Signal Gives all endpoints the status of a signal, which your own systems send with `meridian signal` or `PUT /signals/{name}`.
+	// Nothing is probed, so of the monitor's other settings you can use only `holdDown`, `ramp`, `resume` and `invert`.
+	// The flap penalty applies too.
 	//
 	// Examples: {"name":"billing-ok","whenStale":"keep"}
 	Signal SignalCheck `json:"signal,omitempty,omitzero"`
 
-	// Target Overrides the address and port to probe.
+	// Target An address or port to probe instead of the usual one, such as a server's management interface.
 	//
 	// Examples: {"address":"10.0.0.5","port":9000}
 	Target ProbeTarget `json:"target,omitempty,omitzero"`
 
-	// Tcp A TCP connection that the server must accept.
+	// Tcp A TCP connection that the server must accept. The probe sends nothing.
 	//
 	// Examples: {"port":25}
 	Tcp TCPCheck `json:"tcp,omitempty,omitzero"`
 
-	// Timeout A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Timeout A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Timeout Duration `json:"timeout,omitempty,omitzero"`
 
-	// Tls A TLS handshake. The certificate must match the name and not expire too soon.
+	// Tls A TLS handshake.
+	// The certificate must be valid for the name, and must not expire too soon.
+	// Under TLS 1.3, this probe cannot tell whether the server rejected a client certificate.
 	//
 	// Examples: {"minDaysLeft":7,"port":443,"sni":"{service}"}
 	Tls TLSCheck `json:"tls,omitempty,omitzero"`
 
-	// Udp A UDP datagram, given as text or hex. The response must contain the expected data.
+	// Udp A UDP datagram of up to 1024 bytes, given as either `send` or `sendHex`. The first reply must contain or match the expected data.
 	//
 	// Examples: {"port":123,"sendHex":"e3"}
 	Udp UDPCheck `json:"udp,omitempty,omitzero"`
 
-	// Vantages Which vantages probe the endpoint. Use all (the default), sameRegion, or a mapping whose selections are combined. If the rule selects no vantage, all vantages probe.
+	// Vantages Which vantages probe the endpoint: `all` (the default), `sameRegion`, or a combination of the keys below, such as `{nearest: 3, others: 2}`.
+	// If the rule selects no vantage, all probe.
+	// If the selected ones are lost, other nodes stand in.
 	Vantages VantageRule `json:"vantages,omitempty,omitzero"`
 }
 
-// MonitorResume With manual, a failed endpoint stays down until an operator resumes it.
+// MonitorResume How a failed endpoint returns once it passes its probes again.
+// With `auto`, it returns by itself.
+// With `manual`, it stays down until an operator runs `meridian resume`, even if its address changes.
 type MonitorResume string
 
 // MonitorList All monitors.
@@ -5325,17 +5507,17 @@ type MonitorList struct {
 	Items []Monitor `json:"items"`
 }
 
-// MonitorSet Combines up to 16 monitors. The endpoint is up when all, any, or atLeast a number of them are up.
+// MonitorSet Combines up to 16 monitors, and says how many of them must find an endpoint up. Set `all`, `any`, or `atLeast` together with `of`.
 //
 // Examples: {"atLeast":2,"of":["web","api","port"]}
 type MonitorSet struct {
-	// All Monitors that must all be up.
+	// All The endpoint is up if all of these monitors find it up.
 	All []string `json:"all,omitempty,omitzero"`
 
-	// Any At least one of these monitors must be up.
+	// Any The endpoint is up if at least one of these monitors finds it up.
 	Any []string `json:"any,omitempty,omitzero"`
 
-	// AtLeast How many of the monitors in `of` must be up, from 1 to all.
+	// AtLeast The endpoint is up if this many of the monitors in `of` find it up. It cannot exceed their number.
 	AtLeast int `json:"atLeast,omitempty,omitzero"`
 
 	// Of The monitors that `atLeast` counts.
@@ -5494,7 +5676,7 @@ type NodeDeparture struct {
 //
 // Examples: {"age":"2s","answers":{"noError":48,"nxDomain":1,"other":0,"refused":1,"servFail":0},"byTransport":{"dot":0,"tcp":1,"udp":49},"dropped":0,"history":[{"nxDomain":1,"queries":50,"refused":1,"until":"2026-01-02T03:04:05Z"}],"id":"6f1c","node":"ns1","queries":50,"uptime":"3h"}
 type NodeStats struct {
-	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Age A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -5524,7 +5706,7 @@ type NodeStats struct {
 	// Queries Queries received.
 	Queries float64 `json:"queries"`
 
-	// Uptime A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Uptime A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Uptime Duration `json:"uptime"`
@@ -5579,12 +5761,12 @@ type OIDC struct {
 	// Examples: {"secret":"oidc"}
 	ClientSecret CredentialRef `json:"clientSecret,omitempty,omitzero"`
 
-	// Domains Allow only verified email addresses in these domains. By default there is no restriction.
+	// Domains Allow only verified email addresses in these domains. By default there is no restriction, and a user without a verified address is named oidc/sub/SUBJECT.
 	//
 	// Examples: ["example.com"]
 	Domains []string `json:"domains,omitempty,omitzero"`
 
-	// GroupsClaim The claim that holds the groups, as a string or list. Dots lead into a nested claim. Defaults to groups.
+	// GroupsClaim The claim that holds the groups, as a string or list, from the ID token or else from UserInfo. Dots lead into a nested claim. Defaults to groups.
 	//
 	// Examples: groups
 	GroupsClaim string `json:"groupsClaim,omitempty,omitzero"`
@@ -5594,7 +5776,7 @@ type OIDC struct {
 	// Examples: https://id.example.com
 	Issuer string `json:"issuer"`
 
-	// RedirectURL The callback URL of this API, as browsers reach it.
+	// RedirectURL The path /api/v1/auth/oidc/callback at the address that browsers use. Any node can serve it.
 	//
 	// Examples: https://gtm.example.com/api/v1/auth/oidc/callback
 	RedirectURL string `json:"redirectURL"`
@@ -5607,7 +5789,7 @@ type OIDC struct {
 	// Examples: ["openid","email","groups"]
 	Scopes []string `json:"scopes,omitempty,omitzero"`
 
-	// TrustEmail Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted.
+	// TrustEmail Treat an email address as verified if email_verified is missing. Addresses marked unverified are never trusted. If the request to UserInfo fails, this does not apply, and a user whose role comes from a group in the ID token logs in as oidc/sub/SUBJECT, unless domains is set or their address would give them fewer rights.
 	TrustEmail bool `json:"trustEmail,omitempty,omitzero"`
 
 	// TrustEmailWithoutUserInfo Apply `trustEmail` also if the request to UserInfo fails, as with AD FS. UserInfo can then not mark an address unverified.
@@ -5641,7 +5823,7 @@ type OIDCRole struct {
 //
 // Examples: {"pool":{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}}
 type ObjectPut struct {
-	// DrillPlan The plan for a drill. Set exactly one of evacuate, simulate or steps. A run keeps the plan it started with.
+	// DrillPlan The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.
 	//
 	// Examples: {"abortWhen":["signal:slo"],"evacuate":["region/eu-central"],"hold":"15m","name":"weekly","rto":"90s","schedule":{"cron":"0 9 * * 2","jitter":"30m"},"title":"Frankfurt is away"}
 	DrillPlan *DrillPlan `json:"drillPlan,omitempty,omitzero"`
@@ -5652,32 +5834,37 @@ type ObjectPut struct {
 	// KeepRecords Write the current answers of each name that loses its service into its zone, in the same revision. Needs the zone's scope.
 	KeepRecords bool `json:"keepRecords,omitempty,omitzero"`
 
-	// Monitor A health check for endpoints. Set exactly one kind of check, such as http or tcp.
+	// Monitor A health check for endpoints.
+	// Set exactly one kind of check, such as `http` or `tcp`.
+	// The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
+	// Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 	//
 	// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
 	Monitor *Monitor `json:"monitor,omitempty,omitzero"`
 
-	// Notification A destination for notifications. Set exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord.
+	// Notification A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.
 	//
 	// Examples: {"name":"oncall","route":{"severities":["critical"]},"webhook":{"secret":{"secret":"hook"},"url":"https://alerts.example.com/meridian"}}
 	Notification *Receiver `json:"notification,omitempty,omitzero"`
 
-	// Place Overrides the location of a network. The longest cidr wins, and any cidr wins over an asn.
+	// Place Replaces the whole location of a network or an autonomous system, for clients that the geographic data places wrongly.
+	// Set either `cidr` or `asn`, and at least one of `place`, `country` and `continent`.
+	// The longest `cidr` wins, and any `cidr` wins over an `asn`.
 	//
 	// Examples: {"cidr":"192.0.2.0/24","country":"DE"}
 	Place *PlaceOverride `json:"place,omitempty,omitzero"`
 
-	// Pool Endpoints that serve the same application.
+	// Pool A group of interchangeable endpoints, which serve the same application.
 	//
 	// Examples: {"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}
 	Pool *Pool `json:"pool,omitempty,omitzero"`
 
-	// Provider A hosting provider, treated as one failure domain across its regions.
+	// Provider A hosting provider whose regions can fail together. At least one region must name it.
 	//
 	// Examples: {"downWhen":"60%","name":"aws"}
 	Provider *Provider `json:"provider,omitempty,omitzero"`
 
-	// Region A failure domain.
+	// Region A group of endpoints and nodes that can fail together, such as a cloud region or a data centre.
 	//
 	// Examples: {"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}
 	Region *Region `json:"region,omitempty,omitzero"`
@@ -5685,22 +5872,28 @@ type ObjectPut struct {
 	// ReplaceRecords Delete the records that a service answers in place of (a CNAME, and the types that its endpoints have) in the same revision. Needs the zone's scope.
 	ReplaceRecords bool `json:"replaceRecords,omitempty,omitzero"`
 
-	// ReviewRule Requires approval for changes to some kinds of object. Changing or deleting the rule needs the same approval. Controls never need approval.
+	// ReviewRule Requires approval for changes to some kinds of object, so that they must go through a draft.
+	// Changing or deleting the rule needs the same approval.
+	// Drains and other controls never need approval.
 	//
 	// Examples: {"approvals":1,"kinds":["zone","service"],"name":"four-eyes"}
 	ReviewRule *ReviewRule `json:"reviewRule,omitempty,omitzero"`
 
-	// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween and freeze. All that you set must hold.
+	// SafetyRule A limit that operators' changes and drills must respect.
+	// Most rules limit controls, which are manual overrides such as drains.
+	// Set one or more of `atLeast`, `atMost`, `maxLoad`, `maxRemoved`, `neverTogether`, `gate`, `minBetween` and `freeze`.
+	// All that you set must hold.
 	//
 	// Examples: {"atLeast":{"regions":1},"name":"keep-one","service":"www.example.com"}
 	SafetyRule *SafetyRule `json:"safetyRule,omitempty,omitzero"`
 
-	// SecondaryZone A zone, or a catalog of zones, that is transferred from other nameservers. The first transfer replaces the records of an existing zone.
+	// SecondaryZone A zone, or a catalog of zones, that Meridian copies from other nameservers, its primaries.
+	// The first transfer replaces the records of an existing zone.
 	//
 	// Examples: {"name":"example.org","primaries":["192.0.2.1","[2001:db8::1]:5353"]}
 	SecondaryZone *SecondaryZone `json:"secondaryZone,omitempty,omitzero"`
 
-	// Service One or more DNS names that share a steering tree.
+	// Service One or more DNS names whose answers Meridian chooses with the same steering tree. Set `name`, `names` or both.
 	//
 	// Examples: {"name":"www.example.com","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]},"ttl":30}
 	Service *Service `json:"service,omitempty,omitzero"`
@@ -5710,12 +5903,14 @@ type ObjectPut struct {
 	// Examples: {"keys":"split","name":"example.com","zskLifetime":"2160h"}
 	SigningPolicy *SigningPolicy `json:"signingPolicy,omitempty,omitzero"`
 
-	// Template A steering tree that services share by name.
+	// Template A steering tree that services share by name. Templates can use each other, but not in a loop.
 	//
 	// Examples: {"name":"worldwide","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]}}
 	Template *Template `json:"template,omitempty,omitzero"`
 
-	// ZoneTransfer Lets other name servers copy zones. Set at least one of secondaries, allow and key. A request needs to satisfy only one of the settings that cover its zone.
+	// ZoneTransfer Lets other nameservers copy zones from Meridian.
+	// Set at least one of `secondaries`, `allow` and `key`.
+	// If several entries cover a zone, a request needs to satisfy only one of them.
 	//
 	// Examples: {"followHealth":true,"name":"provider","secondaries":["192.0.2.53"],"zones":["example.com"]}
 	ZoneTransfer *ZoneTransfer `json:"zoneTransfer,omitempty,omitzero"`
@@ -5757,7 +5952,7 @@ type Observation struct {
 	// Examples: 192.0.2.10
 	Endpoint string `json:"endpoint,omitempty,omitzero"`
 
-	// Errors How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known.
+	// Errors How many of `count` got no response, or a status of 500 or above, from the endpoint. Send 0 if none did, and leave it out if that is not known. Requests without this field are left out of the share of errors. Counts that arrive more than 30s plus the source's heartbeat interval late are ignored, so send heartbeats too.
 	Errors *int `json:"errors,omitempty"`
 
 	// Heartbeat In place of client and count: the source has sent all of the endpoint's requests for this long before `at`, 1s to 2m. Only this shows that an endpoint is idle.
@@ -5792,11 +5987,13 @@ type ObservationsTaken struct {
 	Observations int `json:"observations"`
 }
 
-// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-// Reads omit the field if there is no owner.
+// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+// It can be any printable text.
+// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+// Rollback, undo and restore bring back owners exactly as they were.
+// When you read an object without an owner, the key is absent.
 //
 // Examples: terraform
 type Owner = string
@@ -5823,22 +6020,24 @@ type ParentServer struct {
 	Ns []string `json:"ns"`
 }
 
-// ParentSettings Where the leader looks for DS records. Private addresses must be in `probing.allow`.
+// ParentSettings Where and how often the leader looks for the zone's DS records in its parent zone.
+// Private addresses must be listed under `probing.allow` in node.yaml.
 //
 // Examples: {"servers":["192.0.2.53"]}
 type ParentSettings struct {
-	// CheckEvery A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// CheckEvery A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	CheckEvery Duration `json:"checkEvery,omitempty,omitzero"`
 
-	// None The zone is private and has no parent, so no step waits for DS records.
+	// None The zone is private and has no parent, so no step waits for DS records. You must update your resolvers' trust anchors yourself.
 	None bool `json:"none,omitempty,omitzero"`
 
-	// Resolver The resolver that finds those nameservers. Defaults to `probing.resolvers`, or those of the system.
+	// Resolver The resolver that finds those nameservers, as ADDRESS or ADDRESS:PORT.
+	// Defaults to `probing.resolvers` in node.yaml, or else to the system's resolvers.
 	Resolver string `json:"resolver,omitempty,omitzero"`
 
-	// Servers The servers of the parent, as ADDRESS or ADDRESS:PORT. Defaults to all of its nameservers.
+	// Servers The servers of the parent zone, as ADDRESS or ADDRESS:PORT. Defaults to all of its nameservers.
 	Servers []string `json:"servers,omitempty,omitzero"`
 }
 
@@ -5862,22 +6061,22 @@ type PasswordChange struct {
 	Old string `json:"old"`
 }
 
-// PatroniSwitchover Calls Patroni's REST API on the endpoints.
-// Endpoint names must match Patroni member names.
-// Uses the connection settings and certificates of the pool's http or https monitor.
+// PatroniSwitchover Calls Patroni's REST API on the endpoints, whose names must match Patroni's member names.
+// The call uses the connection settings and certificates of the pool's `http` or `https` monitor.
 //
 // Examples: {"port":8008}
 type PatroniSwitchover struct {
-	// Authorization A reference to a secret, which you set with PUT /secrets/{name}.
+	// Authorization Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Authorization *SecretRef `json:"authorization,omitempty,omitzero"`
 
-	// Port Defaults to the monitor's port.
+	// Port The port of Patroni's REST API. Defaults to the monitor's port.
 	Port int `json:"port,omitempty,omitzero"`
 }
 
-// Percent A whole percentage, 1% to 100%.
+// Percent A whole percentage with the % sign, from 1% to 100%.
 //
 // Examples: 50%
 type Percent = string
@@ -5886,56 +6085,58 @@ type Percent = string
 //
 // Examples: {"connect":"4ms","firstByte":"7ms"}
 type Phases struct {
-	// Connect A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Connect A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Connect Duration `json:"connect,omitempty,omitzero"`
 
-	// Dns A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Dns A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Dns Duration `json:"dns,omitempty,omitzero"`
 
-	// FirstByte A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// FirstByte A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	FirstByte Duration `json:"firstByte,omitempty,omitzero"`
 
-	// Tls A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Tls A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Tls Duration `json:"tls,omitempty,omitzero"`
 }
 
-// Place A location. Set iata, cloud, or both lat and lon.
+// Place A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.
 //
 // Examples: {"lat":50.11,"lon":8.68}
 type Place struct {
-	// Cloud A cloud provider's region.
+	// Cloud A cloud provider's region, such as `aws/us-east-1`. The providers are aws, azure, digitalocean, fly, gcp, hetzner, linode, oci and ovh.
 	//
 	// Examples: aws/us-east-1
 	Cloud string `json:"cloud,omitempty,omitzero"`
 
-	// Iata An IATA airport code.
+	// Iata The IATA code of a nearby airport, such as `IAD`.
 	//
 	// Examples: IAD
 	Iata string `json:"iata,omitempty,omitzero"`
 
-	// Lat Degrees north.
+	// Lat The latitude in degrees, which is negative south of the equator.
 	Lat float64 `json:"lat,omitempty,omitzero"`
 
-	// Lon Degrees east.
+	// Lon The longitude in degrees, which is negative west of Greenwich.
 	Lon float64 `json:"lon,omitempty,omitzero"`
 }
 
-// PlaceOverride Overrides the location of a network. The longest cidr wins, and any cidr wins over an asn.
+// PlaceOverride Replaces the whole location of a network or an autonomous system, for clients that the geographic data places wrongly.
+// Set either `cidr` or `asn`, and at least one of `place`, `country` and `continent`.
+// The longest `cidr` wins, and any `cidr` wins over an `asn`.
 //
 // Examples: {"cidr":"192.0.2.0/24","country":"DE"}
 type PlaceOverride struct {
-	// Asn The autonomous system.
+	// Asn The number of the autonomous system, instead of `cidr`.
 	Asn uint32 `json:"asn,omitempty,omitzero"`
 
-	// Cidr The network. Set either cidr or asn.
+	// Cidr The network, such as `192.0.2.0/24`.
 	//
 	// Examples: 192.0.2.0/24
 	Cidr string `json:"cidr,omitempty,omitzero"`
@@ -5943,35 +6144,37 @@ type PlaceOverride struct {
 	// City The city name, for display only.
 	City string `json:"city,omitempty,omitzero"`
 
-	// Continent Defaults to the country's continent.
+	// Continent The continent. Defaults to that of the country.
 	Continent PlaceOverrideContinent `json:"continent,omitempty,omitzero"`
 
-	// Country The ISO 3166-1 alpha-2 code. Without place, the center of the country is used.
+	// Country The country, as a two-letter ISO 3166-1 code such as `DE`.
 	//
 	// Examples: DE
 	Country string `json:"country,omitempty,omitzero"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Place A location. Set iata, cloud, or both lat and lon.
+	// Place A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.
 	//
 	// Examples: {"lat":50.11,"lon":8.68}
 	Place Place `json:"place,omitempty,omitzero"`
 
-	// Subdivision ISO 3166-2 without the country.
+	// Subdivision The state or province, as the part of its ISO 3166-2 code after the dash, such as `BY` for `DE-BY`. It needs `country`.
 	//
 	// Examples: BY
 	Subdivision string `json:"subdivision,omitempty,omitzero"`
 }
 
-// PlaceOverrideContinent Defaults to the country's continent.
+// PlaceOverrideContinent The continent. Defaults to that of the country.
 type PlaceOverrideContinent string
 
 // PlaceOverrideList All places.
@@ -5990,26 +6193,30 @@ type PointList struct {
 	Items []RegionPoint `json:"items"`
 }
 
-// Pool Endpoints that serve the same application.
+// Pool A group of interchangeable endpoints, which serve the same application.
 //
 // Examples: {"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}
 type Pool struct {
-	// Capacity The capacity of a region or pool, in the same unit as its load (PUT /load).
-	// Give just the limit, or add watermarks between which shedding keeps the load.
+	// Capacity How much load a region or pool can take, in the unit in which you report its load with `meridian load set` or `PUT /load`.
+	// Near that limit, Meridian sheds clients, which means that it sends some of them elsewhere.
+	// Write just the limit, or add the low and high marks between which shedding holds the load.
 	//
 	// Examples: 1000
 	Capacity Capacity `json:"capacity,omitempty,omitzero"`
 
-	// Endpoints The pool's endpoints, at most 256. Only a pool with an owner may have none, or fewer than minAvailable. A write keeps the stored endpoints that it omits if they have an owner other than the pool's.
+	// Endpoints The pool's endpoints, 1 to 256.
+	// Only a pool with an owner may have none, or fewer than `minAvailable`.
+	// If you leave out an existing endpoint that has an owner other than the pool's, it is kept.
 	Endpoints []Endpoint `json:"endpoints"`
 
 	// MinAvailable How many endpoints must be available for the pool to be available: a number (1 by default) or a percentage, rounded up.
 	MinAvailable any `json:"minAvailable,omitempty,omitzero"`
 
-	// Monitor The monitor for the endpoints. Without one, their status is unknown, which counts as available while no sibling is up.
+	// Monitor The default monitor for the pool's endpoints.
+	// An endpoint without a monitor stays unknown, and is served only while no other endpoint of the pool is up.
 	Monitor string `json:"monitor,omitempty,omitzero"`
 
-	// Monitors Combines up to 16 monitors. The endpoint is up when all, any, or atLeast a number of them are up.
+	// Monitors Combines up to 16 monitors, and says how many of them must find an endpoint up. Set `all`, `any`, or `atLeast` together with `of`.
 	//
 	// Examples: {"atLeast":2,"of":["web","api","port"]}
 	Monitors MonitorSet `json:"monitors,omitempty,omitzero"`
@@ -6019,51 +6226,53 @@ type Pool struct {
 	// Examples: web-eu
 	Name string `json:"name"`
 
-	// OnDrain How to drain the pool's primary, as identified by its monitor.
-	// Readers always leave immediately.
-	// wait (default): writers stay until another server is promoted.
-	// switchover: Meridian requests a promotion.
-	// refuse: reject the drain.
+	// OnDrain What happens when you drain the primary of a database pool.
+	// With `wait` (the default), writers stay until another server is promoted.
+	// With `switchover`, Meridian asks for a promotion, and with `refuse` it rejects the drain.
+	// Readers leave a drained server at once.
 	OnDrain PoolOnDrain `json:"onDrain,omitempty,omitzero"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// PanicThreshold A whole percentage, 1% to 100%.
+	// PanicThreshold A whole percentage with the % sign, from 1% to 100%.
 	//
 	// Examples: 50%
 	PanicThreshold Percent `json:"panicThreshold,omitempty,omitzero"`
 
-	// Region The region of the pool's endpoints.
+	// Region The default region of the pool's endpoints.
 	Region string `json:"region,omitempty,omitzero"`
 
-	// Switchover How to promote a new primary. Set either patroni or webhook. Meridian calls it once, then relies on the observed roles rather than the response.
+	// Switchover How to promote a new database primary.
+	// Set either `patroni` or `webhook`.
+	// Meridian asks once, and then learns the result from its probes rather than from the response.
 	//
 	// Examples: {"patroni":{},"timeout":"60s"}
 	Switchover *Switchover `json:"switchover,omitempty,omitzero"`
 
-	// Unconfirmed What writers get from a node that has no leader and sees no manager name a primary.
-	// keep (default): the last primary, at the smallest TTL.
-	// refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
+	// Unconfirmed For a database pool: what writers get from a node that is behind the cluster, once nothing has confirmed the primary for `cluster.grace`.
+	// With `keep` (the default), they get the last primary at the shortest TTL.
+	// With `refuse`, they get SERVFAIL so that resolvers ask another node, and may get no answer at all while the cluster has no leader.
 	Unconfirmed PoolUnconfirmed `json:"unconfirmed,omitempty,omitzero"`
 }
 
-// PoolOnDrain How to drain the pool's primary, as identified by its monitor.
-// Readers always leave immediately.
-// wait (default): writers stay until another server is promoted.
-// switchover: Meridian requests a promotion.
-// refuse: reject the drain.
+// PoolOnDrain What happens when you drain the primary of a database pool.
+// With `wait` (the default), writers stay until another server is promoted.
+// With `switchover`, Meridian asks for a promotion, and with `refuse` it rejects the drain.
+// Readers leave a drained server at once.
 type PoolOnDrain string
 
-// PoolUnconfirmed What writers get from a node that has no leader and sees no manager name a primary.
-// keep (default): the last primary, at the smallest TTL.
-// refuse: SERVFAIL, so that resolvers ask another node. If no node has a leader, writers may get no answer at all.
+// PoolUnconfirmed For a database pool: what writers get from a node that is behind the cluster, once nothing has confirmed the primary for `cluster.grace`.
+// With `keep` (the default), they get the last primary at the shortest TTL.
+// With `refuse`, they get SERVFAIL so that resolvers ask another node, and may get no answer at all while the cluster has no leader.
 type PoolUnconfirmed string
 
 // PoolHealth The health of a pool's endpoints in one region.
@@ -6226,7 +6435,7 @@ type Primary struct {
 	// Since When it became the primary.
 	Since time.Time `json:"since,omitempty,omitzero"`
 
-	// WithoutPrimary A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// WithoutPrimary A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	WithoutPrimary Duration `json:"withoutPrimary,omitempty,omitzero"`
@@ -6243,21 +6452,23 @@ type PrimaryList struct {
 	Items []Primary `json:"items"`
 }
 
-// PrimaryTLS Transfer over TLS 1.3 (RFC 9103). The certificate of the primary is always verified.
+// PrimaryTLS The settings for transfers over TLS 1.3 (RFC 9103). The primary's certificate is always verified.
 //
 // Examples: {"serverName":"ns.example.net"}
 type PrimaryTLS struct {
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// ServerName The name in the certificate. Defaults to the address of the primary.
+	// ServerName The name that the primary's certificate must have. Defaults to the primary's address.
 	ServerName string `json:"serverName,omitempty,omitzero"`
 }
 
@@ -6303,14 +6514,14 @@ type ProbeResult struct {
 	Vantage string `json:"vantage"`
 }
 
-// ProbeTarget Overrides the address and port to probe.
+// ProbeTarget An address or port to probe instead of the usual one, such as a server's management interface.
 //
 // Examples: {"address":"10.0.0.5","port":9000}
 type ProbeTarget struct {
-	// Address The address to probe; by default the endpoint's.
+	// Address The address to probe. Defaults to the endpoint's.
 	Address string `json:"address,omitempty,omitzero"`
 
-	// Port The port to probe; by default the monitor's.
+	// Port The port to probe. Defaults to the monitor's.
 	Port int `json:"port,omitempty,omitzero"`
 }
 
@@ -6363,11 +6574,11 @@ type Problem struct {
 	Type string `json:"type"`
 }
 
-// Provider A hosting provider, treated as one failure domain across its regions.
+// Provider A hosting provider whose regions can fail together. At least one region must name it.
 //
 // Examples: {"downWhen":"60%","name":"aws"}
 type Provider struct {
-	// DownWhen A whole percentage, 1% to 100%.
+	// DownWhen A whole percentage with the % sign, from 1% to 100%.
 	//
 	// Examples: 50%
 	DownWhen Percent `json:"downWhen"`
@@ -6377,11 +6588,13 @@ type Provider struct {
 	// Examples: aws
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
@@ -6461,7 +6674,9 @@ type QuerySample struct {
 	Until time.Time `json:"until,omitempty,omitzero"`
 }
 
-// Quorum How many vantages must agree that a check is down. Use majority (the default), all, any or a number. The mapping form can also require a number of regions, providers and continents. More than half of the assigned vantages must always vote. Without agreement, the verdict stays unchanged.
+// Quorum How many vantages must vote down: `majority` (the default), `all`, `any` or a number.
+// With the keys below, you can also require votes from several regions, providers or continents.
+// The verdict changes only if more than half of the assigned vantages have voted, and Meridian never lowers a quorum that you set.
 type Quorum = any
 
 // RRset The records of one type at one name.
@@ -6531,7 +6746,7 @@ type Ramp struct {
 	// Done The number of completed steps. It decreases while the ramp reverses.
 	Done int `json:"done"`
 
-	// Every A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Every A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Every Duration `json:"every"`
@@ -6546,69 +6761,76 @@ type Ramp struct {
 	Steps []int `json:"steps"`
 }
 
-// RampPlan A gradual change, given as a duration or as explicit steps. The first step applies immediately.
+// RampPlan A gradual move of traffic. Set either `over`, or `steps` and `every`. The first step applies at once.
 //
 // Examples: {"over":"10m","pauseWhen":["load:region/eu-central\u003e90"]}
 type RampPlan struct {
-	// BackWhen Conditions that reverse an unfinished ramp step by step and then lift the control.
+	// BackWhen Conditions, written as for `pauseWhen`, that reverse an unfinished ramp step by step and then lift the control. You cannot use this in a drill.
 	//
 	// Examples: ["signal:errors"]
 	BackWhen []string `json:"backWhen,omitempty,omitzero"`
 
-	// Every A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Every A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Every Duration `json:"every,omitempty,omitzero"`
 
-	// Over A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Over A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Over Duration `json:"over,omitempty,omitzero"`
 
-	// PauseWhen Conditions that pause the ramp: down:TARGET (more than half is down), signal:NAME (not up, or stale), load:pool/NAME>90 or load:region/NAME>90 (percent of capacity), latency:region/NAME>250ms (median round-trip time). A condition that cannot be evaluated also pauses it.
+	// PauseWhen Conditions that pause the ramp.
+	// `down:TARGET` holds if more than half of the target is down, and `signal:NAME` if that signal is not up or is stale.
+	// `load:pool/NAME>90` and `load:region/NAME>90` compare the load with a percentage of the capacity, and `latency:region/NAME>250ms` compares the median round-trip time.
+	// A condition that cannot be evaluated also pauses the ramp.
 	//
 	// Examples: ["load:region/eu-central\u003e90"]
 	PauseWhen []string `json:"pauseWhen,omitempty,omitzero"`
 
-	// Steps The percentage of clients that the target keeps after each step, in descending order. The last must be 0 for a drain, or the final share.
+	// Steps The percentage of its clients that the target keeps after each step, in descending order, such as `[75, 50, 25, 0]`.
+	// The last must be 0 for a drain, or otherwise the final share.
 	//
 	// Examples: [75,50,25,0]
 	Steps []int `json:"steps,omitempty,omitzero"`
 }
 
-// Receiver A destination for notifications. Set exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord.
+// Receiver A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.
 //
 // Examples: {"name":"oncall","route":{"severities":["critical"]},"webhook":{"secret":{"secret":"hook"},"url":"https://alerts.example.com/meridian"}}
 type Receiver struct {
-	// Alertmanager A Prometheus Alertmanager. Firing alerts are resent every minute.
+	// Alertmanager Sends alerts to a Prometheus Alertmanager. Those that are firing are sent again every minute.
 	Alertmanager struct {
-		// Authorization A reference to a secret, which you set with PUT /secrets/{name}.
+		// Authorization Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Authorization SecretRef `json:"authorization,omitempty,omitzero"`
 
-		// Url The base URL, without /api/v2/alerts.
+		// Url The base URL of the Alertmanager, without `/api/v2/alerts`.
 		//
 		// Examples: https://alertmanager.example.com
 		Url string `json:"url"`
 	} `json:"alertmanager,omitempty,omitzero"`
 
-	// Discord A Discord webhook. Needs feature level 14.
+	// Discord A Discord webhook. A message has up to 10 events, and mentions nobody.
 	Discord struct {
-		// Url A reference to a secret, which you set with PUT /secrets/{name}.
+		// Url Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Url SecretRef `json:"url"`
 	} `json:"discord,omitempty,omitzero"`
 
-	// Email Sends email through an SMTP server. Needs feature level 14.
+	// Email Sends email through an SMTP server, with up to 100 events in each. A 4xx reply is retried, and a 5xx reply is not.
 	Email struct {
-		// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+		// Ca Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-		// From The sender's address, without a name.
+		// From The sender's address, in ASCII and without a name.
 		//
 		// Examples: meridian@example.com
 		From string `json:"from"`
@@ -6618,25 +6840,28 @@ type Receiver struct {
 		// Examples: smtp.example.com
 		Host string `json:"host"`
 
-		// Password A reference to a secret, which you set with PUT /secrets/{name}.
+		// Password Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Password SecretRef `json:"password,omitempty,omitzero"`
 
-		// Port Defaults to 587, or to 465 with implicit TLS, or to 25 without TLS.
+		// Port The mail server's port. Defaults to 587, or to 465 with implicit TLS, or to 25 without TLS.
 		//
 		// Examples: 587
 		Port int `json:"port,omitempty,omitzero"`
 
-		// Tls Defaults to starttls, or to implicit on port 465. none works only for hosts in the nodes' notifications.allow, and without a password.
+		// Tls How the connection is encrypted.
+		// Defaults to `starttls`, or to `implicit` on port 465.
+		// `none` works only without a password, and for hosts that `notifications.allow` lists in node.yaml.
 		Tls ReceiverEmailTls `json:"tls,omitempty,omitzero"`
 
-		// To The recipients' addresses.
+		// To The recipients' addresses, in ASCII and without names.
 		//
 		// Examples: ["ops@example.com"]
 		To []string `json:"to"`
 
-		// Username The name to log in with.
+		// Username The name to log in with, by AUTH PLAIN or LOGIN. OAuth is not supported.
 		//
 		// Examples: meridian
 		Username string `json:"username,omitempty,omitzero"`
@@ -6647,23 +6872,26 @@ type Receiver struct {
 	// Examples: oncall
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Pagerduty The PagerDuty Events API v2.
+	// Pagerduty Sends alerts to PagerDuty, through its Events API v2.
 	Pagerduty struct {
-		// RoutingKey A reference to a secret, which you set with PUT /secrets/{name}.
+		// RoutingKey Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		RoutingKey SecretRef `json:"routingKey"`
 
-		// Url The events URL. Change it for the EU service region.
+		// Url The URL of the Events API. For the EU service region, use `https://events.eu.pagerduty.com/v2/enqueue`.
 		//
 		// Examples: https://events.eu.pagerduty.com/v2/enqueue
 		Url string `json:"url,omitempty,omitzero"`
@@ -6674,37 +6902,42 @@ type Receiver struct {
 	// Examples: {"regions":["us-east"],"severities":["critical"]}
 	Route Route `json:"route,omitempty,omitzero"`
 
-	// Slack A Slack incoming webhook.
+	// Slack A Slack incoming webhook. A message has up to 10 lines, and its text is escaped, so that an object's name cannot mention anybody.
 	Slack struct {
-		// Url A reference to a secret, which you set with PUT /secrets/{name}.
+		// Url Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Url SecretRef `json:"url"`
 	} `json:"slack,omitempty,omitzero"`
 
-	// Teams A Microsoft Teams workflow with a webhook trigger. Needs feature level 14.
+	// Teams A Microsoft Teams workflow with a webhook trigger. It gets an Adaptive Card with up to 10 events.
 	Teams struct {
-		// Url A reference to a secret, which you set with PUT /secrets/{name}.
+		// Url Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Url SecretRef `json:"url"`
 	} `json:"teams,omitempty,omitzero"`
 
-	// Webhook Posts JSON to a URL.
+	// Webhook Posts notifications as JSON to a URL of your own.
 	Webhook struct {
-		// Secret A reference to a secret, which you set with PUT /secrets/{name}.
+		// Secret Names a secret, so that passwords and keys stay out of the configuration.
+		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 		//
 		// Examples: {"secret":"db"}
 		Secret SecretRef `json:"secret,omitempty,omitzero"`
 
-		// Url An https URL. Plain http works only for hosts in the nodes' notifications.allow.
+		// Url The https URL to call. Plain http works only for hosts that `notifications.allow` lists in node.yaml.
 		//
 		// Examples: https://alerts.example.com/meridian
 		Url string `json:"url"`
 	} `json:"webhook,omitempty,omitzero"`
 }
 
-// ReceiverEmailTls Defaults to starttls, or to implicit on port 465. none works only for hosts in the nodes' notifications.allow, and without a password.
+// ReceiverEmailTls How the connection is encrypted.
+// Defaults to `starttls`, or to `implicit` on port 465.
+// `none` works only without a password, and for hosts that `notifications.allow` lists in node.yaml.
 type ReceiverEmailTls string
 
 // ReceiverStatus The delivery status of a receiver.
@@ -6744,29 +6977,34 @@ type ReceiverStatusList struct {
 	Node string `json:"node"`
 }
 
-// RedisCheck Sends PING to a Redis server and checks its role.
+// RedisCheck Sends PING to a Redis or Valkey server, and checks its role. A server that is still loading its data is down.
 //
 // Examples: {"maxLag":"10s","role":"replica"}
 type RedisCheck struct {
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
-	// MaxLag A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxLag A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxLag Duration `json:"maxLag,omitempty,omitzero"`
 
-	// Password A reference to a secret, which you set with PUT /secrets/{name}.
+	// Password Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Password SecretRef `json:"password,omitempty,omitzero"`
@@ -6774,56 +7012,69 @@ type RedisCheck struct {
 	// Port The port to probe.
 	Port int `json:"port,omitempty,omitzero"`
 
-	// Role The required role. With observe, any role passes and the role is reported. Not checked by default.
+	// Role Which servers are up: only a `primary`, only a `replica`, or with `observe` any server.
+	// With `observe`, Meridian records each role and lag so that services can choose by them, and you cannot set `exclusive`.
+	// By default, the role is not checked.
 	Role RedisCheckRole `json:"role,omitempty,omitzero"`
 
-	// Sentinels The Redis Sentinels that monitor the server. With role set, the primary named by a majority of them is reported as `decided`.
+	// Sentinels The Redis Sentinels that monitor the server.
+	// Each probe asks all of them for the primary, and the server that more than half of them name is reported as `decided`.
+	// Without a majority, the probed server stays up.
+	// Servers are matched by `run_id`, so the Sentinels may know them by other addresses.
 	//
 	// Examples: {"addresses":["192.0.2.41","198.51.100.41","203.0.113.41"],"master":"cache"}
 	Sentinels Sentinels `json:"sentinels,omitempty,omitzero"`
 
-	// Sni The server name to send and verify.
+	// Sni The server name to send and verify. It defaults to the endpoint's hostname or address.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Tls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+	// Tls Whether to use TLS.
+	// With `verify`, the probe uses TLS and verifies the certificate.
+	// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 	Tls RedisCheckTls `json:"tls,omitempty,omitzero"`
 
 	// User The user to log in as. Defaults to the Redis default user.
 	User string `json:"user,omitempty,omitzero"`
 }
 
-// RedisCheckRole The required role. With observe, any role passes and the role is reported. Not checked by default.
+// RedisCheckRole Which servers are up: only a `primary`, only a `replica`, or with `observe` any server.
+// With `observe`, Meridian records each role and lag so that services can choose by them, and you cannot set `exclusive`.
+// By default, the role is not checked.
 type RedisCheckRole string
 
-// RedisCheckTls verify: use TLS and verify the certificate. require: use TLS with any certificate. disable: no TLS.
+// RedisCheckTls Whether to use TLS.
+// With `verify`, the probe uses TLS and verifies the certificate.
+// With `require`, it uses TLS without verification, and with `disable` it uses no TLS.
 type RedisCheckTls string
 
-// Region A failure domain.
+// Region A group of endpoints and nodes that can fail together, such as a cloud region or a data centre.
 //
 // Examples: {"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}
 type Region struct {
-	// Azs The region's availability zones.
+	// Azs The names of the region's availability zones. A drain can target one.
 	Azs []string `json:"azs,omitempty,omitzero"`
 
-	// Capacity The capacity of a region or pool, in the same unit as its load (PUT /load).
-	// Give just the limit, or add watermarks between which shedding keeps the load.
+	// Capacity How much load a region or pool can take, in the unit in which you report its load with `meridian load set` or `PUT /load`.
+	// Near that limit, Meridian sheds clients, which means that it sends some of them elsewhere.
+	// Write just the limit, or add the low and high marks between which shedding holds the load.
 	//
 	// Examples: 1000
 	Capacity Capacity `json:"capacity,omitempty,omitzero"`
 
-	// Continent The continent, for quorums that require several.
+	// Continent The region's continent. It is needed only if a monitor's quorum requires votes from several continents.
 	Continent RegionContinent `json:"continent,omitempty,omitzero"`
 
-	// DownWhen Treat a whole failure domain as down once this share of its endpoints is down.
-	// Only endpoints with a weight and a monitor count.
-	// Endpoints in a smaller failed domain count as down.
+	// DownWhen Treat a whole availability zone or the region as down once a share of its endpoints has failed, which is off by default.
+	// Only endpoints with a monitor and a weight above 0 count.
+	// All endpoints of an availability zone that is down by this rule count as failed in the region.
+	// An endpoint never counts as failed if it went down while drained and has not been up since, if no service uses it, or if it is a healthy standby.
 	DownWhen struct {
-		// Az A whole percentage, 1% to 100%.
+		// Az A whole percentage with the % sign, from 1% to 100%.
 		//
 		// Examples: 50%
 		Az Percent `json:"az,omitempty,omitzero"`
 
-		// Region A whole percentage, 1% to 100%.
+		// Region A whole percentage with the % sign, from 1% to 100%.
 		//
 		// Examples: 50%
 		Region Percent `json:"region,omitempty,omitzero"`
@@ -6834,27 +7085,29 @@ type Region struct {
 	// Examples: us-east
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Place A location. Set iata, cloud, or both lat and lon.
+	// Place A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.
 	//
 	// Examples: {"lat":50.11,"lon":8.68}
 	Place Place `json:"place,omitempty,omitzero"`
 
-	// Provider The hosting provider. Regions can share one.
+	// Provider The hosting provider, which regions can share. A drain can target a provider, and a quorum can require votes from several.
 	//
 	// Examples: aws
 	Provider string `json:"provider,omitempty,omitzero"`
 }
 
-// RegionContinent The continent, for quorums that require several.
+// RegionContinent The region's continent. It is needed only if a monitor's quorum requires votes from several continents.
 type RegionContinent string
 
 // RegionList All regions.
@@ -6929,7 +7182,7 @@ type Report struct {
 	// Met Whether the recovery time objective was met. Absent if there is nothing to compare.
 	Met *bool `json:"met,omitempty,omitzero"`
 
-	// Missing Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown.
+	// Missing Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown. A figure without data is absent from the report.
 	Missing []string `json:"missing,omitempty,omitzero"`
 
 	// Nodes When each node published the change, sorted by name.
@@ -7153,7 +7406,7 @@ type ReportTimes struct {
 //
 // Examples: {"after":"4m28s","client":"91.10.3.0/24","count":3,"country":"DE","firstAt":"2026-01-02T03:05:05Z","lastAt":"2026-01-02T03:09:05Z","to":"192.0.2.10"}
 type Residual struct {
-	// After A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// After A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	After Duration `json:"after"`
@@ -7273,26 +7526,32 @@ type Review struct {
 	Comment string `json:"comment,omitempty,omitzero"`
 }
 
-// ReviewRule Requires approval for changes to some kinds of object. Changing or deleting the rule needs the same approval. Controls never need approval.
+// ReviewRule Requires approval for changes to some kinds of object, so that they must go through a draft.
+// Changing or deleting the rule needs the same approval.
+// Drains and other controls never need approval.
 //
 // Examples: {"approvals":1,"kinds":["zone","service"],"name":"four-eyes"}
 type ReviewRule struct {
-	// Approvals The number of approvals required, excluding the author. 0 means 1.
+	// Approvals The number of approvals that a draft needs, from people other than its author. A value of 0 counts as 1.
 	Approvals int `json:"approvals,omitempty,omitzero"`
 
 	// Kinds The kinds of object that need approval.
+	// `zone` covers zones, records and dynamic updates, and also `secondary-zone`, `zone-transfer` and `signing-policy`.
+	// `key-rollover` covers rollovers, unsigning and signing policies, but not automatic rollovers or an admin's key imports.
 	Kinds []ReviewRuleKinds `json:"kinds"`
 
-	// Name The name.
+	// Name A unique name: 1 to 63 letters, digits, dots, dashes and underscores.
 	//
 	// Examples: four-eyes
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
@@ -7453,7 +7712,7 @@ type Role string
 //
 // Examples: {"role":"zsk"}
 type RolloverRequest struct {
-	// Algorithm ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8), by name or number. Responses use the name.
+	// Algorithm A DNSSEC algorithm, by name or number: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8). Meridian always shows the name.
 	//
 	// Examples: ed25519
 	Algorithm SigningAlgorithm `json:"algorithm,omitempty,omitzero"`
@@ -7469,7 +7728,7 @@ type RolloverRequest struct {
 //
 // Examples: {"age":"10s","at":"2026-01-02T03:04:05Z","expiresAt":"2026-01-03T03:04:05Z","ms":12.5,"region":"us-east","samples":1}
 type RoundTrip struct {
-	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Age A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -7494,16 +7753,19 @@ type RoundTrip struct {
 //
 // Examples: {"regions":["us-east"],"severities":["critical"]}
 type Route struct {
-	// Events The kinds of object to notify about.
+	// Events Send only these kinds of event.
 	Events []RouteEvents `json:"events,omitempty,omitzero"`
 
-	// Regions The regions to notify about.
+	// Regions Send only notifications that concern one of these regions.
 	Regions []string `json:"regions,omitempty,omitzero"`
 
-	// Services The services to notify about.
+	// Services Send only notifications that concern one of these services.
 	Services []string `json:"services,omitempty,omitzero"`
 
-	// Severities critical: pools, regions, services and members. warning: endpoints, rejections and leader changes. info: everything else. A recovery has the severity of the problem that it resolves.
+	// Severities Send only notifications of these severities.
+	// In general, problems of pools, regions, services and cluster members are `critical`.
+	// Problems of single endpoints, rejected changes and leader changes are a `warning`, and everything else is `info`.
+	// A recovery has the severity of the problem that it resolves.
 	Severities []RouteSeverities `json:"severities,omitempty,omitzero"`
 }
 
@@ -7527,26 +7789,34 @@ type SafetyReport struct {
 	Targets []DrainOutlook `json:"targets"`
 }
 
-// SafetyRule A limit that operator changes and drills must respect. Set one or more of atLeast, atMost, maxLoad, maxRemoved, neverTogether, gate, minBetween and freeze. All that you set must hold.
+// SafetyRule A limit that operators' changes and drills must respect.
+// Most rules limit controls, which are manual overrides such as drains.
+// Set one or more of `atLeast`, `atMost`, `maxLoad`, `maxRemoved`, `neverTogether`, `gate`, `minBetween` and `freeze`.
+// All that you set must hold.
 //
 // Examples: {"atLeast":{"regions":1},"name":"keep-one","service":"www.example.com"}
 type SafetyRule struct {
-	// AppliesTo Who the rule applies to. automation works only with atLeast: if nothing is available and lastResort would serve less than the minimum, all undrained endpoints are served. Down endpoints are never served alongside healthy ones.
+	// AppliesTo Whose actions the rule limits.
+	// `automation` means Meridian's own decisions, and works only with `atLeast`: if nothing is available and `lastResort` would serve less than the minimum, all undrained endpoints are served, provided that they satisfy the rule.
+	// Endpoints that are down are never served beside healthy ones.
+	// A rule for `automation` can also refuse a removal by `removeAfter`.
 	AppliesTo []SafetyRuleAppliesTo `json:"appliesTo,omitempty,omitzero"`
 
-	// AtLeast The minimum that must stay undrained. Health counts only if healthy is set.
+	// AtLeast The minimum that must stay undrained. Health counts only if you set `healthy`.
 	AtLeast struct {
-		// Capacity The share of capacity, 1% to 100%. Uses the declared capacity of pools and regions, or endpoint weights if any is missing. A region's capacity is split among its endpoints by weight.
+		// Capacity The share of the capacity that must stay undrained, 1% to 100%.
+		// Meridian uses the declared capacities of the pools and regions, or the endpoints' weights if any capacity is missing.
+		// A region's capacity is split among its endpoints by weight.
 		//
 		// Examples: 50%
 		Capacity string `json:"capacity,omitempty,omitzero"`
 
-		// Providers The number of providers with an undrained endpoint.
+		// Providers The number of providers that must keep an undrained endpoint. Without `healthy`, one that is down or has weight 0 counts too.
 		//
 		// Examples: 2
 		Providers int `json:"providers,omitempty,omitzero"`
 
-		// Regions The number of regions with an undrained endpoint.
+		// Regions The number of regions that must keep an undrained endpoint. Without `healthy`, one that is down or has weight 0 counts too.
 		//
 		// Examples: 2
 		Regions int `json:"regions,omitempty,omitzero"`
@@ -7555,9 +7825,11 @@ type SafetyRule struct {
 	// AtLeastHealthy is atLeast.healthy in JSON. If set, endpoints that are down or await their first verdict do not count.
 	AtLeastHealthy bool `json:"-"`
 
-	// AtMost The maximum that can be drained at once. A target counts as drained when all its endpoints are, or with service, all of that service's endpoints in it.
+	// AtMost How many regions or other targets can be drained at once.
+	// A target counts as drained when all its endpoints are.
+	// If the rule has a `service`, only that service's endpoints count.
 	AtMost struct {
-		// Drained The maximum number.
+		// Drained The most targets that can be drained at once.
 		//
 		// Examples: 1
 		Drained int `json:"drained"`
@@ -7566,40 +7838,46 @@ type SafetyRule struct {
 		Of SafetyRuleAtMostOf `json:"of,omitempty,omitzero"`
 	} `json:"atMost,omitempty,omitzero"`
 
-	// Freeze UTC windows in which covered controls cannot start. Lifting is still allowed.
+	// Freeze Periods, in UTC, in which the controls that this rule covers cannot start or be scheduled to start.
+	// Gradual drains pause during them, but you can still lift a control.
 	Freeze []struct {
-		// Days The days on which a recurring window starts. Every day by default.
+		// Days The days on which a recurring period starts. The default is every day.
 		//
 		// Examples: ["fri","sat"]
 		Days []SafetyRuleFreezeDays `json:"days,omitempty,omitzero"`
 
-		// From The start: an RFC 3339 time, or HH:MM in UTC.
+		// From The start: a time of day in UTC such as `22:00` for a recurring period, or a timestamp such as `2026-11-27T00:00:00Z`.
 		//
 		// Examples: 2026-11-27T00:00:00Z, 22:00
 		From string `json:"from"`
 
-		// To The end, in the same format. A time of day at or before `from` means the next day; 24:00 is the end of the day.
+		// To The end, in the same format. A time of day at or before `from` means the next day, and `24:00` is the end of the day.
 		//
 		// Examples: 2026-11-28T00:00:00Z, 06:00
 		To string `json:"to"`
 	} `json:"freeze,omitempty,omitzero"`
 
-	// Gate A switch (PUT /switches/{name}) that must be on to start or lift the controls that this rule covers.
+	// Gate The name of a switch that must be on to start or lift the controls that this rule covers.
+	// Set the switch with `meridian switch` or `PUT /switches/{name}`.
+	// A control can still expire, and a drill can still lift its own.
 	//
 	// Examples: change-window
 	Gate string `json:"gate,omitempty,omitzero"`
 
-	// MaxLoad Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%. An unknown load or capacity refuses it too.
+	// MaxLoad Refuses a control that would take the predicted load of a region or pool above this share of its capacity, 1% to 100%.
+	// The control is also refused if a load or capacity is unknown.
 	//
 	// Examples: 90%
 	MaxLoad string `json:"maxLoad,omitempty,omitzero"`
 
-	// MaxRemoved Refuses a change that removes over ten names and over this share of a zone (1% to 100%), deletes every service, or replaces all NS records of a zone. Needs feature level 14.
+	// MaxRemoved Refuses a change that removes over ten names and over this share of a zone's names or steered names, 1% to 100%.
+	// It also refuses one that deletes every service, or replaces all NS records of a zone.
+	// You cannot combine this with `service`.
 	//
 	// Examples: 20%
 	MaxRemoved string `json:"maxRemoved,omitempty,omitzero"`
 
-	// MinBetween A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MinBetween A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MinBetween Duration `json:"minBetween,omitempty,omitzero"`
@@ -7609,19 +7887,21 @@ type SafetyRule struct {
 	// Examples: keep-one
 	Name string `json:"name"`
 
-	// NeverTogether At most one of these targets can be drained at a time.
+	// NeverTogether Targets of which only one can be drained at a time, such as `[region/us-east, region/us-west]`.
 	//
 	// Examples: ["region/us-east","region/us-west"]
 	NeverTogether []string `json:"neverTogether,omitempty,omitzero"`
 
-	// Overall Count atLeast across all services combined. Cannot be used with service.
+	// Overall Apply `atLeast` to all services together, instead of to each. You cannot combine this with `service`.
 	Overall bool `json:"overall,omitempty,omitzero"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
@@ -7631,12 +7911,13 @@ type SafetyRule struct {
 	// Examples: www.example.com
 	Service string `json:"service,omitempty,omitzero"`
 
-	// Targets Limits gate, minBetween and freeze to controls that share an endpoint with these targets. Defaults to all controls, or with service, those that affect that service's endpoints.
+	// Targets Limits `gate`, `minBetween` and `freeze` to controls that affect an endpoint in these targets, such as `[region/us-east]`.
+	// By default, the rule covers all controls, or if it has a `service`, those that affect that service's endpoints.
 	//
 	// Examples: ["region/us-east"]
 	Targets []string `json:"targets,omitempty,omitzero"`
 
-	// TwoPeople With gate: the switch and the control must be changed by different people.
+	// TwoPeople With `gate`: the switch and the control must be changed by different people. Root on a node counts as neither.
 	TwoPeople bool `json:"twoPeople,omitempty,omitzero"`
 }
 
@@ -7685,7 +7966,7 @@ type SafetyStandingState string
 //
 // Examples: {"for":"10m","sample":"1/100"}
 type SamplePut struct {
-	// For A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// For A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	For Duration `json:"for,omitempty,omitzero"`
@@ -7836,22 +8117,23 @@ type SecondaryStatusList struct {
 	Items []SecondaryStatus `json:"items"`
 }
 
-// SecondaryZone A zone, or a catalog of zones, that is transferred from other nameservers. The first transfer replaces the records of an existing zone.
+// SecondaryZone A zone, or a catalog of zones, that Meridian copies from other nameservers, its primaries.
+// The first transfer replaces the records of an existing zone.
 //
 // Examples: {"name":"example.org","primaries":["192.0.2.1","[2001:db8::1]:5353"]}
 type SecondaryZone struct {
-	// AllowNotify Networks that may send NOTIFY, besides the primaries and holders of the key.
+	// AllowNotify More networks that may send NOTIFY. The primaries, and any server that signs with the TSIG key, may always send it.
 	//
 	// Examples: ["192.0.2.0/24"]
 	AllowNotify []string `json:"allowNotify,omitempty,omitzero"`
 
-	// Catalog The zone is a catalog (RFC 9432). It is not served, and its members are transferred with these settings.
+	// Catalog The zone is a catalog (RFC 9432) of up to 100,000 zones. It is not served, and its members are transferred with these settings.
 	Catalog bool `json:"catalog,omitempty,omitzero"`
 
-	// Key The name of the TSIG key that signs requests and verifies responses.
+	// Key The name of the TSIG key that signs requests and verifies responses. The clocks of the primary and the nodes must agree within 5 minutes.
 	Key string `json:"key,omitempty,omitzero"`
 
-	// MaxRecords A transfer with more records is rejected.
+	// MaxRecords The most records that a transfer may have. A larger one is rejected.
 	MaxRecords int `json:"maxRecords,omitempty,omitzero"`
 
 	// Name The name of the zone.
@@ -7859,22 +8141,24 @@ type SecondaryZone struct {
 	// Examples: example.org
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Primaries The primaries as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with tls.
+	// Primaries The servers to copy from, as IP or IP:PORT, in order of preference. The port defaults to 53, or 853 with `tls`.
 	Primaries []string `json:"primaries"`
 
-	// ServeExpired Keep answering after the expire time in the SOA record.
+	// ServeExpired Keep answering even if no refresh has succeeded within the expire time of the SOA record. Otherwise the zone's names then get SERVFAIL.
 	ServeExpired bool `json:"serveExpired,omitempty,omitzero"`
 
-	// Tls Transfer over TLS 1.3 (RFC 9103). The certificate of the primary is always verified.
+	// Tls The settings for transfers over TLS 1.3 (RFC 9103). The primary's certificate is always verified.
 	//
 	// Examples: {"serverName":"ns.example.net"}
 	Tls *PrimaryTLS `json:"tls,omitempty,omitzero"`
@@ -7922,10 +8206,10 @@ type SecretAccessList struct {
 //
 // Examples: {"destinations":["10.0.1.0/24:5432"],"uses":["probe"]}
 type SecretBinding struct {
-	// Destinations Networks, addresses, host names or `*.DOMAIN`, each with an optional port, or exact URLs.
+	// Destinations Networks, addresses, host names or `*.DOMAIN`, each with an optional port, or exact URLs. A network or an address allows no host name.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Uses Any of probe, switchover, notification, drill, certificate, ca and oidc.
+	// Uses Any of probe (a monitor's password, authorization or secretHeaders), switchover (Patroni's credentials or a webhook's key), notification, drill (a webhook's key), certificate (a clientCertificate), ca (a ca or pin) and oidc (the client secret).
 	Uses []string `json:"uses,omitempty,omitzero"`
 }
 
@@ -7970,7 +8254,8 @@ type SecretName struct {
 	Name string `json:"name"`
 }
 
-// SecretRef A reference to a secret, which you set with PUT /secrets/{name}.
+// SecretRef Names a secret, so that passwords and keys stay out of the configuration.
+// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 //
 // Examples: {"secret":"db"}
 type SecretRef struct {
@@ -8057,39 +8342,45 @@ type SentTransfer struct {
 	Type string `json:"type"`
 }
 
-// Sentinels The Redis Sentinels that monitor the server. With role set, the primary named by a majority of them is reported as `decided`.
+// Sentinels The Redis Sentinels that monitor the server.
+// Each probe asks all of them for the primary, and the server that more than half of them name is reported as `decided`.
+// Without a majority, the probed server stays up.
+// Servers are matched by `run_id`, so the Sentinels may know them by other addresses.
 //
 // Examples: {"addresses":["192.0.2.41","198.51.100.41","203.0.113.41"],"master":"cache"}
 type Sentinels struct {
 	// Addresses All Sentinels, each as HOST or HOST:PORT. The default port is 26379.
 	Addresses []string `json:"addresses"`
 
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// Master The master name configured in Sentinel.
+	// Master The name in the Sentinels' `sentinel monitor` line.
 	Master string `json:"master"`
 
-	// Password A reference to a secret, which you set with PUT /secrets/{name}.
+	// Password Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Password SecretRef `json:"password,omitempty,omitzero"`
 
-	// Tls The TLS mode. Defaults to the server's.
+	// Tls Whether to use TLS for the Sentinels, with the same values as the check's own `tls`, which is the default.
 	Tls SentinelsTls `json:"tls,omitempty,omitzero"`
 
-	// User The user to log in as. Defaults to the Redis default user.
+	// User The user to log in to the Sentinels as, who needs the permission `+sentinel|master`. Defaults to the Redis default user.
 	User string `json:"user,omitempty,omitzero"`
 }
 
-// SentinelsTls The TLS mode. Defaults to the server's.
+// SentinelsTls Whether to use TLS for the Sentinels, with the same values as the check's own `tls`, which is the default.
 type SentinelsTls string
 
 // ServerList A list of servers.
@@ -8143,14 +8434,19 @@ type ServerSummary struct {
 	Why string `json:"why,omitempty,omitzero"`
 }
 
-// Service One or more DNS names that share a steering tree.
+// Service One or more DNS names whose answers Meridian chooses with the same steering tree. Set `name`, `names` or both.
 //
 // Examples: {"name":"www.example.com","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]},"ttl":30}
 type Service struct {
-	// Answers The number of distinct endpoints per answer, chosen by weight.
+	// Answers The most endpoints in one response, chosen by weight.
+	// With 2, an endpoint that has 10% of the weight appears in 20% of the responses.
+	// You cannot combine more than 1 with `sticky`, or with endpoints that are served as a CNAME.
 	Answers int `json:"answers,omitempty,omitzero"`
 
-	// Families Whether IPv4 and IPv6 are steered as one (together) or separately (independent).
+	// Families How IPv4 and IPv6 are steered: `together` or `independent`.
+	// With `together`, a client's A and AAAA answers and its endpoints' other records come from the same region where possible, so regions that are available over both IPv4 and IPv6 are preferred.
+	// A usable hostname counts as its region's IPv6.
+	// With `independent`, each record type is steered separately.
 	Families string `json:"families,omitempty,omitzero"`
 
 	// Inside Separate answers for queries from your own networks (a split horizon). Other sources and zone transfers never get them, even as a last resort.
@@ -8159,35 +8455,47 @@ type Service struct {
 	// Examples: {"sources":["10.0.0.0/8"],"steer":{"pool":"web-private"}}
 	Inside Inside `json:"inside,omitempty,omitzero"`
 
-	// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), responsive (those that probes get furthest with; needs feature level 15), lastGood (the last available endpoints), nodata, or another branch.
+	// LastResort What to serve when nothing in the whole tree is available.
+	// `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+	// `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
+	// `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
+	// `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
 	LastResort LastResort `json:"lastResort,omitempty,omitzero"`
 
-	// Name The DNS name to steer. It can be a wildcard.
+	// Name The DNS name to steer, such as `www.example.com`. It can be a wildcard.
 	//
 	// Examples: www.example.com
 	Name string `json:"name,omitempty,omitzero"`
 
-	// Names More names to steer the same way.
+	// Names More names to steer in the same way.
 	Names []string `json:"names,omitempty,omitzero"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Steer A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
+	// Steer A branch of the steering tree, which chooses the endpoints for a client.
+	// Set exactly one of `pool`, `template`, `failover`, `weighted`, `nearest`, `latency` and `geo`.
+	// The last five list children, which are branches themselves.
+	// A tree can have up to 16 levels, 64 children in a branch and 4,096 branches, counting its templates.
 	//
 	// Examples: {"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}
 	Steer Steering `json:"steer"`
 
-	// Sticky Give each client the same answer while it is available. Use client, or set the prefix lengths that identify a client.
+	// Sticky Give each client network the same endpoint, for both A and AAAA, while it is available.
+	// Write `client` for /24 and /56 networks, or set the prefix lengths.
+	// Adding or removing an endpoint moves no clients between the others.
 	Sticky any `json:"sticky,omitempty,omitzero"`
 
-	// Ttl The TTL of answers in whole seconds, 60 by default. With a range, the TTL drops as a monitor gets closer to changing a verdict.
+	// Ttl The TTL of answers: 0 to 86400 seconds, 60 by default.
+	// With a range such as `{max: 300, min: 10}`, the TTL is the shortest time in which an endpoint could be marked down or up, kept within that range.
 	//
 	// Examples: 30
 	Ttl any `json:"ttl,omitempty,omitzero"`
@@ -8270,7 +8578,7 @@ type ServiceSuggestion struct {
 	// Changes A batch that creates the zone and the objects, and fails if one of them exists.
 	Changes []ChangeItem `json:"changes"`
 
-	// Document The replicated configuration document.
+	// Document The whole configuration, which all nodes share. Every key is optional.
 	//
 	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
 	Document Config `json:"document"`
@@ -8334,7 +8642,7 @@ type Signal struct {
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
 
-	// Age A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Age A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Age Duration `json:"age"`
@@ -8342,7 +8650,7 @@ type Signal struct {
 	// At When the signal was last set, by the cluster's clock.
 	At time.Time `json:"at"`
 
-	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge"`
@@ -8368,25 +8676,30 @@ type Signal struct {
 // SignalStatus The last reported status, even if stale.
 type SignalStatus string
 
-// SignalCheck Uses a status set by an external program (PUT /signals/{name}).
-// Nothing is probed, so you cannot set interval, timeout, fall, rise, quorum, vantages, target or exclusive.
+// SignalCheck Gives all endpoints the status of a signal, which your own systems send with `meridian signal` or `PUT /signals/{name}`.
+// Nothing is probed, so of the monitor's other settings you can use only `holdDown`, `ramp`, `resume` and `invert`.
+// The flap penalty applies too.
 //
 // Examples: {"name":"billing-ok","whenStale":"keep"}
 type SignalCheck struct {
-	// Name The signal name. The signal does not need to exist yet.
+	// Name The name of the signal, which does not need to exist yet.
 	//
 	// Examples: billing-ok
 	Name string `json:"name"`
 
-	// WhenStale The verdict when the signal is stale or was never set.
-	// keep: leave it unchanged.
-	// unknown: serve the endpoint only while no sibling is up.
+	// WhenStale The verdict while the signal is stale or missing, regardless of `invert`.
+	// `keep` leaves the verdict unchanged.
+	// Use `up` if your systems send the signal only when something is wrong, and `down` if they must keep confirming that all is well.
+	// `unknown` serves the endpoint only while no other in its pool is up.
+	// With `unknown`, an endpoint that was down first waits as if it had recovered, including for a manual resume.
 	WhenStale SignalCheckWhenStale `json:"whenStale,omitempty,omitzero"`
 }
 
-// SignalCheckWhenStale The verdict when the signal is stale or was never set.
-// keep: leave it unchanged.
-// unknown: serve the endpoint only while no sibling is up.
+// SignalCheckWhenStale The verdict while the signal is stale or missing, regardless of `invert`.
+// `keep` leaves the verdict unchanged.
+// Use `up` if your systems send the signal only when something is wrong, and `down` if they must keep confirming that all is well.
+// `unknown` serves the endpoint only while no other in its pool is up.
+// With `unknown`, an endpoint that was down first waits as if it had recovered, including for a manual resume.
 type SignalCheckWhenStale string
 
 // SignalList All signals.
@@ -8401,7 +8714,7 @@ type SignalList struct {
 //
 // Examples: {"maxAge":"5m","reason":"error budget is spent","status":"down"}
 type SignalPut struct {
-	// MaxAge A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// MaxAge A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	MaxAge Duration `json:"maxAge,omitempty,omitzero"`
@@ -8445,7 +8758,7 @@ type SignalWritten struct {
 	Warnings []string `json:"warnings"`
 }
 
-// SigningAlgorithm ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8), by name or number. Responses use the name.
+// SigningAlgorithm A DNSSEC algorithm, by name or number: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8). Meridian always shows the name.
 //
 // Examples: ed25519
 type SigningAlgorithm = string
@@ -8454,60 +8767,70 @@ type SigningAlgorithm = string
 //
 // Examples: {"keys":"split","name":"example.com","zskLifetime":"2160h"}
 type SigningPolicy struct {
-	// Algorithm ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8), by name or number. Responses use the name.
+	// Algorithm A DNSSEC algorithm, by name or number: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8). Meridian always shows the name.
 	//
 	// Examples: ed25519
 	Algorithm SigningAlgorithm `json:"algorithm,omitempty,omitzero"`
 
 	// Denial How the zone proves that a name or type does not exist.
+	// `nsec` lets anyone list the zone's names.
+	// `compact` follows RFC 9824, and `nsec3` uses no salt and no extra iterations.
 	Denial string `json:"denial,omitempty,omitzero"`
 
-	// KeyTTL The TTL of DNSKEY, CDS and CDNSKEY records. Defaults to the TTL of the SOA record, up to an hour and a quarter of the validity.
+	// KeyTTL The TTL of the DNSKEY, CDS and CDNSKEY records, which can be at most half of `validity`.
+	// The default is the shortest of the SOA record's TTL, one hour, and a quarter of `validity`.
 	//
 	// Examples: 3600
 	KeyTTL uint32 `json:"keyTTL,omitempty,omitzero"`
 
-	// Keys One combined key, or a KSK and a ZSK. Defaults to the existing scheme, or combined. Changing it starts a rollover.
+	// Keys Which keys the zone has.
+	// `combined` uses one key for everything, and `split` uses a key-signing key (KSK) and a zone-signing key (ZSK).
+	// Defaults to the existing scheme, or `combined`.
+	// Changing it starts a rollover.
 	Keys string `json:"keys,omitempty,omitzero"`
 
-	// KskLifetime A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// KskLifetime A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	KskLifetime Duration `json:"kskLifetime,omitempty,omitzero"`
 
-	// Margin A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Margin A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Margin Duration `json:"margin,omitempty,omitzero"`
 
-	// Name The zone.
+	// Name The name of the zone to sign.
 	//
 	// Examples: example.com
 	Name string `json:"name"`
 
-	// OtherSigners While the zone has foreign keys: the servers (ADDRESS or ADDRESS:PORT) that must publish a new key before it signs. Defaults to the nameservers of the zone.
+	// OtherSigners If another provider signs the zone too: the servers that must publish each new key before Meridian signs with it, as ADDRESS or ADDRESS:PORT.
+	// Defaults to the nameservers of the zone.
 	OtherSigners []string `json:"otherSigners,omitempty,omitzero"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Parent Where the leader looks for DS records. Private addresses must be in `probing.allow`.
+	// Parent Where and how often the leader looks for the zone's DS records in its parent zone.
+	// Private addresses must be listed under `probing.allow` in node.yaml.
 	//
 	// Examples: {"servers":["192.0.2.53"]}
 	Parent ParentSettings `json:"parent,omitempty,omitzero"`
 
-	// Validity A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Validity A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Validity Duration `json:"validity,omitempty,omitzero"`
 
-	// ZskLifetime A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// ZskLifetime A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	ZskLifetime Duration `json:"zskLifetime,omitempty,omitzero"`
@@ -8621,7 +8944,7 @@ type StatusCluster struct {
 
 // StatusProblem One line of the status, with the next step.
 //
-// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/troubleshooting#an-endpoint-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are in eu-central","tone":"down","urgent":true}
+// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/operate/troubleshooting#an-endpoint-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are in eu-central","tone":"down","urgent":true}
 type StatusProblem struct {
 	// Advice It is about the set-up and not about a fault.
 	Advice bool `json:"advice,omitempty,omitzero"`
@@ -8645,7 +8968,7 @@ type StatusProblem struct {
 
 	// Manual The path of the manual's page on this node.
 	//
-	// Examples: /docs/troubleshooting#an-endpoint-is-down
+	// Examples: /docs/operate/troubleshooting#an-endpoint-is-down
 	Manual string `json:"manual"`
 
 	// Next What to do, without a final full stop. A colon and `command` can follow it.
@@ -8681,14 +9004,14 @@ type StatusProblem struct {
 	Urgent bool `json:"urgent,omitempty,omitzero"`
 }
 
-// StatusRange A status (200), or a range of them as text ("200-299").
+// StatusRange An HTTP status code such as `200`, or a range of codes such as `"200-299"`.
 //
 // Examples: 200, 200-299
 type StatusRange = any
 
 // StatusReport Whether users are all right, what is wrong and what to do, as one node sees it.
 //
-// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are in eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/troubleshooting#an-endpoint-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are in eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
+// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are in eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/operate/troubleshooting#an-endpoint-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are in eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
 type StatusReport struct {
 	// At When the report was made, by this node's clock.
 	At time.Time `json:"at"`
@@ -8797,48 +9120,65 @@ type StatusWork struct {
 	Target string `json:"target,omitempty,omitzero"`
 }
 
-// Steering A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
+// Steering A branch of the steering tree, which chooses the endpoints for a client.
+// Set exactly one of `pool`, `template`, `failover`, `weighted`, `nearest`, `latency` and `geo`.
+// The last five list children, which are branches themselves.
+// A tree can have up to 16 levels, 64 children in a branch and 4,096 branches, counting its templates.
 //
 // Examples: {"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}
 type Steering struct {
-	// Default For geo: the branch to use when no branch matches, or no matching branch is available.
+	// Default For `geo`: the branch to use when no child matches, or no matching child is available.
 	Default any `json:"default,omitempty,omitzero"`
 
-	// Failover Use the first available branch.
+	// Failover Use the first available child.
 	Failover []Branch `json:"failover,omitempty,omitzero"`
 
-	// Fence For geo: keep clients in their best match, even if it is unhealthy.
+	// Fence For `geo`: keep each client with its best match, even when that is down.
+	// Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
 	Fence bool `json:"fence,omitempty,omitzero"`
 
-	// Geo Choose by client location: the best match first, then weaker matches, then default, then the rest.
+	// Geo Choose by the client's network or location, using each child's `match`.
+	// The most specific match comes first, then weaker matches, then `default`, and then the remaining children in order.
 	Geo []Branch `json:"geo,omitempty,omitzero"`
 
-	// LastResort The fallback when nothing in the tree is available: all (every endpoint, as if healthy), responsive (those that probes get furthest with; needs feature level 15), lastGood (the last available endpoints), nodata, or another branch.
+	// LastResort What to serve when nothing in the whole tree is available.
+	// `all`, the default, serves the usual choice, as if every undrained endpoint were healthy.
+	// `lastGood` serves the endpoint that failed last, and any that failed in the minute before.
+	// `nodata` serves nothing, and a branch such as `{pool: sorry}` serves its available endpoints, or all of them if none is available.
+	// `responsive` prefers endpoints that time out after connecting or give an unexpected response such as 404, then those that fail with an error such as 503, a reset or a bad certificate, and last those that cannot be reached or are forced down.
 	LastResort LastResort `json:"lastResort,omitempty,omitzero"`
 
-	// Latency Use the branch with the lowest measured round-trip time. Falls back to distance.
+	// Latency Use the available child whose fastest region has the lowest measured round-trip time.
+	// Within 1 ms, the child written first wins.
+	// A child without a measurement is estimated at 1 ms for each 50 km, but never beats a nearer child that has one.
+	// Without any measurements, this behaves like `nearest`.
 	Latency []Branch `json:"latency,omitempty,omitzero"`
 
 	// MinAvailable How many children must be available for this branch to be available, 1 by default.
 	MinAvailable int `json:"minAvailable,omitempty,omitzero"`
 
-	// Nearest Use the nearest branch by great-circle distance.
+	// Nearest Use the available child that is closest to the client in a straight line.
+	// The written order decides if the client's location is unknown, if two distances differ by less than 1 km, or if the three nearest children are all unavailable.
 	Nearest []Branch `json:"nearest,omitempty,omitzero"`
 
-	// Pool The name of a pool.
+	// Pool Use this pool's endpoints, in proportion to their weights or by role.
 	Pool string `json:"pool,omitempty,omitzero"`
 
-	// Role For a pool whose monitor checks roles. primary: send writers to the primary, healthy or not, until another is promoted. replica: send readers to replicas.
+	// Role With a `pool` whose monitor checks database roles: which of its servers to use.
+	// `primary` sends writers to the primary, healthy or not, until another is promoted.
+	// `replica` sends readers to the replicas.
 	Role SteeringRole `json:"role,omitempty,omitzero"`
 
 	// Template Use the steering tree of this template.
 	Template string `json:"template,omitempty,omitzero"`
 
-	// Weighted Split clients across the available branches by weight.
+	// Weighted Divide the queries among the available children by weight.
 	Weighted []Branch `json:"weighted,omitempty,omitzero"`
 }
 
-// SteeringRole For a pool whose monitor checks roles. primary: send writers to the primary, healthy or not, until another is promoted. replica: send readers to replicas.
+// SteeringRole With a `pool` whose monitor checks database roles: which of its servers to use.
+// `primary` sends writers to the primary, healthy or not, until another is promoted.
+// `replica` sends readers to the replicas.
 type SteeringRole string
 
 // Switch An on/off switch that gates safety rules. It is off until first set.
@@ -8894,29 +9234,34 @@ type SwitchPut struct {
 	Reason string `json:"reason"`
 }
 
-// Switchover How to promote a new primary. Set either patroni or webhook. Meridian calls it once, then relies on the observed roles rather than the response.
+// Switchover How to promote a new database primary.
+// Set either `patroni` or `webhook`.
+// Meridian asks once, and then learns the result from its probes rather than from the response.
 //
 // Examples: {"patroni":{},"timeout":"60s"}
 type Switchover struct {
-	// Patroni Calls Patroni's REST API on the endpoints.
-	// Endpoint names must match Patroni member names.
-	// Uses the connection settings and certificates of the pool's http or https monitor.
+	// Patroni Calls Patroni's REST API on the endpoints, whose names must match Patroni's member names.
+	// The call uses the connection settings and certificates of the pool's `http` or `https` monitor.
 	//
 	// Examples: {"port":8008}
 	Patroni *PatroniSwitchover `json:"patroni,omitempty,omitzero"`
 
-	// Timeout A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Timeout A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Timeout Duration `json:"timeout,omitempty,omitzero"`
 
-	// Webhook A POST that must return a 2xx status. Meridian retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+	// Webhook A POST request from a drill step or a switchover, which must get a 2xx status.
+	// It is signed like a notification, and has the same limits on private addresses.
+	// A switchover calls it only once.
+	// A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+	// A call that an abort interrupts counts as failed, although the receiver may have acted on it.
 	//
 	// Examples: {"url":"https://ops.example.com/promote"}
 	Webhook *DrillWebhook `json:"webhook,omitempty,omitzero"`
 }
 
-// TCPCheck A TCP connection that the server must accept.
+// TCPCheck A TCP connection that the server must accept. The probe sends nothing.
 //
 // Examples: {"port":25}
 type TCPCheck struct {
@@ -8924,27 +9269,33 @@ type TCPCheck struct {
 	Port int `json:"port"`
 }
 
-// TLSCheck A TLS handshake. The certificate must match the name and not expire too soon.
+// TLSCheck A TLS handshake.
+// The certificate must be valid for the name, and must not expire too soon.
+// Under TLS 1.3, this probe cannot tell whether the server rejected a client certificate.
 //
 // Examples: {"minDaysLeft":7,"port":443,"sni":"{service}"}
 type TLSCheck struct {
 	// Alpn The ALPN protocols to offer. The server must select one.
 	Alpn []string `json:"alpn,omitempty,omitzero"`
 
-	// Ca A reference to a secret, which you set with PUT /secrets/{name}.
+	// Ca Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	Ca SecretRef `json:"ca,omitempty,omitzero"`
 
-	// ClientCertificate A reference to a secret, which you set with PUT /secrets/{name}.
+	// ClientCertificate Names a secret, so that passwords and keys stay out of the configuration.
+	// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
 	//
 	// Examples: {"secret":"db"}
 	ClientCertificate SecretRef `json:"clientCertificate,omitempty,omitzero"`
 
-	// Insecure Do not verify the certificate's name and chain.
+	// Insecure Check only the certificate's expiry date, and not its name or chain.
 	Insecure bool `json:"insecure,omitempty,omitzero"`
 
-	// LegacyTLS Also accept TLS 1.0 and 1.1, RSA key exchange, renegotiation, and certificates with only a common name.
+	// LegacyTLS For old servers: also accept TLS 1.0 and 1.1, RSA key exchange, one renegotiation, and a certificate that names the server only in its common name.
+	// Servers that offer only DHE, RC4 or 3DES cannot be probed.
+	// With `clientCertificate`, the probe uses at most TLS 1.2, because Apache and IIS may ask for the certificate by renegotiating.
 	LegacyTLS bool `json:"legacyTLS,omitempty,omitzero"`
 
 	// MinDaysLeft Fail if the certificate expires in fewer days than this.
@@ -8953,7 +9304,7 @@ type TLSCheck struct {
 	// Port The port to probe.
 	Port int `json:"port,omitempty,omitzero"`
 
-	// Sni The server name to send and verify. {service} expands to the service name.
+	// Sni The server name to send and verify, which defaults to the endpoint's hostname or address. `{service}` stands for the service's name.
 	Sni string `json:"sni,omitempty,omitzero"`
 }
 
@@ -9145,7 +9496,7 @@ type TargetList struct {
 	Items []string `json:"items"`
 }
 
-// Template A steering tree that services share by name.
+// Template A steering tree that services share by name. Templates can use each other, but not in a loop.
 //
 // Examples: {"name":"worldwide","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]}}
 type Template struct {
@@ -9154,16 +9505,21 @@ type Template struct {
 	// Examples: worldwide
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// Steer A branch of the steering tree: one of pool, template, failover, weighted, nearest, latency and geo.
+	// Steer A branch of the steering tree, which chooses the endpoints for a client.
+	// Set exactly one of `pool`, `template`, `failover`, `weighted`, `nearest`, `latency` and `geo`.
+	// The last five list children, which are branches themselves.
+	// A tree can have up to 16 levels, 64 children in a branch and 4,096 branches, counting its templates.
 	//
 	// Examples: {"failover":[{"pool":"web-eu"},{"pool":"web-us-east"}]}
 	Steer Steering `json:"steer"`
@@ -9177,19 +9533,19 @@ type TemplateList struct {
 	Items []Template `json:"items"`
 }
 
-// TimeWindow A time window in UTC: either weekly between two times of day (it can cross midnight), or once between two timestamps.
+// TimeWindow A period in UTC. It either recurs between two times of day, and can then cross midnight, or occurs once between two timestamps.
 //
 // Examples: {"days":["fri"],"from":"22:00","to":"06:00"}
 type TimeWindow struct {
-	// Days The days on which a recurring window starts. Every day by default.
+	// Days The days on which a recurring period starts. The default is every day.
 	Days []TimeWindowDays `json:"days,omitempty,omitzero"`
 
-	// From The start: a time of day (22:00) or a timestamp (2026-12-24T00:00:00Z).
+	// From The start: a time of day such as `22:00`, or a timestamp such as `2026-12-24T00:00:00Z`.
 	//
 	// Examples: 22:00
 	From string `json:"from"`
 
-	// To The exclusive end, in the same format. 24:00 is the end of the day.
+	// To The end, in the same format, which is not itself part of the period. `24:00` is the end of the day.
 	//
 	// Examples: 06:00
 	To string `json:"to"`
@@ -9285,7 +9641,7 @@ type TokenMade struct {
 //
 // Examples: {"expiresIn":"720h","name":"ci","role":"editor"}
 type TokenWrite struct {
-	// ExpiresIn A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// ExpiresIn A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	ExpiresIn Duration `json:"expiresIn,omitempty,omitzero"`
@@ -9492,7 +9848,7 @@ type TrialCheck struct {
 	// AlreadyDown Its endpoint or address is down by the present checks. It does not block a change whose monitor passes on another endpoint.
 	AlreadyDown bool `json:"alreadyDown,omitempty,omitzero"`
 
-	// Blocking It failed or is unknown, and its endpoint would get clients.
+	// Blocking It failed or is unknown, and a service uses its undrained endpoint. It is false for an exclusive standby or a database with another role while another endpoint of the pool passes, and for a monitor without which the endpoint can be up.
 	Blocking bool `json:"blocking,omitempty,omitzero"`
 
 	// Check POOL/ENDPOINT@MONITOR.
@@ -9504,30 +9860,30 @@ type TrialCheck struct {
 	// Detail Why it did not pass on every node.
 	Detail string `json:"detail,omitempty,omitzero"`
 
-	// Result `passed`, `failed`, `unknown` if no node could send the probe, or `skipped`.
+	// Result `passed` if fewer nodes saw it fail than the monitor's quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`. `skipped` for an exec or signal check, one that only agents probe, or one that would send a secret to a host name in your own zones.
 	Result string `json:"result"`
 }
 
-// UDPCheck A UDP datagram, given as text or hex. The response must contain the expected data.
+// UDPCheck A UDP datagram of up to 1024 bytes, given as either `send` or `sendHex`. The first reply must contain or match the expected data.
 //
 // Examples: {"port":123,"sendHex":"e3"}
 type UDPCheck struct {
-	// Expect Text that the response must contain.
+	// Expect Text that the reply must contain.
 	Expect string `json:"expect,omitempty,omitzero"`
 
-	// ExpectHex Bytes that the response must contain, in hex.
+	// ExpectHex Bytes that the reply must contain, in hexadecimal.
 	ExpectHex string `json:"expectHex,omitempty,omitzero"`
 
-	// Matches A regular expression (RE2).
+	// Matches A regular expression (RE2) that the reply must match.
 	Matches string `json:"matches,omitempty,omitzero"`
 
 	// Port The port to probe.
 	Port int `json:"port"`
 
-	// Send The payload, as text.
+	// Send The data to send, as text.
 	Send string `json:"send,omitempty,omitzero"`
 
-	// SendHex The payload, in hex.
+	// SendHex The data to send, in hexadecimal, instead of `send`.
 	SendHex string `json:"sendHex,omitempty,omitzero"`
 }
 
@@ -9718,7 +10074,7 @@ type VantagePoint struct {
 	// At When the step began.
 	At time.Time `json:"at"`
 
-	// Latency A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Latency A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Latency Duration `json:"latency,omitempty,omitzero"`
@@ -9726,13 +10082,15 @@ type VantagePoint struct {
 	// Loss The share of the samples that failed.
 	Loss float64 `json:"loss"`
 
-	// Max A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Max A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Max Duration `json:"max,omitempty,omitzero"`
 }
 
-// VantageRule Which vantages probe the endpoint. Use all (the default), sameRegion, or a mapping whose selections are combined. If the rule selects no vantage, all vantages probe.
+// VantageRule Which vantages probe the endpoint: `all` (the default), `sameRegion`, or a combination of the keys below, such as `{nearest: 3, others: 2}`.
+// If the rule selects no vantage, all probe.
+// If the selected ones are lost, other nodes stand in.
 type VantageRule = any
 
 // Verdict The cluster's agreed status for one check.
@@ -9761,7 +10119,7 @@ type Verdict struct {
 	// PassedIPv6 The same for IPv6.
 	PassedIPv6 bool `json:"passedIPv6,omitempty,omitzero"`
 
-	// Penalty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Penalty A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Penalty Duration `json:"penalty,omitempty,omitzero"`
@@ -9849,7 +10207,7 @@ type VerdictEdge struct {
 	// PassedIPv6 The same for IPv6.
 	PassedIPv6 bool `json:"passedIPv6,omitempty,omitzero"`
 
-	// Penalty A number with a unit (500ms, 30s, 2h, 90d), or whole seconds. Responses always include the unit.
+	// Penalty A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//
 	// Examples: 30s
 	Penalty Duration `json:"penalty,omitempty,omitzero"`
@@ -9911,7 +10269,22 @@ type VerdictEdgeWaits string
 //
 // Examples: {"code":"control-back","message":"the drain of region/eu (anna: repairs) comes back, as control/c42: lift it if it is over"}
 type WarningCode struct {
-	// Code A stable code: `needs-force`, `needs-review`, `no-rollback`, `control-back`, `owner-changed`, `owned-changed`, `owned-kept`, `service-empty`, `names-lost`, `names-reduced`, `dangling-records`, `nameservers-replaced`, `nameserver-moved`, `move-unchecked`, `endpoint-drained` or `control-stays`.
+	// Code A stable code.
+	//
+	// - `needs-force`, `needs-review`: the change needs `force`, or approvals in a draft.
+	// - `no-rollback`: the change is too large to be rolled back.
+	// - `control-back`: a restore brought back a drain or other control.
+	// - `owner-changed`: the write replaced or removed an owner.
+	// - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
+	// - `owned-kept`: objects or endpoints that the write omits were kept, because they have an owner.
+	// - `service-empty`: a service has no endpoint, so its clients get empty answers.
+	// - `names-lost`, `names-reduced`: names stop resolving, or lose an address family or go below a delegation.
+	// - `dangling-records`: records are left pointing at nothing.
+	// - `nameservers-replaced`: a zone keeps none of its NS records.
+	// - `nameserver-moved`: a restore points a nameserver at the former address of a node.
+	// - `move-unchecked`: the change destroys the DNSSEC keys of a zone whose move could not be checked.
+	// - `endpoint-drained`: an existing control keeps clients from the endpoint that you wrote.
+	// - `control-stays`: a control now covers nothing, and does not end by itself.
 	Code string `json:"code"`
 
 	// Message The text, as in `warnings`.
@@ -10006,7 +10379,7 @@ type Window struct {
 	// State publishing: the control has not started, or some reachable nodes have not published it. draining: all nodes have published it and written it to disk, but old answers may be cached or some endpoints are still served (stillServed). drained: no resolver that respects TTLs has the endpoints cached. incomplete: all reachable nodes have published it, but some nodes are unreachable.
 	State WindowState `json:"state"`
 
-	// StillServed Endpoints that some node still serves, because nothing else is left or another control takes precedence. If no node lists any, these are the endpoints that a secondary may still serve. The state cannot be drained while any remain.
+	// StillServed Endpoints that some node still serves, because nothing else is left or another control takes precedence. If no node lists any, these are the endpoints that a secondary may still serve. The state cannot be drained while any remain. `GET /windows` lists the zones whose secondaries are awaited under `awaitedZones`.
 	//
 	// Examples: ["endpoint/web/a"]
 	StillServed []string `json:"stillServed,omitempty,omitzero"`
@@ -10091,7 +10464,7 @@ type ZoneEdit struct {
 //
 // Examples: {"algorithm":"ed25519","createdAt":"2026-01-02T03:04:05Z","dsAtParent":true,"published":true,"record":"example.com. 3600 IN DNSKEY 257 3 15 l02Woi0iS8Aa25FQkUd9RMzZHJpBoRQwAQEX1SxZJA4=","retiring":false,"role":"combined","signsKeys":true,"signsZone":true,"tag":3613}
 type ZoneKey struct {
-	// Algorithm ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8), by name or number. Responses use the name.
+	// Algorithm A DNSSEC algorithm, by name or number: `ecdsap256sha256` (13), `ed25519` (15) or `rsasha256` (8). Meridian always shows the name.
 	//
 	// Examples: ed25519
 	Algorithm SigningAlgorithm `json:"algorithm"`
@@ -10220,51 +10593,64 @@ type ZoneSummary struct {
 	Serial *uint32 `json:"serial,omitempty"`
 }
 
-// ZoneTransfer Lets other name servers copy zones. Set at least one of secondaries, allow and key. A request needs to satisfy only one of the settings that cover its zone.
+// ZoneTransfer Lets other nameservers copy zones from Meridian.
+// Set at least one of `secondaries`, `allow` and `key`.
+// If several entries cover a zone, a request needs to satisfy only one of them.
 //
 // Examples: {"followHealth":true,"name":"provider","secondaries":["192.0.2.53"],"zones":["example.com"]}
 type ZoneTransfer struct {
-	// Allow More addresses or networks that may transfer.
+	// Allow More addresses or networks that may transfer. They are not notified or checked, and drains do not wait for them.
 	//
 	// Examples: ["198.51.100.0/24"]
 	Allow []string `json:"allow,omitempty,omitzero"`
 
-	// Catalog The name of a catalog zone that lists these zones (RFC 9432).
+	// Catalog The name of a catalog zone to create, which lists these zones (RFC 9432).
+	// The name must not be in use.
+	// The list can be read only by a transfer, and not by queries.
 	//
 	// Examples: catalog.invalid
 	Catalog string `json:"catalog,omitempty,omitzero"`
 
-	// FollowHealth Pass failovers and drains on to all secondaries of these zones. Otherwise every endpoint counts as available.
+	// FollowHealth Leave endpoints that are down or drained out of the transfers, so that secondaries follow failovers and drains.
+	// This applies to every secondary of these zones.
+	// Otherwise they are served as if every endpoint were available.
 	FollowHealth bool `json:"followHealth,omitempty,omitzero"`
 
-	// Key The TSIG key that requests must be signed with. It also signs NOTIFY. Without secondaries and allow, it works from any address.
+	// Key The name of the TSIG key that requests must be signed with.
+	// It also signs NOTIFY.
+	// Without `secondaries` and `allow`, anybody who has the key can transfer the zones from any address.
 	//
 	// Examples: provider
 	Key string `json:"key,omitempty,omitzero"`
 
-	// Name The name.
+	// Name A unique name for this entry.
 	//
 	// Examples: provider
 	Name string `json:"name"`
 
-	// Owner Who manages the object or endpoint, in printable characters. Needs feature level 12.
-	// A write that omits the owner keeps the stored one, and warns (`owned-changed`) if it changes anything.
-	// An empty string removes the owner, and another value takes the object over; both warn (`owner-changed`).
-	// A document that replaces the configuration never deletes what has an owner (`owned-kept`).
-	// Reads omit the field if there is no owner.
+	// Owner The tool or team that manages the object or endpoint, so that others leave it alone.
+	// It can be any printable text.
+	// If a change omits the owner, the stored one stays, and you get the warning `owned-changed` if anything else changes.
+	// An empty string removes the owner, and another value takes the object over; both give the warning `owner-changed`.
+	// Replacing the whole configuration, as `meridian apply --prune` does, never deletes what has an owner (`owned-kept`).
+	// Rollback, undo and restore bring back owners exactly as they were.
+	// When you read an object without an owner, the key is absent.
 	//
 	// Examples: terraform
 	Owner *Owner `json:"owner,omitempty,omitzero"`
 
-	// RequireTLS Refuse transfers without TLS (RFC 9103).
+	// RequireTLS Refuse transfers without TLS 1.3 (RFC 9103). First set `dns.tls` in the node.yaml of every node.
 	RequireTLS bool `json:"requireTLS,omitempty,omitzero"`
 
-	// Secondaries The servers to notify, monitor and allow, as IP or IP:PORT. Private addresses must be in probing.allow.
+	// Secondaries The servers that may transfer the zones, as IP or IP:PORT.
+	// Meridian notifies them of changes, and checks their serials.
+	// Private addresses must be listed under `probing.allow` in node.yaml.
 	//
 	// Examples: ["192.0.2.53"]
 	Secondaries []string `json:"secondaries,omitempty,omitzero"`
 
-	// Zones Zone names, "*.example.com" for all zones below a name, or "*" for all zones. Zones that are created later count too.
+	// Zones The zones that may be copied: their names, `*.example.com` for all zones below a name, or `*` for all zones.
+	// Patterns also match zones that you create later.
 	//
 	// Examples: ["example.com"]
 	Zones []string `json:"zones"`
@@ -10467,7 +10853,7 @@ type GetCapacityParams struct {
 	// At The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.
 	At string `form:"at,omitempty" json:"at,omitempty,omitzero"`
 
-	// Assume Up to 32 what-if assumptions, as in /explain.
+	// Assume Up to 32 what-if assumptions, as in /explain. With `failing:`, endpoints count as lost if the rate exceeds their maxFailureRate.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
 
 	// Draft Simulate publishing this open draft.
@@ -10482,7 +10868,7 @@ type PlanCapacityParams struct {
 	// At The loads to use: `now`, or `peak` for the hour of the last seven days that leaves the least headroom.
 	At string `form:"at,omitempty" json:"at,omitempty,omitzero"`
 
-	// Assume Up to 32 what-if assumptions, as in /explain.
+	// Assume Up to 32 what-if assumptions, as in /explain. With `failing:`, endpoints count as lost if the rate exceeds their maxFailureRate.
 	Assume []string `form:"assume,omitempty" json:"assume,omitempty,omitzero"`
 }
 
@@ -10774,7 +11160,7 @@ type ReviewDraftParams struct {
 
 // GetDrainedParams defines parameters for GetDrained.
 type GetDrainedParams struct {
-	// Endpoint The endpoint's ID, address or host name. If several endpoints share it, the answer covers all of them.
+	// Endpoint The endpoint's ID, address or host name. Ask by address for a whole machine: that covers all endpoints that share it, whereas an ID ignores the others.
 	Endpoint string `form:"endpoint" json:"endpoint"`
 }
 
@@ -12552,6 +12938,8 @@ type ClientInterface interface {
 	// Lists operator changes, changes rejected while being applied, and control expiries.
 	// Each entry's hash covers the previous hash, so tampering is detectable.
 	// JSON responses reword rejection messages for display; verify hashes against the export.
+	// A search also finds up to 2,000 entries that have left the log, which may lack details and are not exported.
+	// The busiest actor's entries are dropped from these first, so that a program cannot hide who changed what.
 	//
 	// To export all entries as stored, oldest first, request `application/x-ndjson`.
 	// Each line is `{"seq":..,"hash":"..","entry":{..},"prev":"..","after":{..}}`.
@@ -12735,6 +13123,8 @@ type ClientInterface interface {
 	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	// The trial obeys the bindings of secrets and the rate limits of manual probes.
+	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -12746,6 +13136,8 @@ type ClientInterface interface {
 	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	// The trial obeys the bindings of secrets and the rate limits of manual probes.
+	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -13028,6 +13420,7 @@ type ClientInterface interface {
 	//
 	// A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
 	// Follow `close`, treat every error as false, and never let the answer affect a health check.
+	// The node answers even without a leader.
 	//
 	// Corresponds with GET /drained (the `GetDrained` operationId).
 	GetDrained(ctx context.Context, params *GetDrainedParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -13308,6 +13701,9 @@ type ClientInterface interface {
 	// The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 	// To delete a subject, send a measurement that names only the clients.
 	// Latencies are not configuration and create no revision.
+	// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting a region deletes its latencies.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 	//
@@ -13323,6 +13719,9 @@ type ClientInterface interface {
 	// The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 	// To delete a subject, send a measurement that names only the clients.
 	// Latencies are not configuration and create no revision.
+	// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting a region deletes its latencies.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 	//
@@ -13341,6 +13740,8 @@ type ClientInterface interface {
 	// Each value replaces the load of its target; others stay.
 	// The request is all or nothing, and the limit is 10,000 loads.
 	// Loads are not configuration and create no revision.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting an object deletes its load.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 	//
@@ -13354,6 +13755,8 @@ type ClientInterface interface {
 	// Each value replaces the load of its target; others stay.
 	// The request is all or nothing, and the limit is 10,000 loads.
 	// Loads are not configuration and create no revision.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting an object deletes its load.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 	//
@@ -13892,6 +14295,8 @@ type ClientInterface interface {
 
 	// GetSafety Show the status of safety rules and which targets can be drained
 	//
+	// In a very large configuration, the drain of each region and provider is not tested.
+	// That is so if the number of services, multiplied by the number of regions and providers, exceeds 100,000, or if a rule has `maxLoad` and there are over 1,000 services.
 	// Example: `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" http://127.0.0.1:8080/api/v1/safety`
 	//
 	// Corresponds with GET /safety (the `GetSafety` operationId).
@@ -15053,6 +15458,8 @@ func (c *Client) GetAnswers(ctx context.Context, params *GetAnswersParams, reqEd
 // Lists operator changes, changes rejected while being applied, and control expiries.
 // Each entry's hash covers the previous hash, so tampering is detectable.
 // JSON responses reword rejection messages for display; verify hashes against the export.
+// A search also finds up to 2,000 entries that have left the log, which may lack details and are not exported.
+// The busiest actor's entries are dropped from these first, so that a program cannot hide who changed what.
 //
 // To export all entries as stored, oldest first, request `application/x-ndjson`.
 // Each line is `{"seq":..,"hash":"..","entry":{..},"prev":"..","after":{..}}`.
@@ -15396,6 +15803,8 @@ func (c *Client) PlanChanges(ctx context.Context, params *PlanChangesParams, bod
 // Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 // The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 // review, is refused here too, and nothing is probed. Needs feature level 14.
+// The trial obeys the bindings of secrets and the rate limits of manual probes.
+// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 //
 // Takes any type of body and a specified content type.
 //
@@ -15417,6 +15826,8 @@ func (c *Client) ProbeChangesWithBody(ctx context.Context, params *ProbeChangesP
 // Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 // The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 // review, is refused here too, and nothing is probed. Needs feature level 14.
+// The trial obeys the bindings of secrets and the rate limits of manual probes.
+// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -16019,6 +16430,7 @@ func (c *Client) ReviewDraft(ctx context.Context, id DraftPath, params *ReviewDr
 //
 // A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
 // Follow `close`, treat every error as false, and never let the answer affect a health check.
+// The node answers even without a leader.
 //
 // Corresponds with GET /drained (the `GetDrained` operationId).
 func (c *Client) GetDrained(ctx context.Context, params *GetDrainedParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -16609,6 +17021,9 @@ func (c *Client) ListLatency(ctx context.Context, params *ListLatencyParams, req
 // The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 // To delete a subject, send a measurement that names only the clients.
 // Latencies are not configuration and create no revision.
+// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting a region deletes its latencies.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 //
@@ -16634,6 +17049,9 @@ func (c *Client) PutLatencyWithBody(ctx context.Context, params *PutLatencyParam
 // The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 // To delete a subject, send a measurement that names only the clients.
 // Latencies are not configuration and create no revision.
+// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting a region deletes its latencies.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 //
@@ -16672,6 +17090,8 @@ func (c *Client) ListLoad(ctx context.Context, reqEditors ...RequestEditorFn) (*
 // Each value replaces the load of its target; others stay.
 // The request is all or nothing, and the limit is 10,000 loads.
 // Loads are not configuration and create no revision.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting an object deletes its load.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 //
@@ -16695,6 +17115,8 @@ func (c *Client) PutLoadWithBody(ctx context.Context, params *PutLoadParams, con
 // Each value replaces the load of its target; others stay.
 // The request is all or nothing, and the limit is 10,000 loads.
 // Loads are not configuration and create no revision.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting an object deletes its load.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 //
@@ -17843,6 +18265,8 @@ func (c *Client) UndoRevision(ctx context.Context, revision RevisionPath, params
 
 // GetSafety Show the status of safety rules and which targets can be drained
 //
+// In a very large configuration, the drain of each region and provider is not tested.
+// That is so if the number of services, multiplied by the number of regions and providers, exceeds 100,000, or if a rule has `maxLoad` and there are over 1,000 services.
 // Example: `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" http://127.0.0.1:8080/api/v1/safety`
 //
 // Corresponds with GET /safety (the `GetSafety` operationId).

@@ -1195,6 +1195,8 @@ type ClientWithResponsesInterface interface {
 	// Lists operator changes, changes rejected while being applied, and control expiries.
 	// Each entry's hash covers the previous hash, so tampering is detectable.
 	// JSON responses reword rejection messages for display; verify hashes against the export.
+	// A search also finds up to 2,000 entries that have left the log, which may lack details and are not exported.
+	// The busiest actor's entries are dropped from these first, so that a program cannot hide who changed what.
 	//
 	// To export all entries as stored, oldest first, request `application/x-ndjson`.
 	// Each line is `{"seq":..,"hash":"..","entry":{..},"prev":"..","after":{..}}`.
@@ -1394,6 +1396,8 @@ type ClientWithResponsesInterface interface {
 	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	// The trial obeys the bindings of secrets and the rate limits of manual probes.
+	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -1405,6 +1409,8 @@ type ClientWithResponsesInterface interface {
 	// Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 	// The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 	// review, is refused here too, and nothing is probed. Needs feature level 14.
+	// The trial obeys the bindings of secrets and the rate limits of manual probes.
+	// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -1725,6 +1731,7 @@ type ClientWithResponsesInterface interface {
 	//
 	// A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
 	// Follow `close`, treat every error as false, and never let the answer affect a health check.
+	// The node answers even without a leader.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -2047,6 +2054,9 @@ type ClientWithResponsesInterface interface {
 	// The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 	// To delete a subject, send a measurement that names only the clients.
 	// Latencies are not configuration and create no revision.
+	// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting a region deletes its latencies.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 	//
@@ -2062,6 +2072,9 @@ type ClientWithResponsesInterface interface {
 	// The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 	// To delete a subject, send a measurement that names only the clients.
 	// Latencies are not configuration and create no revision.
+	// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting a region deletes its latencies.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 	//
@@ -2082,6 +2095,8 @@ type ClientWithResponsesInterface interface {
 	// Each value replaces the load of its target; others stay.
 	// The request is all or nothing, and the limit is 10,000 loads.
 	// Loads are not configuration and create no revision.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting an object deletes its load.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 	//
@@ -2095,6 +2110,8 @@ type ClientWithResponsesInterface interface {
 	// Each value replaces the load of its target; others stay.
 	// The request is all or nothing, and the limit is 10,000 loads.
 	// Loads are not configuration and create no revision.
+	// The leader removes expired values, so nothing expires while there is no leader.
+	// Deleting an object deletes its load.
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 	//
@@ -2711,6 +2728,8 @@ type ClientWithResponsesInterface interface {
 
 	// GetSafetyWithResponse Show the status of safety rules and which targets can be drained
 	//
+	// In a very large configuration, the drain of each region and provider is not tested.
+	// That is so if the number of services, multiplied by the number of regions and providers, exceeds 100,000, or if a rule has `maxLoad` and there are over 1,000 services.
 	// Example: `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" http://127.0.0.1:8080/api/v1/safety`
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -15842,6 +15861,8 @@ func (c *ClientWithResponses) GetAnswersWithResponse(ctx context.Context, params
 // Lists operator changes, changes rejected while being applied, and control expiries.
 // Each entry's hash covers the previous hash, so tampering is detectable.
 // JSON responses reword rejection messages for display; verify hashes against the export.
+// A search also finds up to 2,000 entries that have left the log, which may lack details and are not exported.
+// The busiest actor's entries are dropped from these first, so that a program cannot hide who changed what.
 //
 // To export all entries as stored, oldest first, request `application/x-ndjson`.
 // Each line is `{"seq":..,"hash":"..","entry":{..},"prev":"..","after":{..}}`.
@@ -16137,6 +16158,8 @@ func (c *ClientWithResponses) PlanChangesWithResponse(ctx context.Context, param
 // Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 // The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 // review, is refused here too, and nothing is probed. Needs feature level 14.
+// The trial obeys the bindings of secrets and the rate limits of manual probes.
+// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16154,6 +16177,8 @@ func (c *ClientWithResponses) ProbeChangesWithBodyWithResponse(ctx context.Conte
 // Takes the same body as `POST /changes` and needs the same permissions, but stores only an audit entry.
 // The nodes probe each new or changed check once, or a sample of 20. A change that would be refused, or that needs
 // review, is refused here too, and nothing is probed. Needs feature level 14.
+// The trial obeys the bindings of secrets and the rate limits of manual probes.
+// Its audit entry has the kind `probe.trial`, with the destinations and the names of the secrets.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16666,6 +16691,7 @@ func (c *ClientWithResponses) ReviewDraftWithResponse(ctx context.Context, id Dr
 //
 // A server polls this to learn when to close its clients' connections. A token with the drain-status role can call nothing else.
 // Follow `close`, treat every error as false, and never let the answer affect a health check.
+// The node answers even without a leader.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17174,6 +17200,9 @@ func (c *ClientWithResponses) ListLatencyWithResponse(ctx context.Context, param
 // The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 // To delete a subject, send a measurement that names only the clients.
 // Latencies are not configuration and create no revision.
+// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting a region deletes its latencies.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 //
@@ -17195,6 +17224,9 @@ func (c *ClientWithResponses) PutLatencyWithBodyWithResponse(ctx context.Context
 // The limits are 10,000 measurements per request, 100,000 subjects in total and 64 regions per subject.
 // To delete a subject, send a measurement that names only the clients.
 // Latencies are not configuration and create no revision.
+// Networks are stored in their plain form, so 192.0.2.7/24 becomes 192.0.2.0/24, and an IPv4-mapped network becomes IPv4.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting a region deletes its latencies.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"measurements":[{"client":"192.0.2.0/24","region":"us-east","ms":12.5},{"country":"DE","region":"eu-central","ms":9}]}' http://127.0.0.1:8080/api/v1/latency`
 //
@@ -17227,6 +17259,8 @@ func (c *ClientWithResponses) ListLoadWithResponse(ctx context.Context, reqEdito
 // Each value replaces the load of its target; others stay.
 // The request is all or nothing, and the limit is 10,000 loads.
 // Loads are not configuration and create no revision.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting an object deletes its load.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 //
@@ -17246,6 +17280,8 @@ func (c *ClientWithResponses) PutLoadWithBodyWithResponse(ctx context.Context, p
 // Each value replaces the load of its target; others stay.
 // The request is all or nothing, and the limit is 10,000 loads.
 // Loads are not configuration and create no revision.
+// The leader removes expired values, so nothing expires while there is no leader.
+// Deleting an object deletes its load.
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/json' -X PUT -d '{"loads":[{"target":"pool/web-us-east","value":850,"maxAge":"1m"}]}' http://127.0.0.1:8080/api/v1/load`
 //
@@ -18228,6 +18264,8 @@ func (c *ClientWithResponses) UndoRevisionWithResponse(ctx context.Context, revi
 
 // GetSafetyWithResponse Show the status of safety rules and which targets can be drained
 //
+// In a very large configuration, the drain of each region and provider is not tested.
+// That is so if the number of services, multiplied by the number of regions and providers, exceeds 100,000, or if a rule has `maxLoad` and there are over 1,000 services.
 // Example: `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" http://127.0.0.1:8080/api/v1/safety`
 //
 // Returns a wrapper object for the known response body format(s).
