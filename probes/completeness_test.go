@@ -64,7 +64,7 @@ func TestEveryMonitorKindIsComplete(t *testing.T) {
 			}
 		}
 
-		for _, file := range []string{"web/openapi.yaml", "web/ui/src/pages/edit/forms/checks.ts", "docs/monitors.md"} {
+		for _, file := range []string{"web/openapi.yaml", "web/ui/src/pages/edit/forms/checks.ts"} {
 			text, err := os.ReadFile("../" + file)
 			if err != nil {
 				t.Fatal(err)

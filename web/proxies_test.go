@@ -172,17 +172,17 @@ func TestDefaultProxyIsNotLocal(t *testing.T) {
 	}
 }
 
-// documentedConfig returns a proxy configuration from docs/proxy.md, adapted to the test's addresses and files.
+// documentedConfig returns a proxy configuration from docs/operate/install.md, adapted to the test's addresses and files.
 func documentedConfig(t *testing.T, kind, dir, api string, port int) string {
 	t.Helper()
-	page, err := os.ReadFile("../docs/proxy.md")
+	page, err := os.ReadFile("../docs/operate/install.md")
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	m := regexp.MustCompile("(?ms)^```" + kind + "\n(.*?)^```").FindSubmatch(page)
 	if m == nil {
-		t.Fatalf("docs/proxy.md has no configuration of %s", kind)
+		t.Fatalf("docs/operate/install.md has no configuration of %s", kind)
 	}
 
 	cert, key := selfSignedCert(t)
@@ -228,7 +228,7 @@ func selfSignedCert(t *testing.T) (cert, key []byte) {
 	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: der}), pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: secret})
 }
 
-// TestDocumentedProxies runs the configurations in docs/proxy.md.
+// TestDocumentedProxies runs the configurations in docs/operate/install.md.
 func TestDocumentedProxies(t *testing.T) {
 	for _, kind := range []string{"nginx", "caddy", "haproxy"} {
 		t.Run(kind, func(t *testing.T) {

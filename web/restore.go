@@ -245,7 +245,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 			return node.Seal(name, value)
 		case h.Lock != nil:
 			return nil, apierr.Errorf(apierr.Invalid, "the backup's DNSSEC or TSIG keys need its passphrase, which is missing or wrong; nothing was changed. "+
-				"Use --passphrase-file, or see docs/backup.md if the passphrase is lost")
+				"Use --passphrase-file, or see /docs/operate/backup#if-the-passphrase-is-lost")
 		}
 		return nil, nil
 	})

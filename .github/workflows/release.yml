@@ -26,7 +26,7 @@ jobs:
           GH_TOKEN: ${{ github.token }}
         run: |
           gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 ||
-            gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See CHANGELOG.md, and read docs/upgrade.md before you upgrade.'
+            gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See CHANGELOG.md, and read docs/operate/upgrade.md before you upgrade.'
           # A release has no folders, so the checksums must not name any.
           sed -i 's|  .*/|  |' bin/packages/SHA256SUMS
           find bin/packages -type f \( -name 'meridian*' -o -name '*.zip' -o -name SHA256SUMS \) \

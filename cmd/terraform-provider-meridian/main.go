@@ -1,5 +1,5 @@
 // Command terraform-provider-meridian is the provider with which OpenTofu and Terraform manage a cluster.
-// docs/terraform.md is its manual.
+// docs/change/terraform.md is its manual.
 //
 // One implementation, managedResource, serves every type of resource. Package tfconfig supplies a type's attributes and
 // their meaning, and a store reads and writes its objects through the API. Controls have no resource, so that an apply

@@ -1,4 +1,4 @@
-# This node's own settings. Reference: /usr/share/doc/meridian/docs/node-config.md
+# This node's own settings. Reference: /usr/share/doc/meridian/docs/reference/node.md
 # Start the node:  systemctl enable --now meridian
 # Apply changes:   systemctl reload meridian
 

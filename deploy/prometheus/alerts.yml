@@ -5,10 +5,10 @@
 groups:
   - name: meridian-traffic
     rules:
-      # Some or all clients have no available endpoint and get the [last resort](/docs/steering#never-empty), or queries
+      # Some or all clients have no available endpoint and get the [last resort](/docs/traffic/steering#when-every-server-is-down), or queries
       # do not reach the service. The alert also fires if a drain sends clients to the last resort.
       #
-      # See [A service is down](/docs/troubleshooting#a-service-is-down).
+      # See [A service is down](/docs/operate/troubleshooting#a-service-is-down).
       - alert: MeridianServiceDown
         expr: max by (job, service) (meridian_service_state{state="down"}) == 1
         for: 15s
@@ -45,7 +45,7 @@ groups:
 
       # A region's endpoints are down.
       #
-      # See [A region is down](/docs/troubleshooting#a-region-is-down).
+      # See [A region is down](/docs/operate/troubleshooting#a-region-is-down).
       - alert: MeridianRegionDown
         expr: |
           max by (job, region) (
@@ -69,7 +69,7 @@ groups:
           description: "Run `meridian describe pool/NAME`, and repair or undrain its endpoints."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpooldown
 
-      # So many endpoints are down that Meridian [serves all of them](/docs/health#mass-failures), healthy or not, to
+      # So many endpoints are down that Meridian [serves all of them](/docs/traffic/health#mass-failures), healthy or not, to
       # avoid overloading the few that are left in the pool.
       - alert: MeridianPoolPanic
         expr: max by (job, pool) (meridian_pool_panic) == 1
@@ -82,7 +82,7 @@ groups:
 
       # A pool fails a share of its probes.
       #
-      # See [A pool is unreliable](/docs/troubleshooting#a-pool-is-unreliable).
+      # See [A pool is unreliable](/docs/operate/troubleshooting#a-pool-is-unreliable).
       - alert: MeridianPoolUnreliable
         expr: max by (job, pool) (meridian_pool_unreliable_failure_ratio)
         for: 1m
@@ -92,7 +92,7 @@ groups:
           description: "Run `meridian get health`. The pool's clients leave only if its monitor sets `maxFailureRate`."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpoolunreliable
 
-      # A pool or region that has clients is above its [high watermark](/docs/steering#capacity).
+      # A pool or region that has clients is above its [high watermark](/docs/traffic/capacity#declare-a-capacity).
       - alert: MeridianOverloaded
         expr: max by (job) (meridian_findings{code="overloaded", severity="critical", planned="false"}) > 0
         for: 30s
@@ -102,7 +102,7 @@ groups:
           description: "Run `meridian status` and `meridian capacity`, then add capacity or lift a drain."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
 
-      # Access logs show that an endpoint [fails most of its requests](/docs/errors). It passes its probes, so nothing
+      # Access logs show that an endpoint [fails most of its requests](/docs/traffic/health#errors-that-probes-cannot-see). It passes its probes, so nothing
       # fails over.
       - alert: MeridianRequestsFailing
         expr: max by (job) (meridian_findings{code="failing-requests", severity="critical", planned="false"}) > 0
@@ -113,7 +113,7 @@ groups:
           description: "Run `meridian status`, then repair or drain the endpoint."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianrequestsfailing
 
-      # A scheduled drain [was refused](/docs/troubleshooting#a-scheduled-drain-was-refused) when it was due.
+      # A scheduled drain [was refused](/docs/operate/troubleshooting#a-scheduled-drain-was-refused) when it was due.
       - alert: MeridianControlRefused
         expr: max by (job) (meridian_findings{code="control-refused", severity="critical", planned="false"}) > 0
         for: 5s
@@ -166,7 +166,7 @@ groups:
           description: "Renew it before clients and probes reject it."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianendpointcertificateexpiring
 
-      # A drain or other [control](/docs/drain-reference#share-or-force) has been in place for more than a day.
+      # A drain or other [control](/docs/traffic/drain#share-or-force) has been in place for more than a day.
       - alert: MeridianControlForgotten
         expr: time() - min by (job, action, target) (meridian_control_start_timestamp_seconds) > 86400
         labels: {severity: warning}
@@ -175,7 +175,7 @@ groups:
           description: "Run `meridian get controls` to see who set it and why. Lift it, or make the change permanent in the configuration."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolforgotten
 
-      # A gradual drain has paused because of one of its [conditions](/docs/drain-reference#conditions).
+      # A gradual drain has paused because of one of its [conditions](/docs/traffic/drain#conditions).
       - alert: MeridianControlPaused
         expr: max by (job, action, target) (meridian_control_paused) == 1
         for: 15m
@@ -194,7 +194,7 @@ groups:
           description: "Find it with `meridian drill list`, and read `meridian drill report ID`."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrillfailed
 
-      # A [signal](/docs/feeds#signals) has not been sent again in time.
+      # A [signal](/docs/traffic/monitors#signals) has not been sent again in time.
       - alert: MeridianSignalStale
         expr: max by (job) (meridian_node_stale_signals) > 0
         for: 5m
@@ -204,7 +204,7 @@ groups:
           description: "Find it with `meridian get signals`, and restart the program that sends it."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansignalstale
 
-      # Losing one region or provider would take another over its [capacity](/docs/capacity), or leave clients with
+      # Losing one region or provider would take another over its [capacity](/docs/traffic/capacity), or leave clients with
       # nowhere to go.
       - alert: MeridianCapacityShort
         expr: min by (job) (meridian_capacity_headroom_ratio) < 0
@@ -234,7 +234,7 @@ groups:
           description: "Check the database's failover manager, or promote a replica."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasewithoutprimary
 
-      # [Several servers](/docs/databases#competing-primaries) of a database accept writes.
+      # [Several servers](/docs/traffic/databases#competing-primaries) of a database accept writes.
       - alert: MeridianDatabaseCompetingPrimaries
         expr: max by (job, pool) (meridian_database_primaries) > 1
         for: 30s
@@ -248,7 +248,7 @@ groups:
     rules:
       # Prometheus cannot scrape a node.
       #
-      # See [Restart a node](/docs/cluster#restart-a-node).
+      # See [Restart a node](/docs/operate/nodes#restart-a-node).
       - alert: MeridianNodeDown
         expr: up{job=~".*meridian.*"} == 0
         for: 1m
@@ -270,7 +270,7 @@ groups:
 
       # A node has no leader, so it accepts no changes.
       #
-      # See [When the majority is lost](/docs/cluster#when-the-majority-is-lost).
+      # See [When the majority is lost](/docs/operate/emergencies#when-the-majority-is-lost).
       - alert: MeridianNoLeader
         expr: meridian_node_leaderless_seconds > 10
         for: 30s
@@ -281,7 +281,7 @@ groups:
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannoleader
 
       # A node has a leader, but its answers may lack drains and other changes. It
-      # [fails over by itself](/docs/health#island-mode).
+      # [fails over by itself](/docs/traffic/health#island-mode).
       - alert: MeridianNodeOutOfSync
         expr: meridian_node_behind_seconds > 10 unless meridian_node_leaderless_seconds > 10
         for: 30s
@@ -293,7 +293,7 @@ groups:
 
       # Losing one more node would block all changes.
       #
-      # See [Replace a node](/docs/cluster#replace-a-node).
+      # See [Replace a node](/docs/operate/nodes#replace-a-node).
       - alert: MeridianNoSpareVoter
         expr: max by (job) (meridian_node_spare_voters and meridian_raft_voters >= 3) <= 0
         for: 5m
@@ -315,7 +315,7 @@ groups:
 
       # The cluster keeps electing new leaders.
       #
-      # See [Slow links](/docs/cluster#slow-links).
+      # See [Slow links](/docs/operate/nodes#slow-links).
       - alert: MeridianLeaderFlapping
         expr: max by (job) (changes(meridian_raft_term[15m])) > 3
         labels: {severity: warning}
@@ -326,7 +326,7 @@ groups:
 
       # A node has not applied the changes of more than a minute ago.
       #
-      # See [A node lags](/docs/troubleshooting#a-node-lags).
+      # See [A node lags](/docs/operate/troubleshooting#a-node-lags).
       - alert: MeridianNodeBehind
         expr: meridian_node_published_index < on (job) group_left max by (job) (meridian_node_published_index offset 1m)
         for: 2m
@@ -336,7 +336,7 @@ groups:
           description: "Check the node's log and its link to the leader. Meanwhile it may answer with drained or failed endpoints."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodebehind
 
-      # A node cannot write to its [data directory](/docs/node-config#the-data-directory).
+      # A node cannot write to its [data directory](/docs/reference/formats#the-data-directory).
       - alert: MeridianStorageFailing
         expr: meridian_node_journal_failed == 1 or meridian_raft_healthy == 0
         for: 1m
@@ -348,7 +348,7 @@ groups:
 
       # A node could not build DNS answers from the latest change, and is still serving its previous answers.
       #
-      # See [A change hits a bug](/docs/troubleshooting#a-change-hits-a-bug).
+      # See [A change hits a bug](/docs/operate/troubleshooting#a-change-hits-a-bug).
       - alert: MeridianCompileFailed
         expr: meridian_node_compile_failed == 1
         for: 1m
@@ -413,7 +413,7 @@ groups:
           description: "Read the CA's error in the log, and check the zone's delegation and CAA records."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificaterenewalfailing
 
-      # A node has [crashed repeatedly](/docs/guarantee#crash-loops), and has paused its probes and transfers.
+      # A node has [crashed repeatedly](/docs/reference/guarantees#crash-loops), and has paused its probes and transfers.
       - alert: MeridianCrashLoop
         expr: max_over_time(meridian_node_crash_loop[5m]) == 1
         labels: {severity: critical}
@@ -422,7 +422,7 @@ groups:
           description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancrashloop
 
-      # A node has [stopped probing, or stopped updating its answers](/docs/troubleshooting#a-node-is-slow-or-stuck).
+      # A node has [stopped probing, or stopped updating its answers](/docs/operate/troubleshooting#a-node-is-slow-or-stuck).
       - alert: MeridianNodeStalled
         expr: meridian_node_stalled == 1
         labels: {severity: critical}
@@ -431,7 +431,7 @@ groups:
           description: "Run `meridian cluster check` for the cause. Run `meridian debug` against the node, then restart it."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodestalled
 
-      # A node reaches none of its [reference targets](/docs/health#reference-targets). It suspects its own network, and
+      # A node reaches none of its [reference targets](/docs/traffic/health#reference-targets). It suspects its own network, and
       # has stopped voting on health.
       - alert: MeridianVantageAbstaining
         expr: meridian_probe_abstaining == 1
@@ -442,7 +442,7 @@ groups:
           description: "Check its outbound network and its reference targets."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianvantageabstaining
 
-      # A node is [not allowed](/docs/health#allowed-addresses) or [not able](/docs/health#a-nodes-own-trouble) to probe
+      # A node is [not allowed](/docs/traffic/health#allowed-addresses) or [not able](/docs/traffic/health#voting) to probe
       # some endpoints.
       - alert: MeridianProbesRefused
         expr: sum by (job, instance) (rate(meridian_probe_samples_total{result="refused"}[5m])) > 0
@@ -455,7 +455,7 @@ groups:
 
       # A node cannot send its probes on time.
       #
-      # See [Add an agent](/docs/cluster#add-an-agent).
+      # See [Add an agent](/docs/operate/nodes#add-an-agent).
       - alert: MeridianProbesLate
         expr: sum by (job, instance) (rate(meridian_probe_late_total[5m])) > 0
         for: 15m
@@ -490,7 +490,7 @@ groups:
 
       # A node keeps [limiting the rate](/docs/reference/node#rate-limits) of its responses.
       #
-      # See [Log queries with dnstap](/docs/dnstap).
+      # See [Log queries with dnstap](/docs/operate/monitoring#log-queries-with-dnstap).
       - alert: MeridianRateLimiting
         expr: sum by (job, instance) (rate(meridian_dns_dropped_total{reason="limit"}[5m]) or rate(meridian_dns_slipped_total[5m])) > 0
         for: 15m
@@ -553,7 +553,7 @@ groups:
 
       # A node cannot use a zone's private key, and answers SERVFAIL.
       #
-      # See [Replace a node](/docs/cluster#replace-a-node).
+      # See [Replace a node](/docs/operate/nodes#replace-a-node).
       - alert: MeridianSigningFailing
         expr: sum by (job, instance) (rate(meridian_dnssec_signing_failures_total[5m])) > 0
         for: 1m
@@ -565,7 +565,7 @@ groups:
 
       # A node cannot sign new answers fast enough, so resolvers have to retry over TCP.
       #
-      # See [Log queries with dnstap](/docs/dnstap).
+      # See [Log queries with dnstap](/docs/operate/monitoring#log-queries-with-dnstap).
       - alert: MeridianSigningOverloaded
         expr: sum by (job, instance) (rate(meridian_dnssec_signing_deferred_total{reason="budget"}[5m])) > 0
         for: 15m
@@ -575,7 +575,7 @@ groups:
           description: "Look for a flood of random names with dnstap, or add CPU."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningoverloaded
 
-      # A catalog zone no longer lists some zones. The removal [looks like a mistake](/docs/secondary#catalog-zones), so
+      # A catalog zone no longer lists some zones. The removal [looks like a mistake](/docs/zones/secondary#catalog-zones), so
       # Meridian waits for your approval.
       - alert: MeridianCatalogHeld
         expr: max by (job, zone) (meridian_secondary_catalog_held) == 1
@@ -586,7 +586,7 @@ groups:
           description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG` to delete them."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogheld
 
-      # A [catalog zone](/docs/secondary#catalog-zones) lists new zones that would take names from your other zones, so
+      # A [catalog zone](/docs/zones/secondary#catalog-zones) lists new zones that would take names from your other zones, so
       # they are not served.
       - alert: MeridianCatalogMembersHeld
         expr: max by (job, zone) (meridian_secondary_catalog_held_members) > 0
@@ -597,9 +597,9 @@ groups:
           description: "List them with `meridian zone secondary status CATALOG`. To accept one, delegate it in its parent zone, or run `meridian zone secondary approve CATALOG --member ZONE`."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogmembersheld
 
-      # A [secondary zone](/docs/secondary) cannot be refreshed, and will expire if that lasts.
+      # A [secondary zone](/docs/zones/secondary) cannot be refreshed, and will expire if that lasts.
       #
-      # See [A zone has expired](/docs/troubleshooting#a-zone-has-expired).
+      # See [A zone has expired](/docs/operate/troubleshooting#a-zone-has-expired).
       - alert: MeridianSecondaryRefreshFailing
         expr: max by (job, zone) (meridian_secondary_zone_refresh_failing) == 1
         for: 30m

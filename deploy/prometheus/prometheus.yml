@@ -1,4 +1,4 @@
-# Scrapes one cluster. Give each cluster its own job, with "meridian" in its name. See docs/monitoring.md.
+# Scrapes one cluster. Give each cluster its own job, with "meridian" in its name. See docs/operate/monitoring.md.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

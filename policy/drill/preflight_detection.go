@@ -8,7 +8,7 @@ import (
 )
 
 // CheckDetection reports how much longer than the drill a real failure would take. It warns if
-// [detecting the failure](/docs/health#failover-time) could take the recovery past the plan's `rto`.
+// [detecting the failure](/docs/traffic/health#failover-time) could take the recovery past the plan's `rto`.
 const CheckDetection = "detection"
 
 // checkDetection adds the checks of whether and how soon a real failure of the plan's targets would be noticed.

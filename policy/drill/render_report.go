@@ -11,7 +11,7 @@ import (
 )
 
 // seePrepare points to the page of the manual about open connections.
-const seePrepare = "see /docs/prepare on any node"
+const seePrepare = "see /docs/start/prepare on any node"
 
 // summaryRows returns the rows of the table at the top of a report, as label and value.
 func summaryRows(v *policy.EvacuationReport) [][2]string {

@@ -6,14 +6,14 @@ import "time"
 // types into the manual:
 //
 //   - verdict: An endpoint's health has changed. The event includes the votes.
-//   - address: One of an endpoint's [addresses](/docs/health#several-addresses) has gone down or come back.
-//   - requests: An endpoint has begun or ceased to [fail most of its requests](/docs/errors).
+//   - address: One of an endpoint's [addresses](/docs/traffic/health#several-addresses) has gone down or come back.
+//   - requests: An endpoint has begun or ceased to [fail most of its requests](/docs/traffic/health#errors-that-probes-cannot-see).
 //   - primary: A database's primary has changed.
 //   - control: A drain or other control has started, moved to its next step, or ended.
-//   - window: A [TTL window](/docs/drain#the-ttl-window) has started or ended.
+//   - window: A [TTL window](/docs/traffic/drain#the-ttl-window) has started or ended.
 //   - drill: A drill has made progress.
-//   - signal: A [signal](/docs/feeds#signals) has changed, was not sent in time, or is being sent again.
-//   - shedding: [Shedding](/docs/steering#capacity) has started, stopped or passed a multiple of 10%, cannot move
+//   - signal: A [signal](/docs/traffic/monitors#signals) has changed, was not sent in time, or is being sent again.
+//   - shedding: [Shedding](/docs/traffic/capacity#declare-a-capacity) has started, stopped or passed a multiple of 10%, cannot move
 //     enough clients, or gets no more load reports.
 //   - hostname: A hostname that Meridian resolves for a pool has new addresses, or failed to resolve.
 //   - config: The configuration has a new revision.
@@ -21,7 +21,7 @@ import "time"
 //   - dnssec: A signed zone has changed its state or step, or needs an operator.
 //   - member: The cluster's membership has changed.
 //   - leader: The cluster's leadership has changed.
-//   - island: The node has made a decision on health by itself, in [island mode](/docs/health#island-mode).
+//   - island: The node has made a decision on health by itself, in [island mode](/docs/traffic/health#island-mode).
 //   - gap: Events were lost because of an overflow or a restart. Fetch the current state again.
 type Event struct {
 	Seq    uint64    `json:"seq"`  // increases on each node; not comparable between nodes

@@ -74,7 +74,7 @@ type Route struct {
 //
 //   - endpoint, warning: An endpoint goes down. A new one in a working pool has five minutes to come up for the
 //     first time.
-//   - endpoint, warning: An endpoint is up, but has had a [dead address](/docs/health#several-addresses) for 30 s.
+//   - endpoint, warning: An endpoint is up, but has had a [dead address](/docs/traffic/health#several-addresses) for 30 s.
 //     The key is `addresses/ENDPOINT`.
 //   - endpoint, warning: A server's certificate has under a quarter of its lifetime left, and at most 7 days.
 //   - endpoint, warning: An endpoint failed and recovered while the cluster had no leader. Meridian reports that
@@ -82,9 +82,9 @@ type Route struct {
 //   - pool, critical: A pool has fewer working endpoints than `minAvailable`. Or a service sends it no clients, but
 //     would if its failed, undrained endpoints were up. Those that `downWhen` took out count as failed.
 //   - pool, critical: A pool has clients and is overloaded. The key is `overload/TARGET`.
-//   - pool, critical: An endpoint has clients and [fails most of its requests](/docs/errors). The key is
+//   - pool, critical: An endpoint has clients and [fails most of its requests](/docs/traffic/health#errors-that-probes-cannot-see). The key is
 //     `requests/pool/NAME`.
-//   - pool, critical: A pool is [unreliable](/docs/health#partial-failures). The alert stays open while its servers
+//   - pool, critical: A pool is [unreliable](/docs/traffic/health#partial-failures). The alert stays open while its servers
 //     go down and up, and is sent again if the pool dies. It ends once the probes have passed for 30 s.
 //   - pool, critical: A database pool has no primary, or more than one. After a clean step-down, the first 30 s are
 //     only a warning.
@@ -96,13 +96,13 @@ type Route struct {
 //   - region, critical: A region failed and recovered while the cluster had no leader. Meridian reports that
 //     afterwards, marked as `was-down`.
 //   - service, critical: Some of a service's clients get no working endpoint, only a last resort, or dead endpoints
-//     in [panic mode](/docs/health#keep-a-failing-pool).
+//     in [panic mode](/docs/traffic/health#keep-a-failing-pool).
 //   - service, critical: Services are in an expired secondary zone (key `zone-expired`), or hidden by a delegation
 //     or DNAME (`name-hidden/OWNER`). The event is sent again when more services are affected.
 //   - service, critical: A service's only healthy endpoints are drained. The message says how to end the drain.
 //   - service, warning: A service answers with drained endpoints, because nothing else works and the drain
-//     [allows that](/docs/drain#when-nothing-else-works).
-//   - control, critical: A scheduled drain [was refused](/docs/troubleshooting#a-scheduled-drain-was-refused) when
+//     [allows that](/docs/traffic/drain#when-nothing-else-works).
+//   - control, critical: A scheduled drain [was refused](/docs/operate/troubleshooting#a-scheduled-drain-was-refused) when
 //     it was due. The key is `refused/control/ID`.
 //   - control, info: A drain starts, is lifted or expires.
 //   - safety, warning: A change is rejected as unsafe.
@@ -110,16 +110,16 @@ type Route struct {
 //   - member, critical: `meridian cluster check` has another critical alarm. All nodes and zones share the key
 //     `alarm/CODE`.
 //   - member, info: A member joins.
-//   - leader, critical: A node has had [no leader](/docs/notifications#without-a-leader) for `cluster.grace`.
+//   - leader, critical: A node has had [no leader](/docs/operate/notifications#without-a-leader) for `cluster.grace`.
 //   - leader, warning: The leader changes.
-//   - config, warning: A change causes a [large loss of names](/docs/mistakes) (`names-lost`), or the names are
+//   - config, warning: A change causes a [large loss of names](/docs/change/safety#refuse-large-deletions) (`names-lost`), or the names are
 //     back within the hour (`names-restored`).
 //   - config, info: The configuration changes.
 //   - drill, warning: A drill ends without success, or recovery takes longer than the drill's target
 //     (`missed-rto`).
 //   - drill, info: A drill starts, or ends successfully.
 //   - dnssec, critical: The parent of a signed zone has a DS record that matches none of its keys.
-//   - dnssec, warning: A [signed zone](/docs/dnssec) needs you to act, such as to publish a DS record.
+//   - dnssec, warning: A [signed zone](/docs/zones/dnssec) needs you to act, such as to publish a DS record.
 var (
 	Severities   = []string{Info, Warning, Critical}
 	NoticeEvents = []string{"endpoint", "pool", "region", "service", "control", "safety", "member", "leader", "config", "drill", EventDNSSEC}

@@ -19,7 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// An oracle evaluates a service by the rules of docs/steering.md, one rule at a time, directly on the state and without
+// An oracle evaluates a service by the rules of docs/traffic/steering.md, one rule at a time, directly on the state and without
 // regard to cost. It shares no code with the real evaluation.
 type oracle struct {
 	s              *policy.State

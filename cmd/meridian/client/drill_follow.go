@@ -125,7 +125,7 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *apiClient, 
 
 // openConnectionsText says who still came to a drill's targets after the TTL window. r is nil if that was not measured.
 func openConnectionsText(r *api.ReportResidual) string {
-	const advice = `See "Prepare your servers and clients" at /docs/prepare on any node.`
+	const advice = `See "Prepare your servers and clients" at /docs/start/prepare on any node.`
 	switch {
 	case r == nil:
 		return "Open connections were not measured: no access log covers the targets after the TTL window. " + advice

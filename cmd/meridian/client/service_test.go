@@ -31,7 +31,7 @@ func TestCreateCommands(t *testing.T) {
 	run(create+"web.gtm.example.org --server dc2=10.0.0.1", exitError, "--place REGION=PLACE: neither its name")
 	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", exitOK,
 		"Region us-east exists already", "Region dc2 is near Frankfurt", "A failover takes up to about 41s for new connections",
-		"until one side closes them; see /docs/prepare",
+		"until one side closes them; see /docs/start/prepare",
 		"+ monitor/web-2\n", "gtm.example.org. 3600 NS ns3.gtm.example.org.", "ns3.gtm.example.org. 3600 A 192.0.2.3",
 		"www.example.org. 60 CNAME web.gtm.example.org.")
 	run(create+"a.new.example.org --dry-run -o json", exitOK, "meridian zone create new.example.org")
@@ -61,7 +61,7 @@ func TestCertificateAdvice(t *testing.T) {
 		{"zone create gtm.example.org", "", "challenge"},
 		{create + "http://www.example.org/", "", "challenge"},
 		{create + "https://www.example.org/", "delegate _acme-challenge.www.example.org", "warning"},
-		{create + "https://www.gtm.example.org/", "switch to the DNS challenge; see /docs/prepare", "_acme-challenge"},
+		{create + "https://www.gtm.example.org/", "switch to the DNS challenge; see /docs/start/prepare", "_acme-challenge"},
 		{"tsig create a --grant acme:example.org", "no zone here holds _acme-challenge.example.org", "full names"},
 		{"tsig set a --grant subtree:example.org", "no zone here holds example.org", "challenge"},
 		{"tsig set a --grant www", "full names", "below it"},

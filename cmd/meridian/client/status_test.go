@@ -43,7 +43,7 @@ func TestStatusThroughAnIncident(t *testing.T) {
 
 	setUSEast(policy.Down)
 	wantOutput(t, addr, "status", 2, "us-east is down; its clients are in eu-central.\n", "Affects www.example.com.",
-		"meridian get health web-us-east/a\n", addr+"/docs/troubleshooting#a-region-is-down")
+		"meridian get health web-us-east/a\n", addr+"/docs/operate/troubleshooting#a-region-is-down")
 	wantOutput(t, addr, "status -o json", 2, `"ok": false`)
 	wantOutput(t, addr, "cluster check", 0, "note: us-east is down; its clients are in eu-central (see meridian status)")
 	wantOutput(t, addr, "get services", 0, "  HEALTH\n", "  fallback\n")

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// stableFor reports whether the world has been unchanged for the detection time of docs/guarantee.md, plus more.
+// stableFor reports whether the world has been unchanged for the detection time of docs/reference/guarantees.md, plus more.
 func (j *simJudge) stableFor(more time.Duration) bool {
 	detection := j.probing + 2*simTick + more
 	return time.Since(j.changed) >= detection && time.Since(j.rewired) >= detection+simElection+time.Duration(health.DefaultFreshFor)

@@ -26,7 +26,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// TestSimulationOfClients is the judge of docs/guarantee.md. It draws a configuration and a schedule of faults from
+// TestSimulationOfClients is the judge of docs/reference/guarantees.md. It draws a configuration and a schedule of faults from
 // each seed, and compares clients' answers and operators' notifications with the truth. It takes the same environment
 // variables as TestSimulation.
 func TestSimulationOfClients(t *testing.T) {

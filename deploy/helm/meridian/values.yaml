@@ -1,4 +1,4 @@
-# There is no public image. Build one with `make packages` and push it to your registry (docs/cluster.md).
+# There is no public image. Build one with `make packages` and push it to your registry (docs/operate/install.md#containers).
 # The .invalid default keeps Kubernetes from pulling somebody else's image.
 image:
   repository: registry.invalid/meridian
@@ -6,12 +6,12 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # such as [{name: registry}]
 
-# Every pod is a voter. Run three or five in total. Read docs/kubernetes.md before you scale down.
+# Every pod is a voter. Run three or five in total. Read docs/operate/kubernetes.md before you scale down.
 replicas: 3
 # The Meridian region that these pods probe from.
 region: ""
 logLevel: info
-# Further node.yaml settings (docs/node-config.md), such as {probing: {allow: [10.0.0.0/8]}}.
+# Further node.yaml settings (docs/reference/node.md), such as {probing: {allow: [10.0.0.0/8]}}.
 config: {}
 
 # A Secret whose key "token" is the first admin token, which pods also join with. If unset, the chart generates one.
@@ -64,7 +64,7 @@ serviceMonitor:
   interval: 15s
   labels: {}
 
-# The name of a stopped pod, to run `meridian recover` on its volume. Follow docs/kubernetes.md.
+# The name of a stopped pod, to run `meridian recover` on its volume. Follow docs/operate/kubernetes.md.
 recover: ""
 
 resources:

@@ -6,7 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const manualRetention = "/docs/history#retention"
+const manualRetention = "/docs/change/configuration#how-long-the-audit-log-is-kept"
 
 // auditAdvice returns a line if changes are so frequent that the history will be short.
 func auditAdvice(from Sources) []problem {

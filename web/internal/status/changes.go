@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const manualLostNames = "/docs/mistakes#names-that-stop-resolving"
+const manualLostNames = "/docs/change/safety#names-that-stop-resolving"
 
 // lossProblems returns a line for each large loss of names in the last hour that still lasts, newest first.
 func lossProblems(from Sources) (list []problem) {
@@ -47,7 +47,7 @@ func keepNamesAdvice(s *policy.State) []problem {
 
 	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
 		Kind: "set-up", Tone: toneUnknown, Summary: "No safety rule stops a mass deletion of names", Next: "Add one",
-		Command: "echo 'safetyRules: [{name: keep-names, maxRemoved: 20%}]' | meridian apply -f -", Manual: "/docs/mistakes#refuse-large-deletions",
+		Command: "echo 'safetyRules: [{name: keep-names, maxRemoved: 20%}]' | meridian apply -f -", Manual: "/docs/change/safety#refuse-large-deletions",
 	}}}
 }
 

@@ -121,7 +121,7 @@ func backupAdvice(c policy.ClusterStatus, s *policy.State) []problem {
 	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
 		Kind: "set-up", Tone: toneUnknown, Summary: "No node takes scheduled backups",
 		Next: "Unless you run meridian backup regularly, run this on two nodes or more", Command: "sudo meridian schedule-backups",
-		Manual: "/docs/backup#schedule-backups",
+		Manual: "/docs/operate/backup#schedule-backups",
 	}}}
 }
 

@@ -135,7 +135,7 @@ func (v *survey) describeBystander(sample *steer.Member, p *problem) {
 	domain, _, _ := strings.Cut(sample.Why, " ")
 	if why := v.snap.DownDomain(domain); why != "" {
 		p.sample, p.Since = "", time.Time{}
-		p.Cause, p.Manual = why, "/docs/health#fail-over-a-whole-region-early"
+		p.Cause, p.Manual = why, "/docs/traffic/health#fail-over-a-whole-region-early"
 		p.Next = "These servers pass their probes. Repair the failed ones of " + domain + ", or raise its downWhen. To see them"
 		p.Command = "meridian get health --state down"
 	}

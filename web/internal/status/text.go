@@ -12,19 +12,19 @@ const maxNames = 5
 
 // The sections of the manual that problems point to, apart from those of [assess.Kinds].
 const (
-	manualRegion      = "/docs/troubleshooting#a-region-is-down"
-	manualPrepare     = "/docs/prepare"
-	manualDrain       = "/docs/troubleshooting#a-drain-was-forgotten"
-	manualCertificate = "/docs/troubleshooting#a-certificate-has-expired"
-	manualWrongName   = "/docs/monitors#a-certificate-for-another-name"
-	manualCutOff      = "/docs/troubleshooting#a-node-is-cut-off"
-	manualConflict    = "/docs/databases#competing-primaries"
-	manualHandover    = "/docs/databases#drain-the-primary"
-	manualSafety      = "/docs/safety"
-	manualReceivers   = "/docs/notifications"
-	manualDelivery    = "/docs/notifications#delivery"
-	manualReference   = "/docs/health#reference-targets"
-	manualOther       = "/docs/troubleshooting"
+	manualRegion      = "/docs/operate/troubleshooting#a-region-is-down"
+	manualPrepare     = "/docs/start/prepare"
+	manualDrain       = "/docs/operate/troubleshooting#a-drain-was-forgotten"
+	manualCertificate = "/docs/operate/troubleshooting#a-certificate-has-expired"
+	manualWrongName   = "/docs/traffic/monitors#a-certificate-for-another-name"
+	manualCutOff      = "/docs/operate/troubleshooting#a-node-is-cut-off"
+	manualConflict    = "/docs/traffic/databases#competing-primaries"
+	manualHandover    = "/docs/traffic/databases#drain-the-primary"
+	manualSafety      = "/docs/change/safety"
+	manualReceivers   = "/docs/operate/notifications"
+	manualDelivery    = "/docs/operate/notifications#delivery"
+	manualReference   = "/docs/traffic/health#reference-targets"
+	manualOther       = "/docs/operate/troubleshooting"
 )
 
 // A nameList counts names, and keeps the first few in alphabetical order.

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const manualTokens = "/docs/access#tokens"
+const manualTokens = "/docs/operate/access#tokens"
 
 // tokenAdvice returns a line about the tokens that are in use and about to expire. It names only those that the reader
 // may see.

@@ -155,7 +155,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Next = "Its probes fail. To follow them again"
 	case c.Drill != "":
 		p.Next = "The drill ends this by itself. To end it now"
-		p.Manual = "/docs/drills#run-a-drill"
+		p.Manual = "/docs/traffic/drills#run-a-drill"
 	case byStatus[policy.Down] > 0:
 		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(byStatus[policy.Down], len(f.Members), "endpoint"), verb(byStatus[policy.Down], "is", "are"))
 	case byStatus[policy.Unknown] > 0:

@@ -14,8 +14,8 @@ import (
 // aliasTTL is short, so that the CNAME record at the provider can be taken back quickly.
 const aliasTTL = 60
 
-// seePrepare leads to docs/prepare.md. The UI's Advice.tsx turns these words into a link.
-const seePrepare = "see /docs/prepare on any node"
+// seePrepare leads to docs/start/prepare.md. The UI's Advice.tsx turns these words into a link.
+const seePrepare = "see /docs/start/prepare on any node"
 
 // isRegistered reports whether a name is directly below a public suffix, as example.co.uk is.
 func isRegistered(name dnszone.Name) bool {

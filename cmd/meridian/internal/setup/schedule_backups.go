@@ -182,7 +182,7 @@ func (m *machine) saveBackups(generate bool) error {
 			_ = os.Remove(m.settings.PassphraseFile()) // the first error matters more
 		}
 		return fmt.Errorf("cannot replace %s, so nothing was changed: %w\n"+
-			"If another program provides that file, see /docs/backup#schedule-backups", m.file, err)
+			"If another program provides that file, see /docs/operate/backup#schedule-backups", m.file, err)
 	}
 
 	m.say("Added a backup section to %s.", m.file)

@@ -8,7 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// A correction is a deliberate change of answers. docs/upgrade.md lists each under its name.
+// A correction is a deliberate change of answers. CHANGELOG.md lists each under its name.
 type correction struct {
 	name     string
 	after    string // the last release without it

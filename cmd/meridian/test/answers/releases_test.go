@@ -87,9 +87,9 @@ func (d difference) explain(history []replies, releases []string) (names []strin
 }
 
 // TestUpgradesMoveNobody compares the answers of each release with those of this version.
-// Every difference must belong to a correction that the upgrade page names.
+// Every difference must belong to a correction that the changelog names.
 func TestUpgradesMoveNobody(t *testing.T) {
-	page, err := os.ReadFile("../../../../docs/upgrade.md")
+	page, err := os.ReadFile("../../../../CHANGELOG.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -152,7 +152,7 @@ func TestUpgradesMoveNobody(t *testing.T) {
 	t.Logf("%d valid scenarios, %d unexplained differences, and these explained: %v", valid, failures, explained)
 	for _, c := range corrections {
 		if !strings.Contains(string(page), "**"+c.name+".**") {
-			t.Errorf("docs/upgrade.md does not list the correction %q", c.name)
+			t.Errorf("CHANGELOG.md does not list the correction %q", c.name)
 		}
 	}
 	if !testing.Short() && len(explained) != len(corrections) {

@@ -16,11 +16,11 @@ const (
 	scriptSource = "web/ui/real-clients/poll.mjs"
 )
 
-// settingsOf returns the code spans in the second cell of the row of docs/prepare.md that begins with name.
+// settingsOf returns the code spans in the second cell of the row of docs/start/prepare.md that begins with name.
 func settingsOf(t *testing.T, name string) (settings []string) {
 	t.Helper()
 	row := regexp.MustCompile(`(?m)^\| ` + regexp.QuoteMeta(name) + `\b[^|]*\|([^|]*)`)
-	cells := row.FindStringSubmatch(harness.ReadRepoFile(t, "docs/prepare.md"))
+	cells := row.FindStringSubmatch(harness.ReadRepoFile(t, "docs/start/prepare.md"))
 	if cells == nil || !strings.Contains(cells[1], "`") {
 		t.Fatalf("prepare.md has no setting for %s", name)
 	}

@@ -22,7 +22,7 @@ const (
 	ttl = 30
 )
 
-// remedy is a selection of the advice in docs/prepare.md.
+// remedy is a selection of the advice in docs/start/prepare.md.
 type remedy struct {
 	name            string
 	ageLimit, watch bool
@@ -65,7 +65,7 @@ type trial struct {
 // cell identifies a figure in the table.
 type cell struct{ remedy, failure, client string }
 
-// TestRealClients prints the table that leads docs/performance.md, and fails if docs/prepare.md does not keep its
+// TestRealClients prints the table that leads docs/reference/performance.md, and fails if docs/start/prepare.md does not keep its
 // promise.
 func TestRealClients(t *testing.T) {
 	runs, _ := strconv.Atoi(os.Getenv("MERIDIAN_CLIENTS"))
@@ -103,7 +103,7 @@ func TestRealClients(t *testing.T) {
 	}
 }
 
-// promisedTime returns the recovery time that docs/prepare.md gives to those who follow it.
+// promisedTime returns the recovery time that docs/start/prepare.md gives to those who follow it.
 func promisedTime(c cell) time.Duration {
 	switch {
 	case c.client != "Chromium":

@@ -58,7 +58,7 @@ var (
 )
 
 // messageCases covers D-01 to D-38. BIND, NSD and Knot DNS get the same messages. Where they disagree, or Meridian
-// differs from them, own is Meridian's response and why is the reason. docs/conformance.md lists the same differences.
+// differs from them, own is Meridian's response and why is the reason. docs/reference/guarantees.md lists the same differences.
 var messageCases = []struct {
 	id     string
 	packet []byte

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	migrationPage = "dnssec-migration.md"
+	migrationPage = "zones/dnssec-migration.md"
 	movedZone     = "example.com"
 	movedWWW      = "45.33.5.80" // the address of www at the other provider
 )

@@ -8,7 +8,6 @@ import (
 	"net/http"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,17 +16,14 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// TestAutoscaling runs the script of docs/autoscaling.md on a server that stops as soon as the script exits. Its clients
+// TestAutoscaling runs the example script on a server that stops as soon as the script exits. Its clients
 // keep every answer for the whole TTL.
 func TestAutoscaling(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("curl"); err != nil {
 		t.Skip("curl is not installed")
 	}
-	script := regexp.MustCompile("(?s)```sh\n(#!/bin/sh\n.*?)```").FindStringSubmatch(harness.ReadRepoFile(t, "docs/autoscaling.md"))
-	if script == nil {
-		t.Fatal("the page has no script")
-	}
+	script := harness.ReadRepoFile(t, "deploy/examples/autoscaling/register.sh")
 
 	const ttl, host = 3, "127.0.9.9"
 	c := harness.NewCluster(t)
@@ -46,7 +42,7 @@ func TestAutoscaling(t *testing.T) {
 	c.Must(c.CallAPI(0, http.MethodPost, "/tokens", "application/json", fmt.Appendf(nil, `{"name":"servers","role":"editor","scopes":["pool/%s"]}`, pool), &token))
 
 	dir := t.TempDir()
-	harness.WriteFile(t, filepath.Join(dir, "register.sh"), script[1])
+	harness.WriteFile(t, filepath.Join(dir, "register.sh"), script)
 	ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)
 	defer cancel()
 	cmd, err := harness.DocShell(ctx, dir, "exec sh register.sh "+pool+" i-1 "+host, "MERIDIAN_ADDR=http://"+c.Nodes[1].APIAddr, "MERIDIAN_TOKEN="+token.Token)

@@ -19,10 +19,10 @@ certbot() { command certbot "$@" --server $acme --no-eff-email --config-dir cert
 lego() { command lego --server $acme "$@"; }
 `
 
-// getCertificates delegates the challenges as docs/prepare.md says. A server in each region then follows the recipes of
-// docs/certificates.md for certbot and lego.
+// getCertificates delegates the challenges as docs/zones/certificates.md says. A server in each region then follows its
+// recipes for certbot and lego.
 func (in *internet) getCertificates(ns1 *machine) {
-	_, section, _ := strings.Cut(harness.ReadRepoFile(in.t, "docs/prepare.md"), "## Keep certificates renewing")
+	_, section, _ := strings.Cut(harness.ReadRepoFile(in.t, "docs/zones/certificates.md"), "## Keep certificates renewing")
 	blocks := productionStep.FindAllStringSubmatch(section, -1)
 	command, records := blocks[0][2], blocks[1][2]
 	checkPrinted(in.t, ns1.follow(command), records)
@@ -40,7 +40,7 @@ func (in *internet) getCertificates(ns1 *machine) {
 		"198.51.100.53": in.addMachine("eu-central", "198.51.100.11"),
 	}
 
-	recipes, _, _ := strings.Cut(harness.ReadRepoFile(in.t, "docs/certificates.md"), "## cert-manager")
+	recipes, _, _ := strings.Cut(harness.ReadRepoFile(in.t, "docs/zones/certificates.md"), "## cert-manager")
 	var onServer []string
 	for _, d := range harness.DocCommands("certificates.md", recipes) {
 		if !strings.Contains(d.Command, "meridian tsig") {

@@ -50,21 +50,21 @@ func TestDocsCommands(t *testing.T) {
 		}
 	}
 	for _, m := range regexp.MustCompile(`# TYPE (meridian_\S+)`).FindAllStringSubmatch(shown, -1) {
-		if !strings.Contains(harness.DocFiles(t)[filepath.Join(harness.Root, "docs", "metrics.md")], "`"+m[1]+"`") {
-			t.Errorf("docs/metrics.md does not list the metric %s", m[1])
+		if !strings.Contains(harness.ReadRepoFile(t, "docs/reference/metrics.md"), "`"+m[1]+"`") {
+			t.Errorf("docs/reference/metrics.md does not list the metric %s", m[1])
 		}
 	}
 }
 
 // gameDayPage gets a cluster of its own, because the services of other pages would keep its TTL windows open for long.
-const gameDayPage = "first-game-day.md"
+const gameDayPage = "quickstart.md"
 
 // TestFirstGameDay runs the commands of the page, up to the drill's report.
 func TestFirstGameDay(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.OutageMonitor, 5)
-	file := filepath.Join(harness.Root, "docs", gameDayPage)
+	file := filepath.Join(harness.Root, "docs", "start", gameDayPage)
 	if ran := harness.RunPage(t, c, file, harness.DocFiles(t)[file]); ran < 8 {
 		t.Errorf("only %d commands were found; is the search broken?", ran)
 	}
@@ -75,5 +75,5 @@ func TestFirstGameDay(t *testing.T) {
 // of their own.
 var pagesWithOwnTests = map[string]bool{
 	"dnssec.md": true, "dnssec-migration.md": true, "updates.md": true, "certificates.md": true,
-	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "dnstap.md": true, "backup.md": true, gameDayPage: true,
+	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "backup.md": true, gameDayPage: true,
 }

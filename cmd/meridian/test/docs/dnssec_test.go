@@ -15,7 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// TestDocsDNSSEC runs the commands of docs/dnssec.md, with a parent zone in the same cluster.
+// TestDocsDNSSEC runs the commands of docs/zones/dnssec.md, with a parent zone in the same cluster.
 func TestDocsDNSSEC(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
@@ -30,7 +30,7 @@ func TestDocsDNSSEC(t *testing.T) {
 
 	var registrar sync.WaitGroup
 	t.Cleanup(registrar.Wait)
-	for _, d := range harness.DocCommands("dnssec.md", harness.ReadRepoFile(t, "docs/dnssec.md")) {
+	for _, d := range harness.DocCommands("dnssec.md", harness.ReadRepoFile(t, "docs/zones/dnssec.md")) {
 		if strings.HasPrefix(d.Command, "meridian zone sign") {
 			d.Command += " --margin 100ms"
 		}

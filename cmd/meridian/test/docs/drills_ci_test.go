@@ -13,16 +13,13 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// TestDrillsFromCI runs the script and the commands of docs/drills-ci.md with the role that the page names.
+// TestDrillsFromCI runs the script and the commands of docs/traffic/drills.md with the role that the page names.
 func TestDrillsFromCI(t *testing.T) {
 	t.Parallel()
 	harness.RequireProgram(t, "curl")
-	script := regexp.MustCompile("(?s)```sh\n(#!/bin/sh\n.*?)```").FindStringSubmatch(harness.ReadRepoFile(t, "docs/drills-ci.md"))
-	if script == nil {
-		t.Fatal("the page has no script")
-	}
+	script := harness.ReadRepoFile(t, "deploy/examples/drill/drill.sh")
 	dir := t.TempDir()
-	harness.WriteFile(t, filepath.Join(dir, "drill.sh"), script[1])
+	harness.WriteFile(t, filepath.Join(dir, "drill.sh"), script)
 
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.OutageMonitor, 2) // the TTL alone is longer than the target of the plan tight

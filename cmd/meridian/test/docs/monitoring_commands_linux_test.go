@@ -32,13 +32,19 @@ type pageShell struct {
 	commands []harness.DocCommand // not yet run
 }
 
-func newPageShell(t *testing.T, page, dir string, peers ...string) *pageShell {
+// monitoringPage returns the parts of the page about Prometheus and about dnstap.
+func monitoringPage(t *testing.T) (prometheus, dnstap string) {
+	prometheus, dnstap, _ = strings.Cut(harness.ReadRepoFile(t, "docs/operate/monitoring.md"), "\n## Log queries with dnstap\n")
+	return prometheus, dnstap
+}
+
+func newPageShell(t *testing.T, name, text, dir string, peers ...string) *pageShell {
 	t.Helper()
 	for _, peer := range peers {
 		peertest.Program(t, peer)
 	}
 
-	s := &pageShell{t: t, network: harness.NewNamespace(t, page), dir: dir, commands: harness.DocCommands(page, harness.ReadRepoFile(t, "docs/"+page))}
+	s := &pageShell{t: t, network: harness.NewNamespace(t, name), dir: dir, commands: harness.DocCommands(name, text)}
 	shell, err := harness.DocShell(t.Context(), t.TempDir(), "", "MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+harness.AdminToken, "TMPDIR="+t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -111,10 +117,11 @@ func (s *pageShell) awaitData(queries ...string) {
 
 const firstNodeMetrics = "http://127.0.0.1:8080/metrics"
 
-// TestPrometheusWatchesTheDemo follows docs/monitoring.md, with the rules and dashboards as they ship.
+// TestPrometheusWatchesTheDemo follows docs/operate/monitoring.md, with the rules and dashboards as they ship.
 func TestPrometheusWatchesTheDemo(t *testing.T) {
 	t.Parallel()
-	s := newPageShell(t, "monitoring.md", harness.Root, "prometheus", "promtool", "dig", "curl")
+	page, _ := monitoringPage(t)
+	s := newPageShell(t, "prometheus", page, harness.Root, "prometheus", "promtool", "dig", "curl")
 	peertest.Start(t, s.command("meridian demo"), os.Interrupt)
 	s.run(s.next())
 	peertest.Start(t, s.command(s.next()), os.Interrupt)
@@ -136,7 +143,7 @@ func TestPrometheusWatchesTheDemo(t *testing.T) {
 
 	s.run("dig @127.0.0.1 -p 5301 www.example.com")
 	panels, annotations := dashboardQueries(t)
-	s.awaitData(regexp.MustCompile("(?s)```promql\n(.*?)```").FindStringSubmatch(harness.ReadRepoFile(t, "docs/metrics.md"))[1])
+	s.awaitData(regexp.MustCompile("(?s)```promql\n(.*?)```").FindStringSubmatch(page)[1])
 	s.awaitData(panels...)
 
 	s.run(`meridian apply -f - <<END
@@ -159,11 +166,12 @@ END`)
 	}
 }
 
-// TestDnstapPage follows docs/dnstap.md. The node starts before its collector, and requires a token for its metrics.
+// TestDnstapPage follows docs/operate/monitoring.md. The node starts before its collector, and requires a token for its metrics.
 func TestDnstapPage(t *testing.T) {
 	t.Parallel()
-	s := newPageShell(t, "dnstap.md", t.TempDir(), "fstrm_capture", "dnstap-read", "dig")
-	config := findExamples("dnstap.md", harness.ReadRepoFile(t, "docs/dnstap.md"))[0].text + "metrics: {requireToken: true}\n"
+	_, page := monitoringPage(t)
+	s := newPageShell(t, "dnstap", page, t.TempDir(), "fstrm_capture", "dnstap-read", "dig")
+	config := findExamples("monitoring.md", page)[0].text + "metrics: {requireToken: true}\n"
 	for name, text := range map[string][]byte{
 		"node.yaml": []byte(strings.Replace(config, "/var/lib/meridian", "data", 1)), "example.com.zone": harness.DemoZone, "config.yaml": harness.DemoConfig,
 	} {

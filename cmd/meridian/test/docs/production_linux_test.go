@@ -32,7 +32,7 @@ const (
 // productionStep matches a phrase that says where the following blocks apply, or a block.
 var productionStep = regexp.MustCompile("(?ms)\\*\\*(?:On|At) ([^*]+)[,:]\\*\\*|^```\\w+\n(.*?)^```")
 
-// TestProductionPage follows docs/production.md on three machines, with NSD as the DNS provider and unbound as the
+// TestProductionPage follows docs/start/production.md on three machines, with NSD as the DNS provider and unbound as the
 // resolver.
 func TestProductionPage(t *testing.T) {
 	t.Parallel()
@@ -48,7 +48,7 @@ func TestProductionPage(t *testing.T) {
 	places := map[string][]*machine{"each machine": {ns1, ns2, ns3}, "ns1": {ns1}, "ns2": {ns2}, "ns3": {ns3}}
 
 	var place, last, printed string
-	for _, m := range productionStep.FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/production.md"), -1) {
+	for _, m := range productionStep.FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/start/production.md"), -1) {
 		block := strings.ReplaceAll(m[2], "\\\n", "")
 		switch {
 		case m[1] != "":
@@ -81,7 +81,7 @@ func TestProductionPage(t *testing.T) {
 	ns1.follow(`meridian get health -o json www-eu-central/server-1 # shows: "measured": "up"`)
 	ns1.follow(last)
 
-	ns2.follow("curl -fsS --compressed http://127.0.0.1:8080/docs/production # shows: <h1 id=\"go-to-production\">")
+	ns2.follow("curl -fsS --compressed http://127.0.0.1:8080/docs/start/production # shows: <h1 id=\"go-to-production\">")
 
 	in.getCertificates(ns1)
 

@@ -206,7 +206,7 @@ func (r *recipe) serveHealth(addr string) (failing *atomic.Bool) {
 	return failing
 }
 
-// startPostgres starts a server without TLS, as it comes, with the user of docs/monitors.md.
+// startPostgres starts a server without TLS, as it comes, with the user of docs/traffic/databases.md.
 func (r *recipe) startPostgres(host string, port int) *peertest.PG {
 	hba := peertest.PrivateFile(r.t, "postgres", "host all,replication all all scram-sha-256\n")
 	db := peertest.PostgresAt(r.t, host, port, "-c", "hba_file="+hba)

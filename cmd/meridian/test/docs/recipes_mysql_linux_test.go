@@ -33,7 +33,7 @@ func TestRecipeMySQL(t *testing.T) {
 		onReplica("CHANGE REPLICATION SOURCE TO SOURCE_HOST = '" + ledgerPrimary + "', SOURCE_USER = 'replicator', SOURCE_PASSWORD = 'secret', SOURCE_SSL = 1; " +
 			"START REPLICA; SET GLOBAL read_only = ON")
 
-		monitors := &recipe{t: t, text: harness.ReadRepoFile(t, "docs/monitors.md")}
+		monitors := &recipe{t: t, text: harness.ReadRepoFile(t, "docs/traffic/databases.md")}
 		onPrimary(strings.ReplaceAll(monitors.quote("(?s)```sql\n(CREATE USER .*?)```"), "PASSWORD", peertest.Password))
 		r.run(monitors.quote("(?m)^cat .*"))
 		r.followMySQLRoles(r.quote("add `(pin: .*?)`"), killPrimary, onReplica)

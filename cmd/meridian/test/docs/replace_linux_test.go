@@ -20,7 +20,7 @@ const ownDataDir = `mkdir -p lib; mount --bind lib /var/lib
 rm -f contexts.yaml lib/meridian/admin.token
 `
 
-// TestReplaceEveryMachine follows "Replace a node" in docs/cluster.md three times, with no saved token.
+// TestReplaceEveryMachine follows "Replace a node" in docs/operate/nodes.md three times, with no saved token.
 func TestReplaceEveryMachine(t *testing.T) {
 	t.Parallel()
 	for _, program := range []string{"nsd", "unbound", "dig", "curl"} {
@@ -51,7 +51,7 @@ func TestReplaceEveryMachine(t *testing.T) {
 	nodes[0].follow("dig +short www.gtm.example.com # shows: .10")
 	defer in.keepResolving("www.gtm.example.com")()
 
-	_, section, _ := strings.Cut(harness.ReadRepoFile(t, "docs/cluster.md"), "## Replace a node\n")
+	_, section, _ := strings.Cut(harness.ReadRepoFile(t, "docs/operate/nodes.md"), "## Replace a node\n")
 	section, _, _ = strings.Cut(section, "\n##")
 	for i, old := range nodes {
 		addr := fmt.Sprint("203.0.113.", 61+i)

@@ -13,10 +13,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// TestCodes checks that docs/requirements.md defines every requirement code that a tracked file cites (a letter, a dash
+// TestCodes checks that requirements.md defines every requirement code that a tracked file cites (a letter, a dash
 // and two digits, or a range of them), and that every defined code is cited somewhere.
 func TestCodes(t *testing.T) {
-	const page = "docs/requirements.md"
+	const page = "cmd/meridian/test/docs/requirements.md"
 	text, err := os.ReadFile(filepath.Join(harness.Root, page))
 	if err != nil {
 		t.Fatal(err)

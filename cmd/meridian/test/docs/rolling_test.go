@@ -14,16 +14,16 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// rollingScript returns the rolling deployment of docs/drain.md.
+// rollingScript returns the rolling deployment of docs/traffic/drain.md.
 func rollingScript(t *testing.T) string {
-	script := regexp.MustCompile("(?s)```sh\n(#!/bin/sh\n# Usage: rolling.*?)```").FindStringSubmatch(harness.ReadRepoFile(t, "docs/drain.md"))
+	script := regexp.MustCompile("(?s)```sh\n(#!/bin/sh\n# Usage: rolling.*?)```").FindStringSubmatch(harness.ReadRepoFile(t, "docs/traffic/drain.md"))
 	if script == nil {
 		t.Fatal("the page has no script")
 	}
 	return script[1]
 }
 
-// TestRollingDeployment runs the script of docs/drain.md as an operator. Each server stays away until it is found down.
+// TestRollingDeployment runs the script of docs/traffic/drain.md as an operator. Each server stays away until it is found down.
 func TestRollingDeployment(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()

@@ -14,7 +14,7 @@ import (
 )
 
 // backupPage is the page in docs/ whose commands TestE2EBackup runs.
-const backupPage = "backup.md"
+const backupPage = "operate/backup.md"
 
 // runDocSection runs the commands under a heading of a page. It fails the test if there are none.
 func runDocSection(c *harness.Cluster, page, heading, dir string) {
@@ -35,7 +35,7 @@ func runDocSection(c *harness.Cluster, page, heading, dir string) {
 	}
 }
 
-// TestE2EBackup runs the commands of docs/backup.md while each node gets 200 queries a second, none of which may fail.
+// TestE2EBackup runs the commands of docs/operate/backup.md while each node gets 200 queries a second, none of which may fail.
 // Then two of three nodes die, and the survivor's backup is restored into a new cluster.
 func TestE2EBackup(t *testing.T) {
 	t.Parallel()

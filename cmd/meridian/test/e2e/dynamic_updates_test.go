@@ -20,8 +20,8 @@ import (
 
 // These pages need a node's DNS address, so they have their own tests.
 const (
-	updatesPage      = "updates.md"
-	certificatesPage = "certificates.md"
+	updatesPage      = "zones/updates.md"
+	certificatesPage = "zones/certificates.md"
 )
 
 // runDNSCommand runs a documented command with a node's DNS address in $NS and $PORT. It retries after SERVFAIL, which

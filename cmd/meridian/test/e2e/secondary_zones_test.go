@@ -227,7 +227,7 @@ func TestDocsSecondary(t *testing.T) {
 		peertest.Zone{Name: "example.net", Text: harness.SerialZone(1, 3)},
 		peertest.Zone{Name: "catalog.example", Text: catalogZone(1, "example.net")},
 	)
-	page := strings.ReplaceAll(harness.ReadRepoFile(t, "docs/secondary.md"), "192.0.2.53", ns.Addr) +
+	page := strings.ReplaceAll(harness.ReadRepoFile(t, "docs/zones/secondary.md"), "192.0.2.53", ns.Addr) +
 		fmt.Sprintf("```text\n# transfer.key\nkey \"transfer\" { algorithm hmac-sha256; secret %q; };\n```\n", transferKey.Secret)
 	if ran := harness.RunPage(t, c.Cluster, filepath.Join(t.TempDir(), "secondary.md"), page); ran < 10 {
 		t.Errorf("only %d commands were found", ran)

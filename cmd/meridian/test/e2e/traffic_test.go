@@ -77,7 +77,7 @@ setInterval(() => session.request({ ':path': '/' }).resume().end(), 100)`
 type trafficLab struct {
 	*harness.Cluster
 	dir, addr, metrics, h2 string
-	manual                 string // docs/drain.md, with this lab's names and paths
+	manual                 string // the pages on drains, with this lab's names and paths
 	token                  string // of the role observer
 }
 
@@ -295,11 +295,17 @@ func (l *trafficLab) startServer(name, meridian string) (flag string) {
 	config := filepath.Join(l.dir, "server.conf")
 	pid := filepath.Join(l.dir, "pid")
 	host, _, _ := net.SplitHostPort(l.addr)
+
+	var pages string
+	for _, page := range []string{"traffic/drain.md", "recipes/haproxy-prometheus.md", "start/prepare.md"} {
+		pages += harness.ReadRepoFile(l.T, "docs/"+page)
+	}
+
 	l.manual = strings.NewReplacer(
 		"/etc/"+name, l.dir, "/var/log/nginx", l.dir, "ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name,
 		"\nmeridian ", "\n"+meridian+" ", "watch.sh 192.0.2.10", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" "+host,
 		"nginx -s reload", program+" -c "+config+" -s reload", "systemctl reload haproxy", "sh -c 'kill -USR2 $(cat "+pid+")'",
-	).Replace(harness.ReadRepoFile(l.T, "docs/drain.md"))
+	).Replace(pages)
 
 	flag = l.dir + map[string]string{"nginx": "/drained.conf", "haproxy": "/drained.acl"}[name]
 	fill := strings.NewReplacer(

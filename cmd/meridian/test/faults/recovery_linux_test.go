@@ -30,16 +30,17 @@ func terminate(p *harness.Process) {
 	<-p.Exited
 }
 
-// docTranscript returns the terminal session in a section of a page, up to the command that starts the node.
+// docTranscript returns the terminal session in a section of a page, up to the command that starts the node. The test has
+// no systemd and is root already, so the command gets its node.yaml instead of sudo.
 func docTranscript(t *testing.T, page, section string) string {
 	t.Helper()
 	_, text, found := strings.Cut(harness.DocFiles(t)[filepath.Join(harness.Root, "docs", page)], "\n"+section+"\n")
 	_, text, fenced := strings.Cut(text, "\n```text\n")
-	text, _, ended := strings.Cut(text, "$ meridian serve --config node.yaml\n```")
+	text, _, ended := strings.Cut(text, " sudo systemctl start meridian\n$ ")
 	if !found || !fenced || !ended {
 		t.Fatalf("%s has no commands below %q that end with starting the node", page, section)
 	}
-	return text
+	return strings.Replace(text, "$ sudo meridian recover", "$ meridian recover --config node.yaml", 1)
 }
 
 var (
@@ -71,7 +72,7 @@ func (f *faultCluster) replayTranscript(i int, transcript string) {
 	}
 }
 
-// The majority is lost for good, and one survivor is recovered as docs/cluster.md describes. Another survivor is
+// The majority is lost for good, and one survivor is recovered as docs/operate/emergencies.md describes. Another survivor is
 // partitioned, rejoins by itself later, and loses no query. No node ever denies a steered name.
 func TestFaultMajorityIsLost(t *testing.T) {
 	f := newFaultCluster(t, 3)
@@ -88,7 +89,7 @@ func TestFaultMajorityIsLost(t *testing.T) {
 	f.wipeDisk(2)
 	f.Nodes[1].NS.MustRun("nft", "add table inet cut; add chain inet cut in { type filter hook input priority 0; }; add rule inet cut in tcp dport 7300 drop; add rule inet cut in tcp sport 7300 drop")
 	terminate(f.Nodes[0])
-	f.replayTranscript(0, docTranscript(t, "cluster.md", "## When the majority is lost"))
+	f.replayTranscript(0, docTranscript(t, "operate/emergencies.md", "## When the majority is lost"))
 	began := time.Now()
 	f.Start(0)
 	harness.Eventually(t, 30*time.Second, "it is ready", func() error { return f.checkReady(0) })

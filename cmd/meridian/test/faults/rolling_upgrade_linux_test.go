@@ -16,11 +16,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// upgradeCommands returns the upgrade commands in docs/upgrade.md: for a node that can reload, for one that must
+// upgradeCommands returns the upgrade commands in docs/operate/upgrade.md: for a node that can reload, for one that must
 // restart, and for the cluster at the end.
 func upgradeCommands(t *testing.T) (reload, restart, finish []string) {
 	t.Helper()
-	page := harness.DocFiles(t)[filepath.Join(harness.Root, "docs", "upgrade.md")]
+	page := harness.ReadRepoFile(t, "docs/operate/upgrade.md")
 	_, section, _ := strings.Cut(page, "\n## Upgrade each node\n")
 	var fences [][]string
 	for _, m := range regexp.MustCompile("(?ms)^```\n(.*?)^```").FindAllStringSubmatch(section, -1) {

@@ -88,7 +88,7 @@ type pod struct {
 	command               []string // of ExternalDNS
 }
 
-// startPod starts a provider, and ExternalDNS with the settings of docs/externaldns.md. command is ExternalDNS's
+// startPod starts a provider, and ExternalDNS with the settings of docs/change/externaldns.md. command is ExternalDNS's
 // program, followed by further flags.
 func (m *meridian) startPod(s *apiServer, owner string, command []string, providerFlags ...string) *pod {
 	t := m.T
@@ -162,7 +162,7 @@ func TestExternalDNSUpgrade(t *testing.T) {
 	p.provider.awaitLog(t, "kept app.example.com, plain.example.com, shop.example.com:", 2)
 	unchanged("an upgrade without preparation")
 
-	// The steps of docs/externaldns.md.
+	// The steps of docs/change/externaldns.md.
 	replacePod([]string{oldVersion, "--annotation-prefix=" + oldPrefix})
 	p.settle()
 	replacePod([]string{newVersion, "--annotation-prefix=" + oldPrefix})

@@ -162,10 +162,10 @@ func newKubelet(t *testing.T, subnet int) *kubelet {
 	return k
 }
 
-// documentedReleases runs a section of docs/kubernetes.md and renders the release that each helm command would apply.
+// documentedReleases runs a section of docs/operate/kubernetes.md and renders the release that each helm command would apply.
 // kubectl does nothing.
 func (k *kubelet) documentedReleases(heading string) (releases []manifests) {
-	script := "kubectl() { :; }; helm() { echo \"$@\"; }\n" + shellBlocks(k.T, "docs/kubernetes.md", heading)[0]
+	script := "kubectl() { :; }; helm() { echo \"$@\"; }\n" + shellBlocks(k.T, "docs/operate/kubernetes.md", heading)[0]
 	for line := range strings.Lines(mustOutput(k.T, exec.Command("sh", "-ec", script))) {
 		args := strings.Fields(strings.Replace(line, "--reuse-values", "", 1))[1:]
 		releases = append(releases, renderChart(k.T, append(args, "--set=dns.containerPort="+k.dnsPort+",api.port="+k.apiPort)...))

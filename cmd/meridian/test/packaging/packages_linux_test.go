@@ -184,7 +184,7 @@ func (d *debian) upgradeWithoutLoss() {
 
 // debLifeCycle installs, reloads, upgrades, removes and purges the deb package.
 func debLifeCycle(d *debian) {
-	blocks := shellBlocks(d.t, "docs/cluster.md", "Packages")
+	blocks := shellBlocks(d.t, "docs/operate/install.md", "Packages")
 	d.expect("cd /mnt/1.0.0\n"+blocks[0], "meridian init")
 	d.expect("systemctl show -P ActiveState meridian", "inactive")
 	d.expect(blocks[1], mailAddress)
@@ -243,7 +243,7 @@ func anycastGrace(d *debian) {
 	}
 	const announced = "ip address show dev anycast0 | grep 203.0.113.53"
 
-	blocks := shellBlocks(d.t, "docs/cluster.md", "Packages")
+	blocks := shellBlocks(d.t, "docs/operate/install.md", "Packages")
 	d.expect("cd /mnt/1.0.0\n"+blocks[0]+"\n"+blocks[1], mailAddress)
 	d.expect(startAnycast, "")
 	await("the route is announced", announced)
@@ -278,7 +278,7 @@ func rpmLifeCycle(t *testing.T, base, packages string) {
 
 // testImageServes pushes the image to a directory, unpacks it, and runs a node in it as the image's user.
 func testImageServes(t *testing.T, dir string) {
-	push, _, _ := strings.Cut(shellBlocks(t, "docs/cluster.md", "Containers")[0], "docker://")
+	push, _, _ := strings.Cut(shellBlocks(t, "docs/operate/install.md", "Containers")[0], "docker://")
 	hostShell(t, dir, push+`oci:registry:all
 		skopeo copy oci:registry:all oci:pulled:one
 		umoci unpack --image pulled:one bundle

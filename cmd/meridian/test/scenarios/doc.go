@@ -7,7 +7,7 @@
 // restores the State from a Raft snapshot, and starts without reports.
 //
 // A script is a txtar archive. Its comment says what the other system does and, after "Meridian:", what Meridian does;
-// docs/migrate-differences.md summarizes the differences. Files that it lacks come from world.txtar. The file "steps" has one
+// docs/zones/migrate.md#differences-after-migrating summarizes the differences. Files that it lacks come from world.txtar. The file "steps" has one
 // step per line:
 //
 //	at 10s | wait 10s                  set the State clock, from the start or from now; controls expire by it

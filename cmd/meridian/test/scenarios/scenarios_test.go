@@ -135,9 +135,10 @@ func TestScenarioFiles(t *testing.T) {
 	}
 }
 
-// Every row of docs/migrate-differences.md cites a scenario.
+// Every difference in docs/zones/migrate.md cites a scenario.
 func TestScenariosOfTheComparison(t *testing.T) {
-	_, rows, _ := strings.Cut(harness.ReadRepoFile(t, "docs/migrate-differences.md"), "---|\n")
+	_, section, _ := strings.Cut(harness.ReadRepoFile(t, "docs/zones/migrate.md"), "## Differences after migrating")
+	_, rows, _ := strings.Cut(section, "---|\n")
 	rows, _, _ = strings.Cut(rows, "\n\n")
 	cited := regexp.MustCompile(`^\| [^|]+ \((\S+)\) \|`)
 	for row := range strings.SplitSeq(strings.TrimSpace(rows), "\n") {

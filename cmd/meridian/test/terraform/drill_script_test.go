@@ -5,20 +5,19 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
-	"regexp"
 	"testing"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
-// A CI job may run the script of docs/drills-ci.md with the list of addresses that it gives the provider.
+// A CI job may run the example script for drills with the list of addresses that it gives the provider.
 func TestDrillScriptTakesTheProvidersAddresses(t *testing.T) {
 	t.Parallel()
 	harness.RequireProgram(t, "curl")
 	c := startCluster(t, 1, nil)
 	call(c, http.MethodPut, "/drill-plans/rest", `{"name":"rest","steps":[{"name":"rest","wait":"1s"}],"rto":"10m"}`)
-	script := regexp.MustCompile("(?s)#!/bin/sh\n[^`]*").FindString(harness.ReadRepoFile(t, "docs/drills-ci.md"))
+	script := harness.ReadRepoFile(t, "deploy/examples/drill/drill.sh")
 	broken := proxy(t, c.Nodes[0].APIAddr, func(*http.Response) bool { return false })
 	for plan, want := range map[string]string{"rest": "Target: not-measured", "nothing": "there is no drill plan"} {
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Minute)

@@ -49,7 +49,7 @@ func TestDocsExamples(t *testing.T) {
 		t.Fatalf("only %d examples were found; is the search broken?", len(examples))
 	}
 	for _, e := range examples {
-		if !long && !slices.Contains([]string{"object-stores.md", "start-small.md"}, filepath.Base(e.page)) {
+		if !long && !slices.Contains([]string{"object-stores.md", "concepts.md"}, filepath.Base(e.page)) {
 			continue
 		}
 

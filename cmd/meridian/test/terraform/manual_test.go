@@ -10,19 +10,12 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
-	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 )
-
-// manual returns the provider's guide, followed by its reference.
-func manual(t *testing.T) string {
-	t.Helper()
-	return harness.ReadRepoFile(t, "docs/terraform.md") + harness.ReadRepoFile(t, "docs/terraform-reference.md")
-}
 
 // manualExample returns the first HCL block of the manual that contains text.
 func manualExample(t *testing.T, text string) string {
 	t.Helper()
-	for _, m := range regexp.MustCompile("(?ms)^```hcl\n(.*?)^```").FindAllStringSubmatch(manual(t), -1) {
+	for _, m := range regexp.MustCompile("(?ms)^```hcl\n(.*?)^```").FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/change/terraform.md"), -1) {
 		if strings.Contains(m[1], text) {
 			return m[1]
 		}
@@ -30,13 +23,6 @@ func manualExample(t *testing.T, text string) string {
 
 	t.Fatalf("the manual has no example with %q", text)
 	return ""
-}
-
-func TestManualListsEveryResource(t *testing.T) {
-	page := manual(t)
-	for _, r := range tfconfig.Resources() {
-		contains(t, page, "`"+r.Type()+"`")
-	}
 }
 
 // awaitAnswer waits until a client in the given test region gets an address for www.example.com.

@@ -1,4 +1,4 @@
-# One node in each of three Kubernetes clusters. Each release also sets region and cluster.expose (docs/kubernetes.md).
+# One node in each of three Kubernetes clusters. Each release also sets region and cluster.expose (docs/operate/kubernetes.md).
 replicas: 1
 tokenSecret: meridian-token
 cluster:

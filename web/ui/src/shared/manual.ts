@@ -1,46 +1,46 @@
 /** The manual's page for each topic: a file of docs/ without ".md", and perhaps an anchor. A test checks that each exists. */
 export const topics = {
-  troubleshooting: 'troubleshooting',
-  down: 'troubleshooting#an-endpoint-is-down',
-  unknown: 'troubleshooting#endpoints-stay-unknown',
-  unreliable: 'troubleshooting#a-pool-is-unreliable',
-  errors: 'errors',
-  connections: 'prepare',
-  leaderless: 'troubleshooting#writes-fail',
-  evidence: 'drain#measure-traffic',
+  troubleshooting: 'operate/troubleshooting',
+  down: 'operate/troubleshooting#an-endpoint-is-down',
+  unknown: 'operate/troubleshooting#endpoints-stay-unknown',
+  unreliable: 'operate/troubleshooting#a-pool-is-unreliable',
+  errors: 'traffic/health#errors-that-probes-cannot-see',
+  connections: 'start/prepare',
+  leaderless: 'operate/troubleshooting#writes-fail',
+  evidence: 'traffic/drain#measure-the-traffic',
 } as const
 
 export type Topic = keyof typeof topics
 
 /** The manual's page for each page of the UI and those below it. The first match counts. */
 export const pageManuals: readonly (readonly [RegExp, string])[] = [
-  [/^\/health/, 'health'],
-  [/^\/incidents/, 'incidents'],
-  [/^\/controls/, 'drain'],
-  [/^\/((new|edit)\/)?monitor/, 'monitors'],
-  [/^\/((new|edit)\/)?region/, 'add-region'],
-  [/^\/((new|edit)\/)?(service|template|pool|endpoint)/, 'steering'],
-  [/^\/((new|edit)\/)?safety-rule/, 'safety'],
-  [/^\/((new|edit)\/)?drill/, 'drills'],
-  [/^\/(new|edit)\/secondary-zone/, 'secondary'],
-  [/^\/(new|edit)\/zone-transfer/, 'transfers'],
-  [/^\/zones\/[^/]+\/dnssec/, 'dnssec'],
-  [/^\/zones/, 'zones'],
-  [/^\/changes\/(history|audit)/, 'history'],
-  [/^\/changes/, 'drafts'],
-  [/^\/what-if/, 'steering#explain-an-answer'],
-  [/^\/capacity/, 'capacity'],
-  [/^\/queries/, 'dnstap'],
-  [/^\/cluster/, 'cluster'],
-  [/^\/notifications/, 'notifications'],
-  [/^\/access/, 'access'],
+  [/^\/health/, 'traffic/health'],
+  [/^\/incidents/, 'operate/incidents'],
+  [/^\/controls/, 'traffic/drain'],
+  [/^\/((new|edit)\/)?monitor/, 'traffic/monitors'],
+  [/^\/((new|edit)\/)?region/, 'start/tasks#add-a-region-or-data-centre'],
+  [/^\/((new|edit)\/)?(service|template|pool|endpoint)/, 'traffic/steering'],
+  [/^\/((new|edit)\/)?safety-rule/, 'change/safety'],
+  [/^\/((new|edit)\/)?drill/, 'traffic/drills'],
+  [/^\/(new|edit)\/secondary-zone/, 'zones/secondary'],
+  [/^\/(new|edit)\/zone-transfer/, 'zones/transfers'],
+  [/^\/zones\/[^/]+\/dnssec/, 'zones/dnssec'],
+  [/^\/zones/, 'zones/zones'],
+  [/^\/changes\/(history|audit)/, 'change/configuration#see-the-history-of-changes'],
+  [/^\/changes/, 'change/safety#propose-review-and-publish'],
+  [/^\/what-if/, 'traffic/steering#explain-an-answer'],
+  [/^\/capacity/, 'traffic/capacity'],
+  [/^\/queries/, 'operate/monitoring#log-queries-with-dnstap'],
+  [/^\/cluster/, 'operate/nodes'],
+  [/^\/notifications/, 'operate/notifications'],
+  [/^\/access/, 'operate/access'],
 ]
 
 /** The address of the manual's page for a topic. */
 export const manualOn = (topic: Topic) => `/docs/${topics[topic]}`
 
 /** The address of the manual's page for a path of the UI. */
-export const manualFor = (path: string) => `/docs/${pageManuals.find(([pattern]) => pattern.test(path))?.[1] ?? 'ui'}`
+export const manualFor = (path: string) => `/docs/${pageManuals.find(([pattern]) => pattern.test(path))?.[1] ?? 'operate/ui'}`
 
 /** The address of the manual's results for a question. */
 export const manualSearch = (q: string) => `/docs/search?${new URLSearchParams({ q })}`

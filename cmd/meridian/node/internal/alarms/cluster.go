@@ -52,7 +52,7 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 	}
 
 	if c.Authority != nil && c.Authority.Soon {
-		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it; see /docs/cluster#replace-the-clusters-ca", expiryDate(c.Authority))
+		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it; see /docs/operate/emergencies#replace-the-clusters-ca", expiryDate(c.Authority))
 	}
 
 	addMixedVersions(c, a)

@@ -35,7 +35,7 @@ func AddClusterClock(members []policy.MemberStatus, ownAhead time.Duration, a *p
 	low, high := ahead[(len(ahead)-1)/2], ahead[len(ahead)/2]
 
 	const text = "the cluster's clock is %s %s the median of the nodes' clocks. By that much, the times shown for drains, " +
-		"revisions and incidents are %s. Drains still last as long as you ask; see /docs/incidents#the-clusters-clock"
+		"revisions and incidents are %s. Drains still last as long as you ask; see /docs/operate/incidents#the-clusters-clock"
 	switch {
 	case low > maxClusterClockError:
 		a.RaiseNote("cluster-clock", text, units.Duration(low.Round(time.Second)).Brief(), "behind",

@@ -12,7 +12,7 @@ import (
 )
 
 // checkSecondariesName fails if a listed secondary serves a target, and lacks
-// [`followHealth`](/docs/transfers#follow-failovers-and-drains).
+// [`followHealth`](/docs/zones/transfers#follow-failovers-and-drains).
 const checkSecondariesName = "secondaries"
 
 // checkSecondaries fails if listed secondaries that do not follow health serve any of the endpoints. Their clients would

@@ -26,15 +26,15 @@ import (
 // `make docs` builds the manual's reference from the comments on the fields of this struct and of its sections, so
 // they are written for operators. A comment may end in "Required." or in "Default" and a value.
 type Config struct {
-	// Node is the node's [name](/docs/configuration#syntax), which must be unique in the cluster. Required.
+	// Node is the node's [name](/docs/change/configuration#syntax), which must be unique in the cluster. Required.
 	Node string `json:"node"`
-	// Role is `node`, or `agent` for a [member that only probes](/docs/cluster#add-an-agent), and runs no DNS, API or
+	// Role is `node`, or `agent` for a [member that only probes](/docs/operate/nodes#add-an-agent), and runs no DNS, API or
 	// Raft. Default `node`.
 	Role string `json:"role,omitempty"`
 	// Region is the region from which the node probes, as named in the configuration. A monitor's `vantages` and
 	// `quorum` refer to it.
 	Region string `json:"region,omitempty"`
-	// DataDir is the [data directory](/docs/node-config#the-data-directory). Required.
+	// DataDir is the [data directory](/docs/reference/formats#the-data-directory). Required.
 	DataDir string  `json:"dataDir"`
 	DNS     DNS     `json:"dns"`
 	API     API     `json:"api"`
@@ -52,7 +52,7 @@ type Config struct {
 
 // Census configures the counts of queries and requests by client network.
 type Census struct {
-	// Disabled turns off the counting of [queries and requests by client network](/docs/capacity#the-census), and
+	// Disabled turns off the counting of [queries and requests by client network](/docs/traffic/capacity#the-census), and
 	// deletes the saved counts.
 	Disabled bool `json:"disabled,omitempty"`
 }
@@ -78,7 +78,7 @@ type API struct {
 	Insecure bool `json:"insecure,omitempty"`
 	// Loopback is a second address, on loopback, that serves plain HTTP even if `api.listen` has TLS.
 	Loopback string `json:"loopback,omitempty"`
-	// TrustedProxies lists the networks of [reverse proxies](/docs/proxy#local-requests). Their `X-Forwarded-For`
+	// TrustedProxies lists the networks of [reverse proxies](/docs/operate/access#local-requests). Their `X-Forwarded-For`
 	// header identifies the client, and their requests never count as local. Without it, the node guesses that a
 	// loopback request came through a proxy from a `Forwarded`, `Via`, `X-Real-IP` or `X-Forwarded-*` header, a
 	// foreign `Host`, HTTP/1.0 with `Connection: close`, or a web server's account.
@@ -107,24 +107,24 @@ type Cluster struct {
 	// it, even if `cluster.bootstrap` is set.
 	Join []string `json:"join,omitempty"`
 	// Grace is how long the node must be behind the cluster before it decides the health of endpoints by itself, in
-	// [island mode](/docs/health#island-mode): 1s to 1h. Default `10s`.
+	// [island mode](/docs/traffic/health#island-mode): 1s to 1h. Default `10s`.
 	Grace units.Duration `json:"grace,omitempty"`
 	// WaitForPeers makes a node with `cluster.bootstrap` wait before it creates a cluster, until every node in
 	// `cluster.join` is running and has no data. This keeps a node that has lost its disk from creating a second
 	// cluster.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
 	// RaftMultiplier multiplies Raft's timeouts: 1 to 20. The default suits
-	// [links between continents](/docs/cluster#slow-links), with round trips of up to 300 ms and 3% packet loss. A
+	// [links between continents](/docs/operate/nodes#slow-links), with round trips of up to 300 ms and 3% packet loss. A
 	// higher value delays failover when the leader is lost. Default `1`.
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
 	// UpgradeAfter is how long every member must have run a newer version before this node, as the leader,
-	// [switches on the new features](/docs/upgrade#switch-on-the-new-features): 1s to 8760h. Default `24h`.
+	// [switches on the new features](/docs/operate/upgrade#switch-on-the-new-features): 1s to 8760h. Default `24h`.
 	UpgradeAfter units.Duration `json:"upgradeAfter,omitempty"`
 }
 
 // Geo names the databases that locate clients. Both are reloaded when they change.
 type Geo struct {
-	// Database is a MaxMind City or Country file for [geolocation](/docs/geolocation). Without it, the node uses the
+	// Database is a MaxMind City or Country file for [geolocation](/docs/traffic/geolocation). Without it, the node uses the
 	// built-in data.
 	Database string `json:"database,omitempty"`
 	// ASN is a MaxMind ASN file. Without it, the node knows no AS numbers.
@@ -133,16 +133,16 @@ type Geo struct {
 
 // Probing configures which targets a member may probe, and how it detects that its own network has failed.
 type Probing struct {
-	// Allow lists the [private, loopback and other reserved networks](/docs/health#allowed-addresses) (RFC 6890) that
+	// Allow lists the [private, loopback and other reserved networks](/docs/traffic/health#allowed-addresses) (RFC 6890) that
 	// the node may probe, and send notifications to. A cloud's metadata address must be listed by itself, as a /32 or
 	// /128. A node never probes its own ports. Use the same list on every node.
 	Allow []netip.Prefix `json:"allow,omitempty"`
-	// Reference lists the [reference targets](/docs/health#reference-targets) that the node contacts to test its own
+	// Reference lists the [reference targets](/docs/traffic/health#reference-targets) that the node contacts to test its own
 	// network, each as `tcp://ADDRESS:PORT`. While none responds, the node does not vote on health. Without it, any
 	// reply from another node or a monitored endpoint counts. If all are silent in a cluster of one node, it keeps its
 	// answers and raises a critical alarm.
 	Reference []string `json:"reference,omitempty"`
-	// Exec maps the program names that [exec monitors](/docs/monitors#exec) use to absolute paths. No other programs
+	// Exec maps the program names that [exec monitors](/docs/traffic/monitors#run-a-script-exec) use to absolute paths. No other programs
 	// may run.
 	Exec map[string]string `json:"exec,omitempty"`
 	// Resolvers lists the resolvers for endpoints' hostnames and for finding parent zones, each as `IP:PORT`. Without

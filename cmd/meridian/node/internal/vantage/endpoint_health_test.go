@@ -99,7 +99,7 @@ func TestHealthyStandbyIsUp(t *testing.T) {
 	}
 }
 
-// The metrics of databases, as docs/metrics.md lists them.
+// The metrics of databases, as docs/reference/metrics.md lists them.
 func TestPrimaryMetrics(t *testing.T) {
 	s := nodetest.State(1)
 	s.Primaries.Set("web", policy.Primary{Endpoint: "a", Rivals: []string{"b"}})
