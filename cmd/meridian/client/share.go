@@ -16,8 +16,9 @@ func shareCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "share TARGET PERCENT --reason TEXT",
 		Short: "Limit a target to a percentage of its usual clients",
-		Long: `Limit TARGET to PERCENT (0 to 100) of its usual clients. The rest move to their next
-choice; clients with no alternative stay. 0 acts as a drain. To end it, run meridian lift.
+		Long: `Limit TARGET to PERCENT (0 to 100) of its usual clients. The rest get the answer of a
+full drain, which may be a last resort. They stay if that would be dead servers or no answer.
+0 acts as a drain. To end it, run meridian lift.
 Shares do not multiply: a newer one overrides an older one, until you lift it.
 A target that is also being drained gradually keeps the lower percentage.
 For gradual changes and their conditions, see meridian drain --help.
