@@ -1,5 +1,6 @@
 // Package policy defines Meridian's data model: the configuration that operators declare, the decisions of the cluster,
-// and the immutable [State] that holds both. Start reading at state.go and config.go.
+// and the immutable [State] that holds both. Start reading at state.go and config.go. DESIGN.md says how
+// to add a field or an object to the configuration.
 //
 // It knows nothing of sockets, files, clocks or randomness, and imports no package of Meridian but its own leaves, such
 // as dnszone, monitor and zonesign. A published State never changes. To make a new one, call [State.Clone] and modify the

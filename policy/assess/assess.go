@@ -3,7 +3,7 @@
 // and drills only present its results.
 //
 // It is pure, but nothing that is hashed may use it, so its rules can change without a feature level. Start reading at
-// finding.go and kinds.go, then endpoint.go and service.go.
+// finding.go and kinds.go, then endpoint.go and service.go. DESIGN.md explains the rules, and how to add a finding.
 package assess
 
 import (

@@ -2,7 +2,7 @@
 // for the Raft log, the journal and backups.
 //
 // Start with [Change] in kinds.go and [Apply] in apply.go. Most other files hold one family of changes, each with an
-// apply method. DESIGN.md explains the audit log, rollbacks and drafts.
+// apply method. DESIGN.md explains the audit log, rollbacks, drafts and stored text, and how to add a change.
 //
 // Apply is pure: the same state, index and change give the same result on every node and in every replay. It must not
 // use a clock (changes carry the leader's time), randomness, files, geographic data or Raft.

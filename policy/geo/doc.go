@@ -10,6 +10,10 @@
 // AS numbers ([LoadASN]) and the operator's corrections ([Table.Override]) are layered over a table. [Table.Find]
 // returns everything known about an address, and its source.
 //
+// The built-in subdivisions are stored for whole /24 and /48 networks, or for /40 networks where an IPv6 provider's
+// addresses are very scattered. When clients are weighted by population, [Table.Density] divides a country's users
+// among its subdivisions by the people in their towns, and not by their addresses.
+//
 // Tables and classes store the address space as runs: maximal ranges of adjacent addresses with one value. The widest
 // prefix around an address that lies within its run is the scope that RFC 7871 section 7.2.1 requires of a
 // de-aggregated prefix tree, so scopes never overlap: with 1.2.0.0/20 at A and 1.2.3.0/24 at B, the rest of A is

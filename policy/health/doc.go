@@ -10,4 +10,6 @@
 //
 // Every node runs the same Step on the same inputs. The leader's edges go through Raft. A node without a leader applies
 // its edges only locally (island mode).
+//
+// DESIGN.md explains the rules, and what to do when you change one.
 package health

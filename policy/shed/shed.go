@@ -4,6 +4,11 @@
 // A reported load already lacks the clients that were shed, but only those whose caches have expired. So each step
 // first estimates the demand, which is the load without any shedding, and then moves the share part of the way to what
 // that demand needs. Each receiver with a capacity has a limit, which follows its load in the same way.
+//
+// A share rises while the expected load is above the point four fifths of the way from the low watermark to the high
+// one, and falls while it is below the point one fifth of the way. In one TTL it rises by at most 25 percentage points,
+// and falls by at most 10. If the load is unknown, it falls by 5. The TTL is the longest among the services that use
+// the target.
 package shed
 
 import (

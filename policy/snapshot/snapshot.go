@@ -4,7 +4,8 @@
 //
 // A Snapshot's answers never change, although some are evaluated only on first use. [Snapshot.Decide] is a pure
 // function of the snapshot and the query. The package knows nothing of DNS packets, Raft or the clock. Start reading at
-// snapshot.go, then compile.go and decide.go.
+// snapshot.go, then compile.go and decide.go. DESIGN.md explains client classes, gradual moves, inside answers and
+// previews.
 package snapshot
 
 import (

@@ -19,8 +19,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// An oracle evaluates a service by the rules of docs/traffic/steering.md, one rule at a time, directly on the state and without
-// regard to cost. It shares no code with the real evaluation.
+// An oracle evaluates a service by the rules of docs/traffic/steering.md and docs/reference/configuration.md, one rule
+// at a time, directly on the state and without regard to cost. It shares no code with the real evaluation.
 type oracle struct {
 	s              *policy.State
 	domains        map[string]string // failure domains that count as down

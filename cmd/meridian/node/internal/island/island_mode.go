@@ -18,7 +18,7 @@ import (
 const LeaderReturnGrace = freshFor + 2*time.Second
 
 // island decides health for a node that has been behind for a grace period, and keeps the failures that it found until
-// there is evidence against them (docs/design.md, "Island mode").
+// there is evidence against them (see "Island mode" in cmd/meridian/node/DESIGN.md).
 type island struct {
 	grace    time.Duration
 	verdicts map[string]*ownVerdict // by check ID
