@@ -5049,7 +5049,7 @@ components:
           description: |-
             Other records to return for the endpoint, by type: MX, TXT, SRV, SVCB and HTTPS, 1 to 32 of each.
             Use zone file syntax with absolute names, as in `{MX: ["10 mail.example.com."]}`; TXT needs no quotes.
-            Address hints in SVCB and HTTPS records must be the endpoint's own addresses, and are served even while one of them is dead.
+            Address hints in SVCB and HTTPS records must be the endpoint's own addresses. A dead address is left out of them, unless no hint would be left.
           additionalProperties: {type: array, items: {type: string}}
           examples: [{MX: [10 mail-us.example.com.], HTTPS: [1 . alpn=h2]}]
         region: {type: string, description: The endpoint's region. Defaults to the pool's.}
@@ -5900,7 +5900,6 @@ components:
           description: |-
             With `untilBelow`: a rate that is low enough whatever its share, in the unit in which each source measures the traffic.
             Use it for servers that have little traffic.
-            Needs feature level 13.
           examples: [0.5]
         restore: {type: string, description: 'Undo the earlier step with this name, or write `all` to undo them all.', examples: [drain-a]}
         over: {$ref: '#/components/schemas/Duration', description: 'With `restore`: bring drained targets back in equal steps over this time, 9s to 168h, for which the step lasts. By default, they return at once.'}

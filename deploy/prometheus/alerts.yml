@@ -69,7 +69,7 @@ groups:
           description: "Run `meridian describe pool/NAME`, and repair or undrain its endpoints."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianpooldown
 
-      # So many endpoints are down that Meridian [serves all of them](/docs/traffic/health#mass-failures), healthy or not, to
+      # So many endpoints are down that Meridian [serves all of them](/docs/traffic/health#keep-a-failing-pool), healthy or not, to
       # avoid overloading the few that are left in the pool.
       - alert: MeridianPoolPanic
         expr: max by (job, pool) (meridian_pool_panic) == 1
@@ -225,7 +225,7 @@ groups:
           description: "Run `meridian capacity` to see which loads or capacities are missing, and supply them."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancapacityunknown
 
-      # A pool of database servers has had no primary for a minute.
+      # A pool of database servers has had no primary for a minute. Meridian's own finding `no-primary` turns critical earlier.
       - alert: MeridianDatabaseWithoutPrimary
         expr: max by (job, pool) (meridian_database_without_primary_seconds) > 60
         labels: {severity: critical}

@@ -13,7 +13,7 @@ import "time"
 //   - window: A [TTL window](/docs/traffic/drain#the-ttl-window) has started or ended.
 //   - drill: A drill has made progress.
 //   - signal: A [signal](/docs/traffic/monitors#signals) has changed, was not sent in time, or is being sent again.
-//   - shedding: [Shedding](/docs/traffic/capacity#declare-a-capacity) has started, stopped or passed a multiple of 10%, cannot move
+//   - shedding: [Shedding](/docs/traffic/capacity#shedding) has started, stopped or passed a multiple of 10%, cannot move
 //     enough clients, or gets no more load reports.
 //   - hostname: A hostname that Meridian resolves for a pool has new addresses, or failed to resolve.
 //   - config: The configuration has a new revision.

@@ -3238,7 +3238,6 @@ type DrillStep struct {
 
 	// Floor With `untilBelow`: a rate that is low enough whatever its share, in the unit in which each source measures the traffic.
 	// Use it for servers that have little traffic.
-	// Needs feature level 13.
 	//
 	// Examples: 0.5
 	Floor float64 `json:"floor,omitempty,omitzero"`
@@ -3666,7 +3665,7 @@ type Endpoint struct {
 
 	// Records Other records to return for the endpoint, by type: MX, TXT, SRV, SVCB and HTTPS, 1 to 32 of each.
 	// Use zone file syntax with absolute names, as in `{MX: ["10 mail.example.com."]}`; TXT needs no quotes.
-	// Address hints in SVCB and HTTPS records must be the endpoint's own addresses, and are served even while one of them is dead.
+	// Address hints in SVCB and HTTPS records must be the endpoint's own addresses. A dead address is left out of them, unless no hint would be left.
 	//
 	// Examples: {"HTTPS":["1 . alpn=h2"],"MX":["10 mail-us.example.com."]}
 	Records map[string][]string `json:"records,omitempty,omitzero"`

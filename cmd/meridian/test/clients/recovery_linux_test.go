@@ -65,8 +65,8 @@ type trial struct {
 // cell identifies a figure in the table.
 type cell struct{ remedy, failure, client string }
 
-// TestRealClients prints the table that leads docs/reference/performance.md, and fails if docs/start/prepare.md does not keep its
-// promise.
+// TestRealClients prints the table that leads docs/reference/performance.md, and fails if a client that follows
+// docs/start/prepare.md recovers too late.
 func TestRealClients(t *testing.T) {
 	runs, _ := strconv.Atoi(os.Getenv("MERIDIAN_CLIENTS"))
 	if runs < 1 {
@@ -103,7 +103,7 @@ func TestRealClients(t *testing.T) {
 	}
 }
 
-// promisedTime returns the recovery time that docs/start/prepare.md gives to those who follow it.
+// promisedTime returns the test's limit on the recovery time of a client that follows docs/start/prepare.md.
 func promisedTime(c cell) time.Duration {
 	switch {
 	case c.client != "Chromium":
