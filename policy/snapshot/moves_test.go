@@ -37,6 +37,11 @@ func withShare(s *policy.State, target string, percent int) *policy.State {
 	return s.WithControls([]policy.Control{{ID: "c" + fmt.Sprint(percent), Target: target, Action: policy.Share, Share: percent, CreatedAt: int64(100 - percent)}})
 }
 
+func withStep(s *policy.State, target string, percent int) *policy.State {
+	steps := &policy.Ramp{Steps: []int{percent, 0}, Done: 1}
+	return s.WithControls([]policy.Control{{ID: "drain", Target: target, Action: policy.Drain, Phase: policy.Ramping, Ramp: steps}})
+}
+
 // withVerdicts returns a copy of s in which the verdicts on the checks with a prefix are edited.
 func withVerdicts(s *policy.State, prefix string, edit func(*policy.Verdict)) *policy.State {
 	next := s.Clone()
@@ -80,9 +85,9 @@ func TestMoves(t *testing.T) {
 		v.Failures = &policy.FailureVerdict{State: policy.StateProbation, Rate: 50, Ramp: 30, Pool: true}
 	})
 
-	laterPool := withVerdicts(withVerdicts(plain, "shared", rampAt(30)), "own0", func(v *policy.Verdict) {
-		v.Ramp, v.Since = 10, int64(time.Minute)
-	})
+	later := func(v *policy.Verdict) { v.Ramp, v.Since = 10, int64(time.Minute) }
+	laterPool := withVerdicts(withVerdicts(plain, "shared", rampAt(30)), "own0", later)
+	laterServer := withVerdicts(withVerdicts(onePool, "own0/a", rampAt(30)), "own0/b", later)
 
 	penalized := withVerdicts(withShare(plain, "pool/own0", 30), "", func(v *policy.Verdict) { v.Status = policy.Down })
 	penalized = withVerdicts(penalized, "own0", func(v *policy.Verdict) { v.Waits = policy.WaitsForPenalty })
@@ -109,9 +114,13 @@ func TestMoves(t *testing.T) {
 		{"a drain that gives way does not", givingWay, "own0", 100},
 		{"a ramp keeps nobody on a last resort", withVerdicts(movesState(withSorryPage), "own0", rampAt(30)), "own0", 100},
 		{"a ramp does not hold up a share", withVerdicts(withShare(plain, "pool/own0", 30), "shared", rampAt(10)), "own0", 30},
-		{"cold servers share the load", withVerdicts(withVerdicts(movesState(withSorryPage), "own0/a", rampAt(10)), "own0/b", rampAt(20)), "own0/a", 45},
+		{"cold servers share the load", withVerdicts(withVerdicts(movesState(withSorryPage), "own0/a", rampAt(10)), "own0/b", rampAt(20)), "own0/a", 50},
 		{"a pool that recovered first keeps the others' clients", laterPool, "own0", 10},
-		{"pools that recovered together do not", withVerdicts(withVerdicts(plain, "shared", rampAt(20)), "own0", rampAt(10)), "own0", 90},
+		{"so does a server", laterServer, "own0/b", 5},
+		{"pools that recovered together are not held back", withVerdicts(withVerdicts(plain, "shared", rampAt(20)), "own0", rampAt(10)), "own0", 100},
+		{"a share on the standby does not hold up a drain", withStep(withShare(plain, "pool/shared0-eu", 40), "pool/own0", 75), "own0", 75},
+		{"nor another share", withShare(withShare(plain, "pool/shared0-eu", 40), "pool/own0", 75), "own0", 75},
+		{"a drain goes before a share", withStep(withShare(onePool, "endpoint/own0/b", 50), "endpoint/own0/a", 50), "own0/a", 25},
 		{"a target that only waits for a penalty works", penalized, "own0", 100},
 		{"a standby takes over at once", exclusive, "own0", 100},
 		{"a share that cannot move leaves a lower one", withShare(withShare(onePool, "region/us", 60), "endpoint/own0/a", 20), "own0/a", 10},

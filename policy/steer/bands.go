@@ -23,8 +23,8 @@ func (b *Band) Part() float64 { return float64(b.To-b.From) / 100 }
 // AppendBands is like [Tree.Evaluate], but appends the result for each band of the class to list, in the order of the
 // draws. The first band is steered as if there were no moves. A tree without moves has only that one.
 //
-// A move that would harm the clients is left out. Controls go first, the lowest percentage first, so that a ramp never
-// holds up an operator.
+// A move that would harm the clients is left out. Where only one of two can apply, a drain goes before a share, and both
+// before a ramp.
 func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class, together bool) []Band {
 	if t.moves == nil {
 		return append(list, Band{To: 100, Tree: t, Result: t.Evaluate(k, class, together, nil)})
@@ -34,22 +34,18 @@ func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class, togeth
 	controlled := d.band(selection{})
 	list = append(list, controlled)
 
-	ramps := 0
+	var ramped *Band // controlled, with all ramps that can apply to it, once that is known
 	for _, percent := range t.moves.percents {
-		if t.moves.controls.has(percent) {
-			out := controlled.out
-			out.controls.add(percent)
-			if b := d.band(out); !d.harms(&b, &controlled) {
-				controlled = b
-			}
-		}
-		if t.moves.ramps.has(percent) {
-			ramps = percent
+		for _, c := range t.moves.controls.at(percent) {
+			controlled, ramped = d.withControl(&controlled, c), nil
 		}
 
 		next := controlled
-		if ramps > 0 {
-			next = d.withRamps(&controlled, ramps)
+		if n, _ := slices.BinarySearch(t.moves.ramps, percent+1); n > 0 {
+			if ramped == nil {
+				ramped = d.withAllRamps(&controlled)
+			}
+			next = d.withRampsUpTo(t.moves.ramps[n-1], &controlled, ramped)
 		}
 
 		if last := &list[len(list)-1]; next.out != last.out {
@@ -78,20 +74,63 @@ func (d divider) band(out selection) Band {
 	return Band{To: 100, Tree: tree, Result: r, out: out}
 }
 
-// withRamps returns the band in which the ramps up to a percentage apply too. If that leaves nowhere to go, the pools that
-// recovered first are exempt, since they have had all clients meanwhile. If all are equally cold, none of the ramps applies,
-// so that they share the load.
-func (d divider) withRamps(controlled *Band, percent int) Band {
-	out := selection{controls: controlled.out.controls, ramps: percent}
-	for limits := d.tree.moves.warmth; ; limits = limits[1:] {
-		if b := d.band(out); !d.harms(&b, controlled) {
+// withControl returns a band without ramps to which a control is added, or was itself if that would be harmful.
+func (d divider) withControl(was *Band, c control) Band {
+	all := was.out.controls.toggled(c)
+	if b := d.band(selection{controls: all}); !d.harms(&b, was) {
+		return b
+	}
+
+	// The clients may need the targets of earlier controls. A share yields to a drain, and any control yields if it has
+	// moved none of these clients.
+	fewer := all
+	for _, percent := range d.tree.moves.percents {
+		for _, earlier := range was.out.controls.at(percent) {
+			if (earlier.share && !c.share) || d.isIdle(earlier, was.out.controls) {
+				fewer = fewer.toggled(earlier)
+			}
+		}
+	}
+
+	if fewer != all {
+		if b := d.band(selection{controls: fewer}); !d.harms(&b, was) {
 			return b
 		}
-		if len(limits) == 0 {
-			return *controlled
-		}
-		out.warm = limits[0]
 	}
+	return *was
+}
+
+// isIdle reports whether the answers under a set of controls would be the same without one of them.
+func (d divider) isIdle(c control, among controlSet) bool {
+	if d.tree.Mixed() && d.kind.IsAddress() {
+		d.kind = d.tree.decidingFamily()
+	}
+	return slices.Equal(d.band(selection{controls: among}).Picks, d.band(selection{controls: among.toggled(c)}).Picks)
+}
+
+// withAllRamps returns a band to which every ramp is added. If that leaves nowhere to go, the members that recovered first are
+// exempt, since they have had all clients meanwhile. If all came up together, it returns controlled, so that they share the
+// load.
+func (d divider) withAllRamps(controlled *Band) *Band {
+	moves := d.tree.moves
+	for _, warm := range append([]int64{0}, moves.recoveries...) {
+		if b := d.band(selection{controlled.out.controls, slices.Max(moves.ramps), warm}); !d.harms(&b, controlled) {
+			return &b
+		}
+	}
+	return controlled
+}
+
+// withRampsUpTo is like withAllRamps, whose result it takes, for only the ramps up to a percentage.
+func (d divider) withRampsUpTo(percent int, controlled, all *Band) Band {
+	if percent >= all.out.ramps {
+		return *all
+	}
+
+	if b := d.band(selection{all.out.controls, percent, all.out.warm}); !d.harms(&b, controlled) {
+		return b
+	}
+	return *controlled
 }
 
 // harms reports whether clients are worse off in one band than they were in another.

@@ -48,16 +48,16 @@ type moveEffect struct {
 func effectsOn(p Pick, bands []Band) []moveEffect {
 	m := &p.Pool.Members[p.Member]
 	on := m.percentages()
-	control, ramp := moveEffect{control: m.Shared, percent: on.control}, moveEffect{percent: min(on.recovery, on.regained)}
+	limit, ramp := moveEffect{control: m.Shared, percent: on.control}, moveEffect{percent: min(on.recovery, on.regained)}
 	for _, b := range bands {
-		if b.out.controls.has(control.percent) {
-			control.moved += b.To - b.From
+		if b.out.controls.has(m.control()) {
+			limit.moved += b.To - b.From
 		}
-		if b.out.in(p.Pool).ramps >= ramp.percent {
+		if b.out.rampsOut(m) || on.regained <= b.out.ramps {
 			ramp.moved += b.To - b.From
 		}
 	}
-	return slices.DeleteFunc([]moveEffect{control, ramp}, func(e moveEffect) bool { return e.percent == 100 })
+	return slices.DeleteFunc([]moveEffect{limit, ramp}, func(e moveEffect) bool { return e.percent == 100 })
 }
 
 // describe says what the move does to the clients of its members.

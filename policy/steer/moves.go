@@ -1,9 +1,9 @@
 package steer
 
 import (
+	"cmp"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -13,31 +13,58 @@ import (
 // Every client has one draw from 0 to 99 for all moves, and a member is out for the draws at or above its percentage.
 // This file builds the trees in which some members are out, and bands.go decides which clients get them.
 
-// A moveSet holds the percentages of the moves in a tree. It is safe for concurrent use.
+// A moveSet holds the moves in a tree. It is safe for concurrent use.
 type moveSet struct {
-	percents        []int // sorted and distinct
-	controls, ramps percentSet
-	warmth          []int64     // see warmthLimits
-	applyRules      func(*Tree) // nil if no safety rule covers the service
+	percents   []int // of all moves, sorted and distinct
+	controls   controlSet
+	ramps      []int       // sorted and distinct
+	recoveries []int64     // see recoveryTimes
+	applyRules func(*Tree) // nil if no safety rule covers the service
 
 	mu    sync.Mutex
 	trees map[selection]*Tree
 }
 
-// A percentSet is a set of the numbers from 0 to 99.
-type percentSet [2]uint64
+// A control stands for all gradual drains, or all shares, at one percentage. They apply together or not at all.
+type control struct {
+	percent int
+	share   bool
+}
 
-func (s *percentSet) add(percent int) { s[percent/64] |= 1 << (percent % 64) }
+// A controlSet is a set of controls with percentages from 0 to 100.
+type controlSet [4]uint64
 
-func (s percentSet) has(percent int) bool {
-	return percent < 100 && s[percent/64]&(1<<(percent%64)) != 0
+// bit returns the word of a controlSet that has the control, and its mask.
+func (c control) bit() (word int, mask uint64) {
+	word = c.percent / 64
+	if c.share {
+		word += 2
+	}
+	return word, 1 << (c.percent % 64)
+}
+
+func (s controlSet) has(c control) bool {
+	word, mask := c.bit()
+	return s[word]&mask != 0
+}
+
+// toggled returns the set with a control added, or removed if it has it.
+func (s controlSet) toggled(c control) controlSet {
+	word, mask := c.bit()
+	s[word] ^= mask
+	return s
+}
+
+// at returns the set's controls with a percentage, drains first.
+func (s controlSet) at(percent int) []control {
+	return slices.DeleteFunc([]control{{percent, false}, {percent, true}}, func(c control) bool { return !s.has(c) })
 }
 
 // A selection says which moves take their members out. The zero value selects none.
 type selection struct {
-	controls percentSet // the controls with these percentages
-	ramps    int        // the ramps up to this percentage
-	warm     int64      // but no ramp in the pools that began to recover before this time
+	controls controlSet
+	ramps    int   // the ramps up to this percentage
+	warm     int64 // except those of the members that came up before this time
 }
 
 // percentages describes the moves on one member. Each is 100 if there is no such move.
@@ -71,48 +98,33 @@ func (m *Member) percentages() percentages {
 	return p
 }
 
-// recoveryBegan returns the time at which the first of the pool's ramping members came up. ok is false if it has none.
-func (p *Pool) recoveryBegan() (at int64, ok bool) {
-	for i := range p.Members {
-		if m := &p.Members[i]; m.percentages().recovery < 100 && (!ok || m.Since < at) {
-			at, ok = m.Since, true
-		}
-	}
-	return at, ok
+// control returns the control that limits the member. Its percentage is 100 if there is none.
+func (m *Member) control() control { return control{m.percentages().control, !m.sharedByDrain} }
+
+// rampsOut reports whether the selection takes a member out for its recovery.
+func (s selection) rampsOut(m *Member) bool {
+	return m.percentages().recovery <= s.ramps && m.Since >= s.warm
 }
 
-// recoverySpan is how far apart two pools may come up and still count as equally cold.
-const recoverySpan = int64(30 * time.Second)
-
-// warmthLimits returns the useful values of selection.warm, in ascending order. Each exempts more pools than the one
-// before, and none exempts all.
-func (t *Tree) warmthLimits() (limits []int64) {
-	var times []int64
+// recoveryTimes groups the ramping members that came up together, which is as far apart as their probes can make it. It
+// returns the time at which each group after the first began, in ascending order.
+func (t *Tree) recoveryTimes() (times []int64) {
+	var ramping []*Member
 	for _, p := range t.Pools {
-		if at, ok := p.recoveryBegan(); ok {
-			times = append(times, at)
+		for i := range p.Members {
+			if m := &p.Members[i]; m.percentages().recovery < 100 {
+				ramping = append(ramping, m)
+			}
 		}
 	}
-	slices.Sort(times)
+	slices.SortFunc(ramping, func(a, b *Member) int { return cmp.Compare(a.Since, b.Since) })
 
-	for i, first := 1, 0; i < len(times); i++ {
-		if times[i]-times[first] > recoverySpan {
-			limits, first = append(limits, times[i]), i
+	for i, first := 1, 0; i < len(ramping); i++ {
+		if ramping[i].Since-ramping[first].Since > int64(ramping[i].probeSkew) {
+			times, first = append(times, ramping[i].Since), i
 		}
 	}
-	return limits
-}
-
-// in returns the selection as it applies to a pool.
-func (s selection) in(p *Pool) selection {
-	if s.warm == 0 {
-		return s
-	}
-
-	if at, ok := p.recoveryBegan(); ok && at < s.warm {
-		s.ramps = 0
-	}
-	return s
+	return times
 }
 
 // divides reports whether the moves on a pool's members divide the tree's clients. Those of a database's primary must all
@@ -123,35 +135,33 @@ func (t *Tree) divides(p *Pool) bool {
 
 // findMoves returns the moves on the tree's members, or nil if there are none.
 func (t *Tree) findMoves() *moveSet {
-	var controls, ramps percentSet
+	var controls controlSet
+	var percents, ramps []int
 	for _, p := range t.Pools {
 		for i := range p.Members {
-			on := p.Members[i].percentages()
+			m := &p.Members[i]
+			on := m.percentages()
 			if on == noMoves || !t.divides(p) {
 				continue
 			}
 
-			if on.control < 100 {
-				controls.add(on.control)
+			if c := m.control(); c.percent < 100 && !controls.has(c) {
+				controls, percents = controls.toggled(c), append(percents, c.percent)
 			}
 			for _, percent := range [...]int{on.recovery, on.regained} {
-				if percent < 100 {
-					ramps.add(percent)
+				if percent < 100 && !slices.Contains(ramps, percent) {
+					ramps, percents = append(ramps, percent), append(percents, percent)
 				}
 			}
 		}
 	}
-	if controls == (percentSet{}) && ramps == (percentSet{}) {
+	if percents == nil {
 		return nil
 	}
 
-	found := &moveSet{controls: controls, ramps: ramps, warmth: t.warmthLimits(), trees: map[selection]*Tree{}}
-	for percent := range 100 {
-		if controls.has(percent) || ramps.has(percent) {
-			found.percents = append(found.percents, percent)
-		}
-	}
-	return found
+	slices.Sort(percents)
+	slices.Sort(ramps)
+	return &moveSet{percents: slices.Compact(percents), controls: controls, ramps: ramps, recoveries: t.recoveryTimes(), trees: map[selection]*Tree{}}
 }
 
 // HasMoves reports whether a share, a gradual drain or a ramp may divide the tree's clients into several bands.
@@ -171,7 +181,7 @@ func (t *Tree) treeWithout(out selection) *Tree {
 		pools := slices.Clone(t.Pools)
 		for i, p := range pools {
 			if t.divides(p) {
-				pools[i] = p.without(out.in(p))
+				pools[i] = p.without(out)
 			}
 		}
 
@@ -214,16 +224,16 @@ const byRamp = "ramp"
 // recovery drain it. A member that was unreliable counts as unreliable again, so that its clients leave only for a
 // clearly better one.
 func (m *Member) remarksWithout(out selection) *Remarks {
-	on := m.percentages()
-	if !out.controls.has(on.control) && min(on.recovery, on.regained) > out.ramps {
+	controlled, ramping := out.controls.has(m.control()), out.rampsOut(m)
+	if !controlled && !ramping && m.percentages().regained > out.ramps {
 		return nil
 	}
 
 	r := new(*m.Remarks)
 	switch {
-	case out.controls.has(on.control):
+	case controlled:
 		r.Drained, r.GivesWay, r.moving = m.Shared, m.shareGivesWay, true
-	case on.recovery <= out.ramps:
+	case ramping:
 		r.Drained, r.moving = byRamp, true
 	default:
 		r.Failures.Regained = 0

@@ -60,8 +60,10 @@ type Remarks struct {
 
 	addresses     addressFaults
 	measuredReach policy.Reach
-	shareGivesWay bool // Shared is a gradual drain that gives way
-	moving        bool // it is drained only for the clients of a band
+	probeSkew     units.Duration // during a ramp: how far apart the verdicts on one recovery of several members may be
+	sharedByDrain bool           // Shared is a gradual drain
+	shareGivesWay bool           // that drain gives way
+	moving        bool           // it is drained only for the clients of a band
 }
 
 var (
@@ -254,6 +256,9 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			if o := s.Monitors.Ref(name); o != nil {
 				m.Need = sooner(m.Need, minVerdictTime(o.Spec.WithDefaults(), h.Status))
 				m.Unfit = m.Unfit || o.Spec.RequiresPrimary()
+				if m.Ramp < 100 {
+					remarks.probeSkew = max(remarks.probeSkew, 2*o.Spec.WithDefaults().Interval)
+				}
 				m.takesOver = m.takesOver || o.Spec.RequiresPrimary() || o.Spec.Exclusive
 				m.hasHold = m.hasHold || (m.flaky && (o.Spec.HoldDown > 0 || o.Spec.Resume == monitor.ResumeManual))
 			}
@@ -300,7 +305,11 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		}
 
 		m.applyControls(&remarks, forces.EffectOn(spec, e))
-		remarks.shareGivesWay = remarks.Shared != "" && s.Controls.Ref(remarks.Shared).GiveWay
+		if remarks.Shared != "" {
+			c := s.Controls.Ref(remarks.Shared)
+			remarks.sharedByDrain, remarks.shareGivesWay = c.Action == policy.Drain, c.GiveWay
+		}
+
 		m.Remarks = remarks.intern()
 		p.Members = append(p.Members, m)
 		if r := s.Region(region); r != nil {
