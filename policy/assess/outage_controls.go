@@ -23,7 +23,8 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 	controls := a.state.ActiveControls(service)
 	var failure, maintenance, switchedOff bool
 	for _, m := range usual {
-		if a.inMaintenance(m.pool, m.index) {
+		limited := offer.Moving && m.Shared != "" // for these clients, it is drained
+		if limited || a.inMaintenance(m.pool, m.index) {
 			maintenance = true
 		} else if !works(m.Member) && a.Endpoint(m.pool, m.index) != Standby {
 			failure = failure || !configured
@@ -31,7 +32,7 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 
 		o.Since = max(o.Since, m.Fell)
 		switchedOff = o.addRemoving(controls.Removing(a.spec(m.pool, m.index)), m.Member) || switchedOff
-		if offer.Moving && m.Shared != "" && works(m.Member) {
+		if limited && works(m.Member) {
 			o.addRemoving([]*policy.Control{a.state.Controls.Ref(m.Shared)}, m.Member)
 		}
 	}
