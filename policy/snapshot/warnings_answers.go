@@ -63,17 +63,13 @@ func (svc *Service) sizeWarnings() (list []string) {
 	for _, name := range svc.spec.Spec.Owners() {
 		for i := range svc.Sets {
 			set := &svc.Sets[i]
-			describe := func(size int) string {
-				return fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s",
-					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), zonefile.TypeString(set.Type), size, name)
-			}
-
-			switch size := set.responseSize(name); {
+			switch size, typ := set.responseSize(name), zonefile.TypeString(set.Type); {
 			case size > zonefile.MaxSafeResponse:
-				list = append(list, fmt.Sprintf("%s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)", describe(size), zonefile.MaxSafeResponse))
+				list = append(list, fmt.Sprintf("service %s: %s has %d %s records, giving a response of about %d bytes for %s; responses over %d need TCP, or are fragmented and may be lost (RFC 9715)",
+					svc.ID, strings.Join(set.Endpoints, ", "), len(set.Data), typ, size, name, zonefile.MaxSafeResponse))
 			case size-optRecord > plainLimit(name) && truncated == nil:
-				truncated = []string{fmt.Sprintf("%s; a client without EDNS or a DNS cookie may get as little as %d over UDP, and must then ask again over TCP; answer with fewer records",
-					describe(size-optRecord), plainLimit(name))}
+				truncated = []string{fmt.Sprintf("service %s: the %s answer with %s makes a response of about %d bytes for %s; a client without EDNS or a DNS cookie may get only %d over UDP, and must then ask again over TCP; use fewer or shorter records",
+					svc.ID, typ, set.Endpoints[0], size-optRecord, name, plainLimit(name))}
 			}
 		}
 	}
