@@ -61,7 +61,7 @@ func TestCertificateAdvice(t *testing.T) {
 		{"zone create gtm.example.org", "", "challenge"},
 		{create + "http://www.example.org/", "", "challenge"},
 		{create + "https://www.example.org/", "delegate _acme-challenge.www.example.org", "warning"},
-		{create + "https://www.gtm.example.org/", "switch to the DNS challenge; see /docs/start/prepare", "_acme-challenge"},
+		{create + "https://www.gtm.example.org/", "switch to the DNS challenge; see /docs/zones/certificates", "_acme-challenge"},
 		{"tsig create a --grant acme:example.org", "no zone here holds _acme-challenge.example.org", "full names"},
 		{"tsig set a --grant subtree:example.org", "no zone here holds example.org", "challenge"},
 		{"tsig set a --grant www", "full names", "below it"},

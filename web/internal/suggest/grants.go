@@ -17,7 +17,7 @@ func GrantWarnings(s *policy.State, grants []tsigkey.Grant) (list []string) {
 		case g.Match == tsigkey.GrantACME:
 			if !holdsChallenge(s, g.Name) {
 				list = append(list, fmt.Sprintf("no zone here holds _acme-challenge.%s, so this key gets no certificate for %[1]s, "+
-					"or for a name below it that another provider serves; to delegate a name's challenges, %s", g.Name, seePrepare))
+					"or for a name below it that another provider serves; to delegate a name's challenges, %s", g.Name, seeCertificates))
 			}
 		case hasZoneBelow(s, g.Name):
 			list = append(list, fmt.Sprintf("no zone here holds %s, only zones below it; updates outside those zones are refused", g.Name))

@@ -17,6 +17,9 @@ const aliasTTL = 60
 // seePrepare leads to docs/start/prepare.md. The UI's Advice.tsx turns these words into a link.
 const seePrepare = "see /docs/start/prepare on any node"
 
+// seeCertificates is like seePrepare, for the steps to delegate a name's challenges.
+const seeCertificates = "see /docs/zones/certificates#keep-certificates-renewing on any node"
+
 // isRegistered reports whether a name is directly below a public suffix, as example.co.uk is.
 func isRegistered(name dnszone.Name) bool {
 	domain, _ := publicsuffix.EffectiveTLDPlusOne(name.String())
@@ -67,7 +70,7 @@ func certificateStep(s *policy.State, host, apex dnszone.Name) api.ProviderStep 
 	}
 
 	return api.ProviderStep{Text: fmt.Sprintf("Once %s is steered between servers, its certificates cannot be renewed by HTTP challenge, "+
-		"which may reach the wrong one. If you use ACME, as with Let's Encrypt, %s; %s.", host, remedy, seePrepare)}
+		"which may reach the wrong one. If you use ACME, as with Let's Encrypt, %s; %s.", host, remedy, seeCertificates)}
 }
 
 // aliasSteps says how to send the clients of host, which is that of the health check, to a service with another name.

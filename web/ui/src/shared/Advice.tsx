@@ -3,15 +3,21 @@ import { Text } from '@mantine/core'
 import { manualOn } from './manual'
 import { ManualLink } from './ManualLink'
 
+/** The pages that the API's advice refers to. */
+const links = [
+  { href: manualOn('connections'), label: 'Prepare your servers and clients' },
+  { href: manualOn('renewals'), label: 'Keep certificates renewing' },
+]
+
 /** A sentence from the API. Where it tells the CLI's users the address of the manual's page, this shows a link. */
 export function Advice({ text }: { text: string }) {
-  const href = manualOn('connections')
-  const [before, after] = text.split(`${href} on any node`)
+  const link = links.find(({ href }) => text.includes(`${href} on any node`))
+  const [before, after] = link ? text.split(`${link.href} on any node`) : [text]
 
   return (
     <Text size="sm">
       {before}
-      {after !== undefined && <ManualLink href={href}>Prepare your servers and clients</ManualLink>}
+      {link && <ManualLink href={link.href}>{link.label}</ManualLink>}
       {after}
     </Text>
   )

@@ -6,6 +6,7 @@ export const topics = {
   unreliable: 'operate/troubleshooting#a-pool-is-unreliable',
   errors: 'traffic/health#errors-that-probes-cannot-see',
   connections: 'start/prepare',
+  renewals: 'zones/certificates#keep-certificates-renewing',
   leaderless: 'operate/troubleshooting#writes-fail',
   evidence: 'traffic/drain#measure-the-traffic',
 } as const
