@@ -6,6 +6,9 @@ const fieldWeights = { heading: 6, page: 1, links: 5, text: 1 };
 const synonymWeight = 0.7;
 const phraseWeight = 1.5;
 
+// A section gains this share of its score for each two neighbouring words of a question that it has side by side too.
+const pairBonus = 0.25;
+
 // Shorter words are not completed or corrected.
 const minGuessLength = 4;
 
@@ -31,6 +34,14 @@ function weightedTerms(section) {
 const synonymGroups = synonyms.map(termsOf);
 const index = new MiniSearch({ fields: ["terms"], searchOptions: { bm25: { k: 5, b: 0.6, d: 0 } } });
 index.addAll(sections.map((section, id) => ({ id, terms: weightedTerms(section) })));
+
+// pairsOf returns each two neighbouring terms, such as "health check".
+function pairsOf(terms) {
+  return terms.slice(1).map((term, i) => `${terms[i]} ${term}`);
+}
+
+// sectionPairs has the pairs of each section's heading and text.
+const sectionPairs = sections.map(({ heading, text }) => new Set([heading, text].map(termsOf).flatMap(pairsOf)));
 
 // lookUp returns each section's best match of a term or a synonym. An unknown term is taken as unfinished or misspelled.
 function lookUp(term) {
@@ -101,7 +112,8 @@ function liftDefinitions(hits, question) {
 // the terms that it matched.
 function search(question) {
   const hits = sections.map((section) => ({ section, url: section.url, text: section.text, score: 0, words: 0, terms: [] }));
-  for (const term of new Set(termsOf(question))) {
+  const asked = termsOf(question);
+  for (const term of new Set(asked)) {
     for (const { id, score, terms } of lookUp(term)) {
       hits[id].score += score;
       hits[id].words++;
@@ -110,9 +122,11 @@ function search(question) {
   }
 
   const phrase = question.trim().toLowerCase();
-  for (const hit of hits) {
+  const pairs = [...new Set(pairsOf(asked))];
+  for (const [id, hit] of hits.entries()) {
     const { heading, text, weight = 1 } = hit.section;
     hit.score *= Math.sqrt(hit.words);
+    hit.score *= 1 + pairBonus * pairs.filter((pair) => sectionPairs[id].has(pair)).length;
 
     // A flag such as --for consists of stop words, so only this finds it.
     if (phrase && `${heading} ${text}`.toLowerCase().includes(phrase)) hit.score = (hit.score + 1) * phraseWeight;

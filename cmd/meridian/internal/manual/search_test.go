@@ -99,6 +99,17 @@ func TestSearchRanksTheReference(t *testing.T) {
 	})
 }
 
+func TestSearchPrefersNeighbouringWords(t *testing.T) {
+	pages := fstest.MapFS{
+		"README.md": {Data: []byte("# Manual\n")},
+		"guide.md":  {Data: []byte("# Guide\n\n## Apart\n\nSour lemons, green apples.\n\n## Together\n\nSour apples, green lemons.\n")},
+	}
+	checkRanks(t, Source{Pages: pages}, []rankCase{
+		{"a pair counts", "a sour apple", "guide#together guide#apart"},
+		{"another pair counts", "a sour lemon", "guide#apart guide#together"},
+	})
+}
+
 // Any edit of the manual shifts the ranks, so a tenth of the questions may miss their answer.
 func TestSearchAnswersQuestions(t *testing.T) {
 	text, err := os.ReadFile("testdata/questions.txt")
