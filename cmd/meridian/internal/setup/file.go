@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 
@@ -18,8 +19,8 @@ import (
 
 const defaultConfigFile = localadmin.DefaultConfig
 
-// packagedSum is the checksum of the node.yaml that every release's package has installed.
-const packagedSum = "fd4c51fd00e2deba"
+// packagedSums are the checksums of the node.yaml that the packages install: up to 0.6.0, and since.
+var packagedSums = []string{"fd4c51fd00e2deba", "cb5bb6fc13189636"}
 
 // origin says who last wrote a configuration file.
 type origin int
@@ -37,7 +38,7 @@ func originOf(text string) origin {
 	switch {
 	case text == "":
 		return missing
-	case checksum(text) == packagedSum:
+	case slices.Contains(packagedSums, checksum(text)):
 		return packaged
 	case text == withHeader(body):
 		return generated
