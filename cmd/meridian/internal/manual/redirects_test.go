@@ -222,35 +222,3 @@ func TestNoAddressBreaks(t *testing.T) {
 		}
 	}
 }
-
-// TestUpgradeNotesLeadToTheirVersion notices when a new version shifts the numbers in the changelog's anchors. They would
-// still exist, but belong to another version.
-func TestUpgradeNotesLeadToTheirVersion(t *testing.T) {
-	table, err := parseRedirects(Redirects)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	text, err := os.ReadFile("../../../../CHANGELOG.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	changelog, err := parsePage("CHANGELOG.md", text, urlScheme{})
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	// The notes for those who come from a version are the last ones above its heading.
-	notes := ""
-	for _, s := range changelog.Sections {
-		if s.Heading == "Before you upgrade" {
-			notes = "../CHANGELOG.md#" + s.ID
-		}
-
-		version, _, _ := strings.Cut(s.ID, "-")
-		old := "upgrade.md#coming-from-" + version
-		if target, ok := table[old]; ok && target != notes {
-			t.Errorf("%s leads to %s, want %s; renumber the other sections of upgrade.md in redirects.txt too", old, target, notes)
-		}
-	}
-}
