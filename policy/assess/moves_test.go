@@ -20,8 +20,8 @@ func TestShareOntoLastResort(t *testing.T) {
 		"the destination has died":             {[]string{"down eu"}, false},
 	} {
 		d := newDeployment(t)
-		d.editService(`{"lastResort": {"pool": "sorry"}}`)
-		d.editPool("us", `{"endpoints": [{"name": "a", "address": "192.0.2.1"}, {"name": "b", "address": "192.0.2.11"}]}`)
+		d.editService("lastResort: {pool: sorry}")
+		d.editPool("us", "endpoints: [{name: a, address: 192.0.2.1}, {name: b, address: 192.0.2.11}]")
 		d.setVerdicts(policy.Up, "us/b@m")
 		d.apply(change.PutControl{Target: "pool/us", Action: policy.Share, Share: new(50)})
 		d.do(c.steps...)
