@@ -4987,7 +4987,7 @@ components:
           type: array
           items: {$ref: '#/components/schemas/Endpoint'}
           description: |-
-            The pool's endpoints, 1 to 256.
+            The pool's endpoints, at most 256.
             Only a pool with an owner may have none, or fewer than `minAvailable`.
             If you leave out an existing endpoint that has an owner other than the pool's, it is kept.
       examples: [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}]

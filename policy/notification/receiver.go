@@ -106,7 +106,7 @@ type Route struct {
 //     it was due. The key is `refused/control/ID`.
 //   - control, info: A drain starts, is lifted or expires.
 //   - safety, warning: A change is rejected as unsafe.
-//   - member, critical: A member is silent for 10 s, or is removed.
+//   - member, critical: A node or agent is silent for 10 s, or is removed.
 //   - member, critical: `meridian cluster check` has another critical alarm. All nodes and zones share the key
 //     `alarm/CODE`.
 //   - member, info: A member joins.

@@ -6203,7 +6203,7 @@ type Pool struct {
 	// Examples: 1000
 	Capacity Capacity `json:"capacity,omitempty,omitzero"`
 
-	// Endpoints The pool's endpoints, 1 to 256.
+	// Endpoints The pool's endpoints, at most 256.
 	// Only a pool with an owner may have none, or fewer than `minAvailable`.
 	// If you leave out an existing endpoint that has an owner other than the pool's, it is kept.
 	Endpoints []Endpoint `json:"endpoints"`
