@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -44,6 +45,7 @@ func TestBenchEverything(t *testing.T) {
 			m.measureLoadReport()
 			m.measureFailovers()
 			m.measureDrain()
+			m.measureStep()
 			m.measureReads()
 
 			t.Logf("| memory | %d MiB | %d MiB at the peak |", residentBytes(m.pid())>>20, procStatusBytes(m.pid(), "VmHWM")>>20)
@@ -251,6 +253,16 @@ func (m *meter) measureDrain() {
 	m.measure("verdict on the drain", timed(func() { m.Must(m.get(drain + "/verdict")) }))
 	m.lift(drain)
 	m.awaitAnswers(m.sample(), home)
+}
+
+// measureStep measures the first step of a gradual drain, which moves half of the clients.
+func (m *meter) measureStep() {
+	request := maps.Clone(drainRequest)
+	request["ramp"] = object{"steps": []int{50, 0}, "every": "1h"}
+
+	var control struct{ ID string }
+	m.measure("step of a drain, with its response", timed(func() { m.Must(m.send(http.MethodPost, "/controls", request, &control)) }))
+	m.lift("/controls/" + control.ID)
 }
 
 // measureReads measures a plan, a capacity forecast, the status and the overview page.
