@@ -169,6 +169,7 @@ type Health struct {
 	Rated  bool     // some check has a verdict on its failure rate
 	Flaky  bool     // down only by checks that are flaky; see FailureVerdict
 
+	FailedOnce  bool               // some check is down, or has been before
 	Provisional bool               // unknown, but it would be up if its provisional verdicts were
 	Standing    *ReplicationStatus // as from [State.ReplicationStatusOf]
 }
@@ -231,6 +232,7 @@ func (s *State) combineVerdicts(checks []string, need int, down map[string]bool)
 
 		h.Since = max(h.Since, v.Since)
 		h.Rated = h.Rated || v.Failures != nil
+		h.FailedOnce = h.FailedOnce || v.PenaltyAt != 0
 		if h.Standing == nil {
 			h.Standing = v.Standing
 		}

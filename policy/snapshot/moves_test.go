@@ -88,6 +88,9 @@ func TestMoves(t *testing.T) {
 	later := func(v *policy.Verdict) { v.Ramp, v.Since = 10, int64(time.Minute) }
 	laterPool := withVerdicts(withVerdicts(plain, "shared", rampAt(30)), "own0", later)
 	laterServer := withVerdicts(withVerdicts(onePool, "own0/a", rampAt(30)), "own0/b", later)
+	laterStandby := withVerdicts(withVerdicts(plain, "own0", later), "shared", func(v *policy.Verdict) {
+		v.Since, v.PenaltyAt = int64(2*time.Minute), 1
+	})
 
 	penalized := withVerdicts(withShare(plain, "pool/own0", 30), "", func(v *policy.Verdict) { v.Status = policy.Down })
 	penalized = withVerdicts(penalized, "own0", func(v *policy.Verdict) { v.Waits = policy.WaitsForPenalty })
@@ -118,6 +121,8 @@ func TestMoves(t *testing.T) {
 		{"a pool that recovered first keeps the others' clients", laterPool, "own0", 10},
 		{"so does a server", laterServer, "own0/b", 5},
 		{"pools that recovered together are not held back", withVerdicts(withVerdicts(plain, "shared", rampAt(20)), "own0", rampAt(10)), "own0", 100},
+		{"a ramp sends nobody to a standby that came back later", laterStandby, "own0", 100},
+		{"a share does not refill a standby that is being drained", withStep(withShare(plain, "pool/own0", 50), "pool/shared0-eu", 40), "own0", 100},
 		{"a share on the standby does not hold up a drain", withStep(withShare(plain, "pool/shared0-eu", 40), "pool/own0", 75), "own0", 75},
 		{"nor another share", withShare(withShare(plain, "pool/shared0-eu", 40), "pool/own0", 75), "own0", 75},
 		{"a drain goes before a share", withStep(withShare(onePool, "endpoint/own0/b", 50), "endpoint/own0/a", 50), "own0/a", 25},

@@ -43,7 +43,7 @@ func (t *Tree) AppendBands(list []Band, k policy.AnswerKind, class Class, togeth
 		next := controlled
 		if n, _ := slices.BinarySearch(t.moves.ramps, percent+1); n > 0 {
 			if ramped == nil {
-				ramped = d.withAllRamps(&controlled)
+				ramped = new(d.withAllRamps(&controlled))
 			}
 			next = d.withRampsUpTo(t.moves.ramps[n-1], &controlled, ramped)
 		}
@@ -76,18 +76,18 @@ func (d divider) band(out selection) Band {
 
 // withControl returns a band without ramps to which a control is added, or was itself if that would be harmful.
 func (d divider) withControl(was *Band, c control) Band {
-	all := was.out.controls.toggled(c)
+	all := was.out.controls.with(c)
 	if b := d.band(selection{controls: all}); !d.harms(&b, was) {
 		return b
 	}
 
-	// The clients may need the targets of earlier controls. A share yields to a drain, and any control yields if it has
-	// moved none of these clients.
+	// The clients may need the targets of earlier controls. A share yields to a drain, and a control yields to one of
+	// its own kind if it has moved none of these clients.
 	fewer := all
 	for _, percent := range d.tree.moves.percents {
 		for _, earlier := range was.out.controls.at(percent) {
-			if (earlier.share && !c.share) || d.isIdle(earlier, was.out.controls) {
-				fewer = fewer.toggled(earlier)
+			if (earlier.share && !c.share) || (earlier.share == c.share && d.isIdle(earlier, was.out.controls)) {
+				fewer = fewer.without(earlier)
 			}
 		}
 	}
@@ -102,23 +102,44 @@ func (d divider) withControl(was *Band, c control) Band {
 
 // isIdle reports whether the answers under a set of controls would be the same without one of them.
 func (d divider) isIdle(c control, among controlSet) bool {
-	if d.tree.Mixed() && d.kind.IsAddress() {
-		d.kind = d.tree.decidingFamily()
-	}
-	return slices.Equal(d.band(selection{controls: among}).Picks, d.band(selection{controls: among.toggled(c)}).Picks)
+	d.kind = d.deciding()
+	return slices.Equal(d.band(selection{controls: among}).Picks, d.band(selection{controls: among.without(c)}).Picks)
 }
 
-// withAllRamps returns a band to which every ramp is added. If that leaves nowhere to go, the members that recovered first are
-// exempt, since they have had all clients meanwhile. If all came up together, it returns controlled, so that they share the
-// load.
-func (d divider) withAllRamps(controlled *Band) *Band {
+// withAllRamps returns a band to which every ramp is added. A ramp keeps clients where they were during the failure. If they
+// had nowhere to be, the members that recovered first have had them all since, and are exempt.
+func (d divider) withAllRamps(controlled *Band) Band {
 	moves := d.tree.moves
-	for _, warm := range append([]int64{0}, moves.recoveries...) {
-		if b := d.band(selection{controlled.out.controls, slices.Max(moves.ramps), warm}); !d.harms(&b, controlled) {
-			return &b
+	out := selection{controls: controlled.out.controls, ramps: slices.Max(moves.ramps)}
+	for _, r := range moves.recoveries {
+		out.warm = r.began
+		if b := d.band(out); !d.harms(&b, controlled) && d.hasOlderMember(&b, r) {
+			return b
 		}
 	}
-	return controlled
+
+	out.warm = math.MaxInt64 // only the ramps of members that were unreliable are left
+	if b := d.band(out); !d.harms(&b, controlled) {
+		return b
+	}
+	return *controlled
+}
+
+// hasOlderMember reports whether a band serves a member that was up before a recovery.
+func (d divider) hasOlderMember(b *Band, r recovery) bool {
+	picks := b.Picks
+	if family := d.deciding(); family != d.kind {
+		picks = divider{d.tree, family, d.class, d.together}.band(b.out).Picks
+	}
+	return slices.ContainsFunc(picks, func(p Pick) bool { return !r.precedes(&p.Pool.Members[p.Member]) })
+}
+
+// deciding returns the kind of answer that decides which moves apply. In a mixed tree, it is the same for both families.
+func (d divider) deciding() policy.AnswerKind {
+	if d.tree.Mixed() && d.kind.IsAddress() {
+		return d.tree.decidingFamily()
+	}
+	return d.kind
 }
 
 // withRampsUpTo is like withAllRamps, whose result it takes, for only the ramps up to a percentage.
@@ -127,7 +148,7 @@ func (d divider) withRampsUpTo(percent int, controlled, all *Band) Band {
 		return *all
 	}
 
-	if b := d.band(selection{all.out.controls, percent, all.out.warm}); !d.harms(&b, controlled) {
+	if b := d.band(selection{controls: all.out.controls, ramps: percent, warm: all.out.warm}); !d.harms(&b, controlled) {
 		return b
 	}
 	return *controlled

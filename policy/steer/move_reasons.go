@@ -39,16 +39,16 @@ func (t *Tree) MoveReasons(bands []Band) (list []string) {
 
 // A moveEffect is what a control or a ramp does to one class.
 type moveEffect struct {
-	control string // "" for a ramp
-	percent int
-	moved   int // the percentage of the class for which its member is out
+	controlID string // "" for a ramp
+	percent   int
+	moved     int // the percentage of the class for which its member is out
 }
 
 // effectsOn returns the effects of the control and the ramp on a picked member, as far as it has them.
 func effectsOn(p Pick, bands []Band) []moveEffect {
 	m := &p.Pool.Members[p.Member]
 	on := m.percentages()
-	limit, ramp := moveEffect{control: m.Shared, percent: on.control}, moveEffect{percent: min(on.recovery, on.regained)}
+	limit, ramp := moveEffect{controlID: m.Shared, percent: on.kept}, moveEffect{percent: min(on.recovery, on.regained)}
 	for _, b := range bands {
 		if b.out.controls.has(m.control()) {
 			limit.moved += b.To - b.From
@@ -68,8 +68,8 @@ func (e moveEffect) describe(members []string) string {
 	}
 
 	cause := fmt.Sprintf("%s has recovered, and its ramp is at %d%%", subject, e.percent)
-	if e.control != "" {
-		cause = fmt.Sprintf("control %s limits %s to %d%%", e.control, subject, e.percent)
+	if e.controlID != "" {
+		cause = fmt.Sprintf("control %s limits %s to %d%%", e.controlID, subject, e.percent)
 	}
 
 	if e.moved == 0 {

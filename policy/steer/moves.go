@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // A move takes a part of a member's clients away: a share, a step of a gradual drain, or the ramp after a recovery.
@@ -18,7 +19,7 @@ type moveSet struct {
 	percents   []int // of all moves, sorted and distinct
 	controls   controlSet
 	ramps      []int       // sorted and distinct
-	recoveries []int64     // see recoveryTimes
+	recoveries []recovery  // in the order of time
 	applyRules func(*Tree) // nil if no safety rule covers the service
 
 	mu    sync.Mutex
@@ -48,10 +49,15 @@ func (s controlSet) has(c control) bool {
 	return s[word]&mask != 0
 }
 
-// toggled returns the set with a control added, or removed if it has it.
-func (s controlSet) toggled(c control) controlSet {
+func (s controlSet) with(c control) controlSet {
 	word, mask := c.bit()
-	s[word] ^= mask
+	s[word] |= mask
+	return s
+}
+
+func (s controlSet) without(c control) controlSet {
+	word, mask := c.bit()
+	s[word] &^= mask
 	return s
 }
 
@@ -69,7 +75,7 @@ type selection struct {
 
 // percentages describes the moves on one member. Each is 100 if there is no such move.
 type percentages struct {
-	control  int
+	kept     int // by its control
 	recovery int // the ramp after it was down
 	regained int // the ramp after it was unreliable
 }
@@ -84,7 +90,7 @@ func (m *Member) percentages() percentages {
 	}
 
 	if m.Share > 0 {
-		p.control = m.Share
+		p.kept = m.Share
 	}
 
 	// An unreliable member goes down and up by chance, and its clients must not follow that.
@@ -99,16 +105,21 @@ func (m *Member) percentages() percentages {
 }
 
 // control returns the control that limits the member. Its percentage is 100 if there is none.
-func (m *Member) control() control { return control{m.percentages().control, !m.sharedByDrain} }
+func (m *Member) control() control { return control{m.percentages().kept, !m.sharedByDrain} }
 
 // rampsOut reports whether the selection takes a member out for its recovery.
 func (s selection) rampsOut(m *Member) bool {
 	return m.percentages().recovery <= s.ramps && m.Since >= s.warm
 }
 
-// recoveryTimes groups the ramping members that came up together, which is as far apart as their probes can make it. It
-// returns the time at which each group after the first began, in ascending order.
-func (t *Tree) recoveryTimes() (times []int64) {
+// A recovery is a group of ramping members that came up together, which is as far apart as their probes can make it.
+type recovery struct {
+	began int64 // when the first of them came up
+	skew  units.Duration
+}
+
+// findRecoveries returns the recoveries of the tree's members, earliest first.
+func (t *Tree) findRecoveries() (list []recovery) {
 	var ramping []*Member
 	for _, p := range t.Pools {
 		for i := range p.Members {
@@ -119,13 +130,16 @@ func (t *Tree) recoveryTimes() (times []int64) {
 	}
 	slices.SortFunc(ramping, func(a, b *Member) int { return cmp.Compare(a.Since, b.Since) })
 
-	for i, first := 1, 0; i < len(ramping); i++ {
-		if ramping[i].Since-ramping[first].Since > int64(ramping[i].probeSkew) {
-			times, first = append(times, ramping[i].Since), i
+	for _, m := range ramping {
+		if list == nil || m.Since-list[len(list)-1].began > int64(m.probeSkew) {
+			list = append(list, recovery{m.Since, m.probeSkew})
 		}
 	}
-	return times
+	return list
 }
+
+// precedes reports whether the recovery happened before a member came back, or together with it.
+func (r recovery) precedes(m *Member) bool { return m.recovered && m.Since >= r.began-int64(r.skew) }
 
 // divides reports whether the moves on a pool's members divide the tree's clients. Those of a database's primary must all
 // write to the same server.
@@ -146,7 +160,7 @@ func (t *Tree) findMoves() *moveSet {
 			}
 
 			if c := m.control(); c.percent < 100 && !controls.has(c) {
-				controls, percents = controls.toggled(c), append(percents, c.percent)
+				controls, percents = controls.with(c), append(percents, c.percent)
 			}
 			for _, percent := range [...]int{on.recovery, on.regained} {
 				if percent < 100 && !slices.Contains(ramps, percent) {
@@ -161,7 +175,7 @@ func (t *Tree) findMoves() *moveSet {
 
 	slices.Sort(percents)
 	slices.Sort(ramps)
-	return &moveSet{percents: slices.Compact(percents), controls: controls, ramps: ramps, recoveries: t.recoveryTimes(), trees: map[selection]*Tree{}}
+	return &moveSet{percents: slices.Compact(percents), controls: controls, ramps: ramps, recoveries: t.findRecoveries(), trees: map[selection]*Tree{}}
 }
 
 // HasMoves reports whether a share, a gradual drain or a ramp may divide the tree's clients into several bands.

@@ -44,6 +44,7 @@ type Member struct {
 
 	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
 	flaky       bool // it is down only by chance; see policy.FailureVerdict
+	recovered   bool // it is up, and has been down before
 	takesOver   bool // it is up in place of another, as a primary or under an exclusive monitor, so a ramp would delay a failover
 	hasHold     bool // it is flaky, but its monitor has holdDown or resume: manual
 }
@@ -242,7 +243,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].kinds(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
 			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "", Provisional: h.Provisional,
-			flaky: h.Flaky,
+			flaky: h.Flaky, recovered: h.FailedOnce && h.Status == policy.Up,
 		}
 
 		names, need := spec.MonitorsOf(e).Names()
