@@ -21,6 +21,8 @@ var packagedFiles = map[string]string{
 	"deploy/package/*":                 "",
 	"deploy/package/node.yaml":         "share/",
 	"deploy/examples/*/*.zone":         "share/",
+	"deploy/examples/*/*.sh":           "share/examples/",
+	"deploy/examples/drill/*.yml":      "share/examples/",
 	"deploy/prometheus/alerts.yml":     "share/prometheus/",
 	"deploy/prometheus/prometheus.yml": "share/prometheus/",
 	"deploy/anycast/*":                 "share/anycast/",
