@@ -128,9 +128,13 @@ func readChecks(repo fs.FS) ([]entry, error) {
 		}
 
 		for _, c := range p.constants {
-			name, ok := p.text(c.value, nil)
-			if !ok || !checkConstant.MatchString(c.name) || slices.Contains(reportChecks, c.name) {
+			if !checkConstant.MatchString(c.name) || slices.Contains(reportChecks, c.name) {
 				continue
+			}
+
+			name, ok := p.text(c.value, nil)
+			if !ok {
+				return nil, fmt.Errorf("%s: cannot read the value of %s; make it a string literal", dir, c.name)
 			}
 
 			text, err := sentence(c.name, c.comment)
