@@ -92,13 +92,10 @@ func (m *Member) percentages() percentages {
 	if m.Share > 0 {
 		p.kept = m.Share
 	}
-
-	// An unreliable member goes down and up by chance, and its clients must not follow that.
-	unreliable := m.Failures.Avoided && m.Failures.Regained == 0
-	if m.Ramp > 0 && m.Status == policy.Up && m.Forced == "" && !m.takesOver && !m.Primary && !unreliable {
+	if m.Ramp > 0 && m.Status == policy.Up && m.Forced == "" && !m.takesOver && !m.Primary {
 		p.recovery = m.Ramp
 	}
-	if m.Failures.Avoided && !unreliable {
+	if m.Failures.Avoided && m.Failures.Regained > 0 {
 		p.regained = m.Failures.Regained
 	}
 	return p
@@ -161,6 +158,10 @@ func (t *Tree) findMoves() *moveSet {
 
 			if c := m.control(); c.percent < 100 && !controls.has(c) {
 				controls, percents = controls.with(c), append(percents, c.percent)
+			}
+
+			if t.tolerated > 0 { // all members go down and up by chance, and their clients must not follow that
+				continue
 			}
 			for _, percent := range [...]int{on.recovery, on.regained} {
 				if percent < 100 && !slices.Contains(ramps, percent) {
