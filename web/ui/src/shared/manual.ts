@@ -41,7 +41,8 @@ export const pageManuals: readonly (readonly [RegExp, string])[] = [
 export const manualOn = (topic: Topic) => `/docs/${topics[topic]}`
 
 /** The address of the manual's page for a path of the UI. */
-export const manualFor = (path: string) => `/docs/${pageManuals.find(([pattern]) => pattern.test(path))?.[1] ?? 'operate/ui'}`
+export const manualFor = (path: string) =>
+  `/docs/${pageManuals.find(([pattern]) => pattern.test(path))?.[1] ?? 'operate/ui'}`
 
 /** The address of the manual's results for a question. */
 export const manualSearch = (q: string) => `/docs/search?${new URLSearchParams({ q })}`
