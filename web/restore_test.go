@@ -122,8 +122,10 @@ func TestRestoreCredentials(t *testing.T) {
 	n.send("POST", "/session", `{"user":"anna","password":""}`).wantProblem(401, "unauthenticated")
 	n.checkSecret("probe", "new")
 
+	damaged := []byte(backup)
+	damaged[400] ^= 1
 	for what, bad := range map[string]string{
-		"empty": "", "truncated": backup[:len(backup)-9], "not a Meridian backup": strings.Repeat("regions: []\n", 20), "damaged": backup[:400] + "x" + backup[401:],
+		"empty": "", "truncated": backup[:len(backup)-9], "not a Meridian backup": strings.Repeat("regions: []\n", 20), "damaged": string(damaged),
 	} {
 		if p := n.restore("", bad).wantProblem(422, "invalid"); !strings.Contains(p.Detail, what) {
 			t.Errorf("%s: %s", what, p.Detail)
