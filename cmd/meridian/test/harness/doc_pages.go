@@ -5,7 +5,6 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 )
@@ -56,20 +55,4 @@ func PageDir(t *testing.T, text string) string {
 	}
 
 	return dir
-}
-
-// FirstColumn returns the code spans in the first column of a section's table, sorted and without duplicates.
-func FirstColumn(t *testing.T, page, heading string) (names []string) {
-	t.Helper()
-	_, text, _ := strings.Cut(ReadRepoFile(t, page), "\n## "+heading+"\n")
-	text, _, _ = strings.Cut(text, "\n## ")
-	span := regexp.MustCompile("`([^`]+)`")
-	for _, cell := range regexp.MustCompile(`(?m)^\|[^|]*`).FindAllString(text, -1) {
-		for _, m := range span.FindAllStringSubmatch(cell, -1) {
-			names = append(names, m[1])
-		}
-	}
-
-	slices.Sort(names)
-	return slices.Compact(names)
 }
