@@ -100,6 +100,10 @@ func TestMoves(t *testing.T) {
 	m.Spec.Exclusive = true
 	exclusive.Monitors.Set("m", m)
 
+	failingAlike := withVerdicts(withVerdicts(regaining, "own0", rampAt(30)), "", func(v *policy.Verdict) {
+		v.Failures = &policy.FailureVerdict{State: policy.StateUnreliable, Rate: 50, Settled: true, Pool: true}
+	})
+
 	givingWay := movesState(withSorryPage).WithControls([]policy.Control{
 		{ID: "c1", Target: "pool/own0", Action: policy.Drain, GiveWay: true, Phase: policy.Ramping, Ramp: &policy.Ramp{Steps: []int{30, 0}, Done: 1}},
 	})
@@ -113,6 +117,7 @@ func TestMoves(t *testing.T) {
 		{"a whole pool ramps", withVerdicts(plain, "own0", rampAt(30)), "own0", 30},
 		{"a whole pool does not ramp below the level", withVerdicts(legacy, "own0", rampAt(30)), "own0", 100},
 		{"a pool regains its clients after it was unreliable", regaining, "own0", 30},
+		{"no ramp applies while all servers fail alike", failingAlike, "own0", 100},
 		{"a share sends clients to a last resort", withShare(movesState(withSorryPage), "pool/own0", 30), "own0", 30},
 		{"a drain that gives way does not", givingWay, "own0", 100},
 		{"a ramp keeps nobody on a last resort", withVerdicts(movesState(withSorryPage), "own0", rampAt(30)), "own0", 100},
