@@ -25,6 +25,7 @@ type replicationState struct {
 // checkRole records a server's replication state in the trace, and returns an error unless it meets the monitor's role
 // and lag limit.
 func (t *Target) checkRole(s replicationState, role string, maxLag units.Duration) error {
+	t.judged = true
 	t.Trace.Standing, t.Trace.Status = s.ReplicationStatus, s.Role
 	switch s.Role {
 	case "":

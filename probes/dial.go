@@ -16,6 +16,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes/internal/route"
+	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )
 
 // dial connects to the check's host over TCP, at the endpoint's own port or else at port.
@@ -24,9 +25,13 @@ func (t *Target) dial(ctx context.Context, port int) (net.Conn, error) {
 }
 
 // dialTo resolves host and connects to it. The Guard checks each address just before its socket connects, so the name
-// must not be resolved anywhere else. The connection fails at ctx's deadline, and over TCP after maxSessionBytes.
+// must not be resolved anywhere else. The connection fails when ctx is done, and over TCP after maxSessionBytes.
 func (t *Target) dialTo(ctx context.Context, network, host string, port int) (net.Conn, error) {
 	host = t.pinned(host)
+
+	if t.conn != nil && host == t.Trace.host {
+		t.conn.CreditRedial()
+	}
 
 	var attempts dialAttempts
 	d := net.Dialer{
@@ -47,11 +52,19 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		DNSDone: func(httptrace.DNSDoneInfo) { resolveTime.CompareAndSwap(0, int64(time.Since(start))) },
 	})
 
+	connect := d.DialContext
+	if t.connect != nil {
+		connect = func(context.Context, string, string) (net.Conn, error) { return t.connect(port), nil }
+	}
+
+	var handshake atomic.Int64 // how long the first successful attempt took
 	attempt := func(ctx context.Context) (net.Conn, error) {
-		if t.connect != nil {
-			return t.connect(port), nil
+		began := time.Now()
+		conn, err := connect(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
+		if err == nil {
+			handshake.CompareAndSwap(0, int64(time.Since(began)))
 		}
-		return d.DialContext(ctx, network, net.JoinHostPort(host, strconv.Itoa(port)))
+		return conn, err
 	}
 
 	conn, err := dialHedged(traced, attempt)
@@ -71,15 +84,16 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 		t.Trace.Address = to
 	}
 
+	if network == "tcp" {
+		t.conn = timeout.Watch(ctx, conn, max(0, time.Duration(handshake.Load())-resolved))
+		return &limitedConn{Conn: t.conn}, nil
+	}
+
 	if deadline, ok := ctx.Deadline(); ok {
 		if err := conn.SetDeadline(deadline); err != nil {
 			conn.Close()
 			return nil, err
 		}
-	}
-
-	if network == "tcp" {
-		conn = &limitedConn{Conn: conn}
 	}
 	return conn, nil
 }

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )
 
 // Limits on how much of a response is read, in bytes.
@@ -41,7 +42,12 @@ func (t *Target) runHTTPCheck(ctx context.Context, scheme string, c *monitor.HTT
 	if err := run(ctx, scheme, c); err != nil {
 		return err
 	}
-	if took := time.Since(start) - t.Trace.excluded; c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
+
+	took := time.Since(start) - t.Trace.excluded
+	if t.Check.StandIn { // the limit was chosen for the lost vantages, which may be much closer
+		took -= timeout.Distance(ctx)
+	}
+	if c.MaxLatency > 0 && took > time.Duration(c.MaxLatency) {
 		t.Trace.overLatency = took - time.Duration(c.MaxLatency)
 		return fail(monitor.CauseContent, 0, "responded after %v; the limit is %v", took.Round(time.Millisecond), c.MaxLatency)
 	}

@@ -15,6 +15,7 @@ import (
 // exchangeHTTP2 sends one HTTP/2 request on conn. The transport cannot dial any other connection, and ends when conn is
 // closed.
 func (t *Target) exchangeHTTP2(ctx context.Context, conn net.Conn, req *http.Request) (*http.Response, error) {
+	t.conn.BeginLastExchange()
 	cc, err := newHTTP2Conn(ctx, conn, net.JoinHostPort(req.URL.Hostname(), strconv.Itoa(urlPort(req.URL))))
 	if err != nil {
 		return nil, err

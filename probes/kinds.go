@@ -57,7 +57,7 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 		t.Trace.copyTo(&s)
 		if err != nil {
 			s.Refused = isLocalError(err)
-			if !s.Refused && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			if !s.Refused && !t.judged && errors.Is(ctx.Err(), context.DeadlineExceeded) {
 				err = ctx.Err() // report the timeout, not the closed connection
 			}
 			f := t.explainAndCount(kindOf(t.Check.Monitor), err)

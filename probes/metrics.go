@@ -38,7 +38,7 @@ func newMetrics(kinds map[string]Kind, p *Prober) *metrics {
 			Name: "meridian_probe_invalid_responses_total", Help: "Responses that were malformed, of another protocol or over a limit. The kind is that of the monitor, `sentinel` or `patroni`. If it rises, a monitor has the wrong port or a server is broken.",
 		}, []string{"kind"}),
 		skipped: prometheus.NewCounter(prometheus.CounterOpts{
-			Name: "meridian_probe_late_total", Help: "Probes that ran late or were skipped because the node was overloaded or the previous probe was still running.",
+			Name: "meridian_probe_late_total", Help: "Probes that ran late or were skipped because the node was overloaded or the previous probe was stuck.",
 		}),
 		discarded: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "meridian_probe_discarded_total", Help: "Probes that did not count, because the node itself was waiting for a CPU. If it rises, the node is overloaded.",

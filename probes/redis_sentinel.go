@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )
 
 // sentinelPoll queries Redis Sentinels concurrently with the probe of a server. The probe does not wait for slow ones
@@ -17,7 +18,7 @@ import (
 type sentinelPoll struct {
 	n       int
 	votes   chan sentinelVote // buffered for all votes
-	cancel  context.CancelFunc
+	cancels []context.CancelFunc
 	queries sync.WaitGroup
 }
 
@@ -32,13 +33,15 @@ type sentinelVote struct {
 // pollSentinels starts to query all Sentinels concurrently. The Guard applies to each, as to any other target.
 func (t *Target) pollSentinels(ctx context.Context, c *monitor.Sentinels) *sentinelPoll {
 	s := &sentinelPoll{n: len(c.Addresses), votes: make(chan sentinelVote, len(c.Addresses))}
-	end := time.Now().Add(time.Minute)
+	limit := time.Minute
 	if deadline, ok := ctx.Deadline(); ok { // leave time for the server's own replies
-		end = time.Now().Add(time.Until(deadline) * 3 / 4)
+		limit = time.Until(deadline) * 3 / 4
 	}
 
-	ctx, s.cancel = context.WithDeadline(ctx, end)
 	for host, port := range c.HostPorts() {
+		ctx, cancel := timeout.Fork(ctx, limit) // a Sentinel may be much further away than the server
+		s.cancels = append(s.cancels, cancel)
+
 		one := *t
 		one.Trace = new(Trace)
 		one.Check.Host = host
@@ -129,6 +132,8 @@ func (s *sentinelPoll) confirmPrimary(t *Target, runID string) (confirmed bool, 
 
 // stop cancels the outstanding queries and waits for them.
 func (s *sentinelPoll) stop() {
-	s.cancel()
+	for _, cancel := range s.cancels {
+		cancel()
+	}
 	s.queries.Wait()
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )
 
 // runProbe runs a due probe and records its sample.
@@ -14,10 +15,10 @@ func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	p.pacer.Watch()
 	blind := p.cfg.Abstaining()
 	began := time.Now()
-	timeout := time.Duration(d.check.Monitor.Timeout)
-	trace := Trace{extraTime: p.extraTime(timeout, began)}
+	m := &d.check.Monitor
+	trace := Trace{extraTime: p.extraTime(time.Duration(m.Timeout), began)}
 	if !d.extra {
-		limit := 2*timeout + trace.extraTime // Unanswered may probe too
+		limit := time.Duration(2*m.Timeout+m.MaxRoundTripCredit()) + trace.extraTime // Unanswered may probe too
 		if p.cfg.Lookups != nil {
 			limit += lookupTimeout
 		}
@@ -28,15 +29,15 @@ func (p *Prober) runProbe(ctx context.Context, d dueProbe) {
 	if ctx.Err() != nil {
 		return // the node is stopping, so the sample is meaningless
 	}
-	if p.isSpoiled(&s, &d.check.Monitor, &trace, began) {
+	if p.isSpoiled(&s, m, &trace, began) {
 		p.discard(d, time.Now())
 		return
 	}
 
 	s.Blind = blind // the network may have returned since, too late for this probe
 	s.Started = int64(began.Sub(p.base))
-	reply := gotReply(&s, &d.check.Monitor)
-	s = applyInvert(s, &d.check.Monitor)
+	reply := gotReply(&s, m)
+	s = applyInvert(s, m)
 	p.metrics.observe(kindOf(d.check.Monitor), s)
 	p.recordEvidence(d, s, reply, trace.defect)
 
@@ -64,7 +65,7 @@ func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace
 
 	t := p.newTarget(check, trace)
 	lookup := units.Duration(t.lookUpAhead(ctx))
-	limited, cancel := context.WithTimeout(ctx, time.Duration(check.Monitor.Timeout)+t.Trace.extraTime)
+	limited, cancel := timeout.New(ctx, time.Duration(check.Monitor.Timeout)+t.Trace.extraTime, time.Duration(check.Monitor.MaxRoundTripCredit()))
 	defer cancel()
 
 	s := run(limited, *t)

@@ -267,15 +267,15 @@ func (p *Prober) takeDue(now time.Time) (list []dueProbe, wait time.Duration) {
 		urgent := j.urgent
 		missed := j.advance(now, p.cfg.Rand)
 		heap.Fix(&p.schedule, 0)
-		if missed || j.running || j.waiting != nil {
-			p.metrics.skipped.Inc()
-		}
 		if j.running {
 			p.noteIfHung(j, now)
-			continue
 		}
-
-		p.enqueue(j, urgent, now)
+		if missed || j.waiting != nil || !j.hungSince.IsZero() { // a probe of a distant server may well outlast its interval
+			p.metrics.skipped.Inc()
+		}
+		if !j.running {
+			p.enqueue(j, urgent, now)
+		}
 	}
 
 	list, wait = p.takeAllowed(now)

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/probes/internal/route"
+	"github.com/meridian-gtm/meridian/probes/internal/timeout"
 )
 
 // Target is a check together with the settings and state of one probe of it.
@@ -41,8 +42,10 @@ type Target struct {
 	verifyPeer func() error     // verifies the certificate of the last handshake
 	pins       []publicKey      // if any, they replace Roots and the name check
 	stage      handshakeStage
+	conn       *timeout.Conn // the last TCP connection
+	judged     bool          // the result follows from the server's replies, even if the timeout has passed since
 
-	// connect replaces the network in fuzz tests.
+	// connect replaces the network in tests.
 	connect func(port int) net.Conn
 }
 

@@ -25,8 +25,21 @@ func (m *Monitor) FailureSpacing() units.Duration {
 	return m.Interval
 }
 
-// DetectionTime returns the longest time from the moment a healthy endpoint starts to hang until all of its vantages vote down.
-// It excludes the time for reports to travel. m must have its defaults. The result is 0 for a signal.
+// maxRoundTripCredit allows for the longest dialogues, of ten exchanges, with a server that is 300 ms away.
+const maxRoundTripCredit = units.Duration(3 * time.Second)
+
+// MaxRoundTripCredit returns the most by which a probe can outlast Timeout, because the round trips on a TCP connection
+// do not count towards that. It is 0 for a monitor whose probes exchange nothing over TCP.
+func (m *Monitor) MaxRoundTripCredit() units.Duration {
+	if m.Exec != nil || m.Signal != nil || m.TCP != nil || m.Connection().Datagram {
+		return 0
+	}
+	return maxRoundTripCredit
+}
+
+// DetectionTime returns the longest time from the moment a healthy endpoint goes silent until all of its vantages vote down.
+// It excludes the time for reports to travel, and the round trips to a server that still accepts connections.
+// m must have its defaults. The result is 0 for a signal.
 //
 // With Confirm, n working vantages take turns, so one of them probes within Interval/n. Pass 1 for a bound that holds however
 // many of them are lost.

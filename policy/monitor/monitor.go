@@ -39,7 +39,7 @@ type Monitor struct {
 	Signal    *SignalCheck    `json:"signal,omitempty"`
 
 	Interval units.Duration `json:"interval,omitempty"` // between starts of probes; 200ms to 1h, default 10s
-	Timeout  units.Duration `json:"timeout,omitempty"`  // of one probe; default half the interval, at most 5s
+	Timeout  units.Duration `json:"timeout,omitempty"`  // for connecting and the server's work; default half the interval, at most 5s
 	Fall     int            `json:"fall,omitempty"`     // consecutive failures before a vantage votes down; 1 to 100, default 3
 	Confirm  units.Duration `json:"confirm,omitempty"`  // spacing of the probes that follow a first failure; 10ms to the interval, default off
 	Rise     int            `json:"rise,omitempty"`     // consecutive successes before a vantage votes up again; 1 to 100, default 2

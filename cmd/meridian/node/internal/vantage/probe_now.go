@@ -38,7 +38,7 @@ func (svc *Inspector) Probe(ctx context.Context, id, label, monitor string) (pol
 	if m.ID == svc.ID() {
 		r, err = svc.Vantage.Prober.ProbeNow(ctx, *c)
 	} else {
-		limit, cancel := context.WithTimeout(ctx, time.Duration(c.Monitor.Timeout)+evidenceTimeout)
+		limit, cancel := context.WithTimeout(ctx, time.Duration(c.Monitor.Timeout+c.Monitor.MaxRoundTripCredit())+evidenceTimeout)
 		defer cancel()
 		err = svc.Peers.Call(limit, m.Cluster, "probe", ProbeRequest{Check: c.ID, Key: c.Key}, &r)
 		if lost := new(peer.CallError); errors.As(err, &lost) {

@@ -69,7 +69,7 @@ func (svc *Inspector) Try(ctx context.Context, next *policy.State, checks []poli
 func trialTimeout(checks []policy.Check) time.Duration {
 	var longest time.Duration
 	for i := range checks {
-		longest = max(longest, time.Duration(checks[i].Monitor.Timeout))
+		longest = max(longest, time.Duration(checks[i].Monitor.Timeout+checks[i].Monitor.MaxRoundTripCredit()))
 	}
 	return 2*longest + trialWait
 }
