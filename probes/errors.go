@@ -11,7 +11,6 @@ import (
 	"os"
 	"strings"
 	"syscall"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -109,8 +108,6 @@ func sanitizeError(err error, cause monitor.Cause, fallback string) error {
 	return fail(cause, 0, "%s", fallback)
 }
 
-const unknownAuthorityText = "certificate signed by an unknown authority; to trust a private CA, set ca: {secret: NAME}"
-
 // recognizeError describes this package's errors, and system, network and certificate errors. It returns false for any
 // other.
 func recognizeError(err error, t *Target) (failure, bool) {
@@ -147,17 +144,11 @@ func recognizeError(err error, t *Target) (failure, bool) {
 	case errors.As(err, &errno):
 		return errnoFailure(errno), true
 	case errors.As(err, &authority):
-		if t.caSecret != "" {
-			return certificate(health.TLSUntrusted, fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret))
-		}
-		return certificate(health.TLSUntrusted, unknownAuthorityText)
+		return certificate(health.TLSUntrusted, t.describeUnknownAuthority())
 	case errors.As(err, &hostname):
 		return certificate(health.TLSWrongName, t.describeHostnameError(hostname))
 	case errors.As(err, &invalid) && invalid.Reason == x509.Expired:
-		if from := invalid.Cert.NotBefore; time.Now().Before(from) {
-			return certificate(health.TLSNotYetValid, "certificate is not valid until "+from.UTC().Format(time.DateOnly)+"; is this node's clock right?")
-		}
-		return certificate(health.TLSExpired, "certificate expired on "+invalid.Cert.NotAfter.UTC().Format(time.DateOnly)+"; renew it at the server")
+		return certificate(t.describeValidity(invalid.Cert))
 	case errors.As(err, &invalid):
 		return certificate(health.TLSUntrusted, "certificate is not valid: "+invalidReason(invalid.Reason))
 	case errors.As(err, &record):

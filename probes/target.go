@@ -35,12 +35,13 @@ type Target struct {
 	// PEMs caches parsed certificates between probes. If it is nil, each probe parses them again.
 	PEMs *PEMCache
 
-	prober     *Prober          // holds the findings of other probes; may be nil
-	lookups    Lookups          // behind Resolver; may be nil
-	caSecret   string           // the secret that Roots came from, if any
-	clientCert *tls.Certificate // nil: none
-	verifyPeer func() error     // verifies the certificate of the last handshake
-	pins       []publicKey      // if any, they replace Roots and the name check
+	prober     *Prober             // holds the findings of other probes; may be nil
+	lookups    Lookups             // behind Resolver; may be nil
+	caSecret   string              // the secret that Roots came from, if any
+	clientCert *tls.Certificate    // nil: none
+	verifyPeer func() error        // verifies the certificate of the last handshake
+	chain      []*x509.Certificate // as the server sent it in the last handshake
+	pins       []publicKey         // if any, they replace Roots and the name check
 	stage      handshakeStage
 	conn       *timeout.Conn // the last TCP connection
 	judged     bool          // the result follows from the server's replies, even if the timeout has passed since

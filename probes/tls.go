@@ -68,6 +68,7 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 				return fail(monitor.CauseTLS, 0, "the server has no certificate")
 			}
 
+			t.chain = s.PeerCertificates
 			t.Trace.tlsIssued = s.PeerCertificates[0].NotBefore
 			t.Trace.TLSExpiry, t.stage = s.PeerCertificates[0].NotAfter, max(t.stage, certificateSeen)
 			t.verifyPeer = sync.OnceValue(func() error { return t.verifyChain(s.PeerCertificates, name) })

@@ -96,3 +96,66 @@ func TestTLS(t *testing.T) {
 	to := newTarget(t, serveTLSHandshakes(t, accept), monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true, ALPN: []string{"h2"}}})
 	wantError(t, probeOnce(t, to), "the server chose none of the protocols h2, which the monitor offers through ALPN")
 }
+
+// newChain returns a certificate for www.example.com with its intermediate, and a pool with their root. Of the three, the
+// one with the name in expired has expired.
+func newChain(t *testing.T, expired string) (chain tls.Certificate, roots *x509.CertPool) {
+	t.Helper()
+	roots = x509.NewCertPool()
+
+	var issuer *x509.Certificate
+	for _, name := range []string{"root", "intermediate", "leaf"} {
+		key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		c := &x509.Certificate{
+			Subject: pkix.Name{CommonName: name}, DNSNames: []string{"www.example.com"},
+			IsCA: name != "leaf", BasicConstraintsValid: true, NotAfter: time.Now().Add(time.Hour),
+		}
+		if name == expired {
+			c.NotAfter = time.Date(2020, 1, 2, 0, 0, 0, 0, time.UTC)
+		}
+		if name == "root" {
+			issuer = c
+			chain.PrivateKey = key
+		}
+
+		der, err := x509.CreateCertificate(rand.Reader, c, issuer, key.Public(), chain.PrivateKey)
+		if err == nil {
+			issuer, err = x509.ParseCertificate(der)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		chain.PrivateKey = key
+		if name == "root" {
+			roots.AddCert(issuer)
+		} else {
+			chain.Certificate = append([][]byte{der}, chain.Certificate...)
+		}
+	}
+	return chain, roots
+}
+
+func TestBrokenChains(t *testing.T) {
+	for _, c := range []struct {
+		expired string
+		sent    int
+		want    string
+	}{
+		{"", 1, "the server sent no intermediate certificate; have it send its full chain"},
+		{"leaf", 2, "certificate expired on 2020-01-02; renew it"},
+		{"intermediate", 2, "an intermediate certificate expired on 2020-01-02; install"},
+		{"root", 2, "the CA's certificate expired on 2020-01-02; replace"},
+	} {
+		chain, roots := newChain(t, c.expired)
+		chain.Certificate = chain.Certificate[:c.sent]
+
+		to := newTarget(t, serveTLSHandshakes(t, chain), monitor.Monitor{TLS: &monitor.TLSCheck{SNI: "www.example.com"}})
+		to.Roots = roots
+		wantErrorContaining(t, probeOnce(t, to), c.want)
+	}
+}

@@ -1,10 +1,12 @@
 package probes
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/tls"
 	"crypto/x509"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -152,4 +154,46 @@ func (t *Target) describeHostnameError(e x509.HostnameError) string {
 		return "certificate has only a common name, no subject alternative name; reissue it, pin it, or set legacyTLS: true"
 	}
 	return "certificate has only a common name, no subject alternative name; reissue it, or set legacyTLS: true"
+}
+
+const unknownAuthorityText = "certificate signed by an unknown authority; to trust a private CA, set ca: {secret: NAME}"
+
+// describeUnknownAuthority returns the message for a chain that leads to no trusted CA.
+func (t *Target) describeUnknownAuthority() string {
+	const incomplete = ", and the server sent no intermediate certificate; have it send its full chain"
+	leafOnly := len(t.chain) == 1 && !bytes.Equal(t.chain[0].RawIssuer, t.chain[0].RawSubject)
+
+	switch {
+	case t.caSecret != "" && leafOnly:
+		return fmt.Sprintf("certificate signed by none of the authorities in secret %q%s, or add its issuer to the secret", t.caSecret, incomplete)
+	case t.caSecret != "":
+		return fmt.Sprintf("certificate signed by none of the authorities in secret %q", t.caSecret)
+	case leafOnly:
+		return "certificate signed by an unknown authority" + incomplete + ", or set ca: {secret: NAME} if you run the CA"
+	}
+	return unknownAuthorityText
+}
+
+// describeValidity returns the reason and the message for a certificate that has expired or is not valid yet. That may be
+// the server's own, or one of its issuers.
+func (t *Target) describeValidity(c *x509.Certificate) (reason uint16, text string) {
+	reason = health.TLSIssuerExpired
+	var subject, remedy string
+	switch {
+	case len(t.chain) == 0 || c.Equal(t.chain[0]):
+		reason = health.TLSExpired
+		subject = "certificate"
+		remedy = "renew it at the server"
+	case slices.ContainsFunc(t.chain, c.Equal) && !bytes.Equal(c.RawIssuer, c.RawSubject):
+		subject = "an intermediate certificate"
+		remedy = "install the CA's current chain at the server"
+	default:
+		subject = "the CA's certificate"
+		remedy = "replace it in the monitor's ca or the node's trust store"
+	}
+
+	if time.Now().Before(c.NotBefore) {
+		return health.TLSNotYetValid, subject + " is not valid until " + c.NotBefore.UTC().Format(time.DateOnly) + "; is this node's clock right?"
+	}
+	return reason, subject + " expired on " + c.NotAfter.UTC().Format(time.DateOnly) + "; " + remedy
 }

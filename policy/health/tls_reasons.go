@@ -18,6 +18,7 @@ const (
 	TLSRenegotiation
 	TLSProtocol
 	TLSAlert
+	TLSIssuerExpired
 )
 
 var tlsReasons = [...]string{
@@ -34,6 +35,7 @@ var tlsReasons = [...]string{
 	TLSRenegotiation:     "TLS renegotiation required",
 	TLSProtocol:          "no ALPN protocol in common",
 	TLSAlert:             "the server refused the TLS handshake",
+	TLSIssuerExpired:     "an intermediate or CA certificate has expired",
 }
 
 // CauseText is like [monitor.Cause.Text], but gives the reason of a failed handshake if the vantage sent it.
