@@ -74,7 +74,7 @@ func (t *Target) followRedirects(ctx context.Context, scheme string, c *monitor.
 				next, err = h.next(t, to, resp.StatusCode)
 				return err
 			}
-			return checkHTTPResponse(resp, c)
+			return t.checkHTTPResponse(resp, c)
 		})
 		if err != nil || next == nil {
 			return err
@@ -236,7 +236,7 @@ func hasExpectedStatus(resp *http.Response, c *monitor.HTTPCheck) bool {
 }
 
 // checkHTTPResponse returns an error unless the status, headers and body meet the monitor's conditions.
-func checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
+func (t *Target) checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
 	if !hasExpectedStatus(resp, c) {
 		return fail(monitor.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, formatStatuses(c.Status))
 	}
@@ -251,6 +251,10 @@ func checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
 			}
 		}
 		return nil
+	}
+
+	if resp.ContentLength < 0 && c.MaxLatency == 0 {
+		return checkStream(resp, t.conn, c.Body)
 	}
 
 	text, err := readBody(resp)

@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+	"unicode/utf8"
 
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
@@ -55,7 +56,7 @@ func checkBody(text []byte, c *monitor.BodyCheck) error {
 			return notSent("not probed: the monitor's regular expression for the response body is not valid")
 		}
 		if !re.Match(text) {
-			return fail(monitor.CauseContent, 0, "the body does not match the monitor's regular expression")
+			return fail(monitor.CauseContent, 0, "the body does not match the monitor's regular expression%s", lineEndHint(text, re.Match))
 		}
 	}
 
@@ -63,6 +64,14 @@ func checkBody(text []byte, c *monitor.BodyCheck) error {
 		return checkJSON(text, c.JSON)
 	}
 	return nil
+}
+
+// lineEndHint returns advice to append to a message if text fails to match only because of its line end, or "".
+func lineEndHint(text []byte, match func([]byte) bool) string {
+	if !match(bytes.TrimRight(text, "\r\n")) {
+		return ""
+	}
+	return `, because of its trailing newline; write \s*$ instead of $`
 }
 
 // checkJSON returns an error unless text is JSON with the expected value at c.Path.
@@ -122,6 +131,13 @@ func scalarText(v any) (text string, ok bool) {
 // readBody returns the first maxBodyBytes bytes of a response's body, decompressed and without a byte-order mark.
 // After an error it returns what it has read.
 func readBody(resp *http.Response) ([]byte, error) {
+	var text bytes.Buffer
+	err := copyBody(&text, resp)
+	return text.Bytes(), err
+}
+
+// copyBody is like readBody, but writes the text to w as it arrives.
+func copyBody(w io.Writer, resp *http.Response) error {
 	var body io.Reader = resp.Body
 	if resp.ProtoMajor == 1 && resp.ContentLength < 0 && resp.TransferEncoding == nil {
 		body = closeDelimitedBody{body}
@@ -129,14 +145,23 @@ func readBody(resp *http.Response) ([]byte, error) {
 
 	encoding := strings.ToLower(strings.Join(resp.Header.Values("Content-Encoding"), ","))
 	body, err := decompress(body, encoding)
-	var text []byte
 	if err == nil {
-		text, err = io.ReadAll(io.LimitReader(transform.NewReader(body, unicode.BOMOverride(transform.Nop)), maxBodyBytes))
+		_, err = io.Copy(w, io.LimitReader(withoutBOM(body), maxBodyBytes))
 	}
 	if err != nil && encoding != "" {
-		return text, sanitizeError(err, monitor.CauseProtocol, "the body does not match its Content-Encoding")
+		return sanitizeError(err, monitor.CauseProtocol, "the body does not match its Content-Encoding")
 	}
-	return text, sanitizeHTTPError(err)
+	return sanitizeHTTPError(err)
+}
+
+// withoutBOM returns a reader that decodes body as its byte-order mark says. The decoder waits for three bytes, so other
+// text bypasses it.
+func withoutBOM(body io.Reader) io.Reader {
+	r := bufio.NewReader(body)
+	if start, err := r.Peek(1); err == nil && start[0] < utf8.RuneSelf {
+		return r
+	}
+	return transform.NewReader(r, unicode.BOMOverride(transform.Nop))
 }
 
 // decompress returns a reader that decodes body according to its Content-Encoding.

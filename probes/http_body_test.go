@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -54,4 +55,36 @@ func TestMaxLatencyIncludesTheBody(t *testing.T) {
 	})
 	const limit = units.Duration(100 * time.Millisecond)
 	wantError(t, probeOnce(t, newTarget(t, at, monitor.Monitor{HTTP: &monitor.HTTPCheck{MaxLatency: limit}, Timeout: limit})), "timeout after 100ms")
+}
+
+func TestBodyOfStream(t *testing.T) {
+	const (
+		chunked = "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
+		timeout = "timeout after 5s"
+	)
+	contains := monitor.BodyCheck{Contains: "ok"}
+
+	for name, c := range map[string]struct {
+		head, more string
+		check      monitor.BodyCheck
+		want       string
+	}{
+		"idle":           {chunked + "2\r\nok\r\n", "", contains, ""},
+		"busy":           {chunked, "2\r\nok\r\n", monitor.BodyCheck{Matches: "(ok){20}"}, ""},
+		"JSON lines":     {"HTTP/1.1 200 OK\r\n\r\n", `{"a":1}` + "\n", monitor.BodyCheck{JSON: &monitor.JSONCheck{Path: "$.a", Equals: "1"}}, ""},
+		"other text":     {chunked, "2\r\nno\r\n", contains, timeout},
+		"needs the end":  {chunked + "2\r\nok\r\n", "", monitor.BodyCheck{Matches: "^[^!]*$"}, timeout},
+		"stalls halfway": {"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nok", "", contains, timeout},
+		"line end": {chunked + "3\r\nok\n\r\n0\r\n\r\n", "", monitor.BodyCheck{Matches: "^ok$"},
+			`the body does not match the monitor's regular expression, because of its trailing newline; write \s*$ instead of $`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				s := link{serve: trickle(c.head, c.more)}.probe(t, monitor.Monitor{HTTP: &monitor.HTTPCheck{Body: &c.check}})
+				if s.Error != c.want {
+					t.Errorf("got the error %q, want %q", s.Error, c.want)
+				}
+			})
+		})
+	}
 }

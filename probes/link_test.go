@@ -81,7 +81,9 @@ func copyDelayed(dst, src net.Conn, delay time.Duration) {
 			if err != nil {
 				return
 			}
-			queue <- packet{time.Now().Add(delay), bytes.Clone(buf[:n])}
+			if n > 0 {
+				queue <- packet{time.Now().Add(delay), bytes.Clone(buf[:n])}
+			}
 		}
 	}()
 
