@@ -3,6 +3,8 @@ package probes
 import (
 	"bufio"
 	"context"
+	"crypto/rand"
+	"encoding/base64"
 	"errors"
 	"io"
 	"math"
@@ -176,7 +178,7 @@ func (t *Target) exchangeHTTP1(_ context.Context, conn net.Conn, req *http.Reque
 
 	t.Trace.FirstByte += time.Since(sent)
 	resp, err := http.ReadResponse(r, req)
-	for hints := 0; err == nil && resp.StatusCode < 200 && hints < 5; hints++ { // 100, 103
+	for hints := 0; err == nil && resp.StatusCode < 200 && resp.StatusCode != http.StatusSwitchingProtocols && hints < 5; hints++ { // 100, 103
 		resp, err = http.ReadResponse(r, req)
 	}
 
@@ -198,6 +200,9 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 	req := &http.Request{
 		Method: h.method, URL: h.url, Host: h.url.Host, Close: true, // RFC 9112 section 9.6
 		Header: http.Header{"User-Agent": {userAgent}, "Accept": {"*/*"}},
+	}
+	if c.OpensWebSocket() {
+		requestWebSocket(req)
 	}
 	if !h.origin {
 		return req, nil
@@ -228,6 +233,18 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 		req.Header.Set("Authorization", value)
 	}
 	return req, nil
+}
+
+// requestWebSocket turns req into the opening handshake of a WebSocket (RFC 6455 section 4.1).
+func requestWebSocket(req *http.Request) {
+	key := make([]byte, 16)
+	rand.Read(key)
+
+	req.Close = false
+	req.Header.Set("Connection", "Upgrade")
+	req.Header.Set("Upgrade", "websocket")
+	req.Header.Set("Sec-WebSocket-Version", "13")
+	req.Header.Set("Sec-WebSocket-Key", base64.StdEncoding.EncodeToString(key))
 }
 
 // hasExpectedStatus reports whether the monitor accepts the response's status code.

@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"golang.org/x/net/websocket"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -302,4 +304,12 @@ func BenchmarkHTTPProbe(b *testing.B) {
 			b.Fatal(s.Error)
 		}
 	}
+}
+
+func TestWebSocket(t *testing.T) {
+	m := monitor.Monitor{HTTP: &monitor.HTTPCheck{Status: monitor.HTTPStatuses(101)}}
+	server := websocket.Server{Handler: func(c *websocket.Conn) { waitClosed(c) }}
+
+	wantOK(t, probeOnce(t, newTarget(t, serveHTTP(t, server.ServeHTTP), m)))
+	wantError(t, probeOnce(t, newTarget(t, serveHTTP(t, http.NotFound), m)), "status 404, expected 101")
 }

@@ -67,6 +67,11 @@ type JSONCheck struct {
 	Equals string `json:"equals"` // the content of a string, or the literal text of a number, true, false or null
 }
 
+// OpensWebSocket reports whether the probe asks to upgrade to a WebSocket, which it does if it accepts only status 101.
+func (c *HTTPCheck) OpensWebSocket() bool {
+	return len(c.Status) == 1 && c.Status[0] == StatusRange{101, 101} && c.Version != "2" && (c.Method == "" || c.Method == "GET")
+}
+
 // StatusRange is an inclusive range of HTTP statuses. A document writes it as 200 or "200-299".
 type StatusRange struct{ low, high int }
 
