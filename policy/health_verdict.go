@@ -70,6 +70,7 @@ type ProbeTimings struct {
 	DNS       units.Duration `json:"dns,omitempty"`
 	Connect   units.Duration `json:"connect,omitempty"`
 	TLS       units.Duration `json:"tls,omitempty"`
+	Login     units.Duration `json:"login,omitempty"`     // a database's greeting and authentication
 	FirstByte units.Duration `json:"firstByte,omitempty"` // from sending the request to the first byte of the response
 }
 

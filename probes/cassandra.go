@@ -70,7 +70,7 @@ func probeCassandra(ctx context.Context, t *Target) error {
 		return errNotCassandra
 	}
 
-	sent := time.Now()
+	sent := t.Trace.endLogin()
 	query := binary.BigEndian.AppendUint16(appendCQLBytes(nil, c.Query), monitor.CassandraConsistencies[c.Consistency])
 	query = append(query, cqlPageSize, 0, 0, 0, 1) // one row is enough
 	opcode, _, err = cqlCall(conn, cqlQuery, query)

@@ -102,7 +102,12 @@ func TestDistantServersPass(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c.monitor.Timeout = units.Duration(distantTimeout)
-				wantOK(t, link{rtt: farthest, serve: c.serve}.probe(t, c.monitor))
+				s := link{rtt: farthest, serve: c.serve}.probe(t, c.monitor)
+				wantOK(t, s)
+
+				if p := s.Phases; name != "long body" && p.Connect+p.TLS+p.Login+p.FirstByte != s.Took {
+					t.Errorf("got the phases %+v, want them to add up to %v", p, s.Took)
+				}
 			})
 		})
 	}

@@ -55,7 +55,7 @@ func probeMySQL(ctx context.Context, t *Target) error {
 	}
 	defer conn.Close()
 
-	sent := time.Now()
+	sent := t.Trace.endLogin()
 	if c.Role == "" {
 		_, err := mysqlRows(ctx, conn, "SELECT 1")
 		t.Trace.FirstByte = time.Since(sent)

@@ -4,10 +4,12 @@ import (
 	"bufio"
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"regexp"
 	"strconv"
 	"strings"
@@ -46,7 +48,7 @@ func probePostgres(ctx context.Context, t *Target) error {
 		<-conn.CleanupDone()
 	}()
 
-	sent := time.Now()
+	sent := t.Trace.endLogin()
 	query := "SELECT 1"
 	if c.Role != "" {
 		query = postgresRoleQuery + ";" + postgresLagQuery + ";" + postgresTimelineQuery
@@ -203,6 +205,12 @@ func (s *dbSession) postgresConfig(c *monitor.DatabaseCheck, password string) (*
 	}
 	cfg.LookupFunc = func(_ context.Context, host string) ([]string, error) { return []string{host}, nil }
 	cfg.DialFunc = s.dial
+	cfg.AfterNetConnect = func(ctx context.Context, _ *pgconn.Config, conn net.Conn) (net.Conn, error) {
+		if secure, ok := conn.(*tls.Conn); ok { // the driver would leave the handshake to its first write
+			return conn, s.t.timeHandshake(ctx, secure)
+		}
+		return conn, nil
+	}
 	cfg.RequireAuth = ""
 	if c.TLS != monitor.TLSVerify { // or a man in the middle could ask for the password
 		cfg.RequireAuth = "!password"

@@ -58,7 +58,8 @@ func (r recentSamples) last() (s policy.Sample, ok bool) {
 // copyTo copies the trace's timings and findings into a sample.
 func (t *Trace) copyTo(s *policy.Sample) {
 	s.Phases = policy.ProbeTimings{
-		DNS: units.Duration(t.DNS), Connect: units.Duration(t.Connect), TLS: units.Duration(t.TLS), FirstByte: units.Duration(t.FirstByte),
+		DNS: units.Duration(t.DNS), Connect: units.Duration(t.Connect), TLS: units.Duration(t.TLS),
+		Login: units.Duration(t.login), FirstByte: units.Duration(t.FirstByte),
 	}
 	s.Standing, s.Lag = t.Standing, t.Lag
 	if !t.TLSExpiry.IsZero() {
@@ -67,6 +68,12 @@ func (t *Trace) copyTo(s *policy.Sample) {
 	if t.Address.IsValid() {
 		s.Address = t.Address.String()
 	}
+}
+
+// endLogin records that a database is ready for queries, and returns the time.
+func (t *Trace) endLogin() time.Time {
+	t.login = time.Since(t.connected) - t.TLS
+	return time.Now()
 }
 
 // Certificates returns, for each check whose target presented a certificate in a recent sample, when it expires and
@@ -130,7 +137,8 @@ func (p *Prober) Evidence(check string) []policy.SampleView {
 type Trace struct {
 	DNS       time.Duration  // until the host name was resolved
 	Connect   time.Duration  // from then until the connection was established
-	TLS       time.Duration  // from then until the certificate arrived
+	TLS       time.Duration  // of the handshake
+	login     time.Duration  // of a database's greeting and authentication
 	FirstByte time.Duration  // from the end of the request until the response began
 	Address   netip.AddrPort // the last address connected to
 	TLSExpiry time.Time      // of the server's certificate, even if it was rejected

@@ -30,7 +30,7 @@ func probeRedis(ctx context.Context, t *Target) error {
 	}
 	defer r.close()
 
-	sent := time.Now()
+	sent := t.Trace.endLogin()
 	if _, err := r.call("PING"); err != nil {
 		return err
 	}

@@ -49,10 +49,18 @@ func (t *Target) handshake(ctx context.Context, conn net.Conn, name string, veri
 	}
 
 	secure := tls.Client(conn, cfg)
-	if err := secure.HandshakeContext(ctx); err != nil {
+	if err := t.timeHandshake(ctx, secure); err != nil {
 		return nil, handshakeError(err)
 	}
 	return secure, nil
+}
+
+// timeHandshake runs a handshake, and adds its duration to the trace.
+func (t *Target) timeHandshake(ctx context.Context, conn *tls.Conn) error {
+	began := time.Now()
+	err := conn.HandshakeContext(ctx)
+	t.Trace.TLS += time.Since(began)
+	return err
 }
 
 // tlsConfig returns a client configuration that records the server's certificate in the trace before verifying it, so
@@ -62,7 +70,6 @@ func (t *Target) tlsConfig(name string, verify bool) *tls.Config {
 		ServerName: name, MinVersion: tls.VersionTLS12,
 		InsecureSkipVerify: true, // VerifyConnection does the same checks
 		VerifyConnection: func(s tls.ConnectionState) error {
-			t.Trace.TLS += time.Since(t.Trace.connected)
 			t.Trace.TLSVersion = tls.VersionName(s.Version)
 			if len(s.PeerCertificates) == 0 {
 				return fail(monitor.CauseTLS, 0, "the server has no certificate")

@@ -4432,7 +4432,7 @@ components:
         exec: {$ref: '#/components/schemas/ExecCheck', description: Runs a program on each vantage.}
         signal: {$ref: '#/components/schemas/SignalCheck', description: 'Follows a status that your own systems send, instead of probing.'}
         interval: {$ref: '#/components/schemas/Duration', description: 'The time from the start of one probe to the start of the next: 200ms to 1h, 10s by default.'}
-        timeout: {$ref: '#/components/schemas/Duration', description: 'How long a probe may take, including the time to connect: 10ms to 1m, and no longer than the interval. The default is half the interval, up to 5s.'}
+        timeout: {$ref: '#/components/schemas/Duration', description: 'The time allowed for connecting and for the server''s own work: 10ms to 1m, and no longer than the interval. The default is half the interval, up to 5s. The round trips on a TCP connection do not count, up to 3s in all.'}
         fall: {type: integer, minimum: 1, maximum: 100, x-default: 3, description: The number of failed probes in a row after which a vantage votes down.}
         confirm:
           $ref: '#/components/schemas/Duration'
@@ -4536,7 +4536,7 @@ components:
             For `https`: the server name to send and verify.
             It defaults to `host`, or else to the endpoint's hostname or address.
             `{service}` stands for the service's name.
-        status: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/StatusRange'}, x-default: [200], description: 'The status codes that count as success, or ranges of them, from 100 to 599.'}
+        status: {type: array, maxItems: 64, items: {$ref: '#/components/schemas/StatusRange'}, x-default: [200], description: 'The status codes that count as success, or ranges of them, from 100 to 599. With 101 alone, the probe opens a WebSocket.'}
         insecure: {type: boolean, description: 'For `https`: do not verify the server''s certificate.'}
         authorization: {$ref: '#/components/schemas/SecretRef', description: 'A secret with the value of the Authorization header. It is never sent to a server with an invalid certificate, even with `insecure`.'}
         version: {type: string, enum: ['1.1', '2'], x-default: '1.1', description: 'The HTTP version. HTTP/2 is negotiated through ALPN for https, and used from the start (h2c) for http.'}
@@ -4559,7 +4559,7 @@ components:
             They share the limit and the rules of `requestHeaders`, except that Cookie is allowed.
         headers: {type: object, maxProperties: 32, additionalProperties: {type: string, maxLength: 512}, description: 'Response headers, each with a regular expression (RE2) that its value must match.'}
         body: {$ref: '#/components/schemas/BodyCheck', description: Conditions on the response's body.}
-        maxLatency: {$ref: '#/components/schemas/Duration', description: 'The time allowed to read the whole response. It defaults to the timeout, and cannot exceed it.'}
+        maxLatency: {$ref: '#/components/schemas/Duration', description: 'The time allowed to connect and read the whole response, which cannot exceed the timeout. It includes all round trips, so measure it from nearby `vantages`. Only a node that stands in for lost ones subtracts its round trips.'}
         followRedirects:
           type: integer
           minimum: 0
@@ -4605,6 +4605,7 @@ components:
       description: |-
         Conditions on the first 64 KiB of the body, all of which must hold.
         The probe first decodes gzip and deflate, and removes a byte-order mark.
+        A body of unknown length, such as a stream, need not end unless `matches` refers to its end or `maxLatency` is set.
         Other encodings, such as br and zstd, fail the check.
       additionalProperties: false
       properties:
@@ -7997,6 +7998,7 @@ components:
         dns: {$ref: '#/components/schemas/Duration'}
         connect: {$ref: '#/components/schemas/Duration'}
         tls: {$ref: '#/components/schemas/Duration'}
+        login: {$ref: '#/components/schemas/Duration', description: A database's greeting and authentication.}
         firstByte: {$ref: '#/components/schemas/Duration'}
       examples: [{"connect": "4ms", "firstByte": "7ms"}]
     Cause:

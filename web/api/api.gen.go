@@ -1002,6 +1002,7 @@ type BeaconTaken struct {
 
 // BodyCheck Conditions on the first 64 KiB of the body, all of which must hold.
 // The probe first decodes gzip and deflate, and removes a byte-order mark.
+// A body of unknown length, such as a stream, need not end unless `matches` refers to its end or `maxLatency` is set.
 // Other encodings, such as br and zstd, fail the check.
 //
 // Examples: {"contains":"ok","json":{"equals":"up","path":"$.status"}}
@@ -4407,6 +4408,7 @@ type HTTPCheck struct {
 
 	// Body Conditions on the first 64 KiB of the body, all of which must hold.
 	// The probe first decodes gzip and deflate, and removes a byte-order mark.
+	// A body of unknown length, such as a stream, need not end unless `matches` refers to its end or `maxLatency` is set.
 	// Other encodings, such as br and zstd, fail the check.
 	//
 	// Examples: {"contains":"ok","json":{"equals":"up","path":"$.status"}}
@@ -4492,7 +4494,7 @@ type HTTPCheck struct {
 	// `{service}` stands for the service's name.
 	Sni string `json:"sni,omitempty,omitzero"`
 
-	// Status The status codes that count as success, or ranges of them, from 100 to 599.
+	// Status The status codes that count as success, or ranges of them, from 100 to 599. With 101 alone, the probe opens a WebSocket.
 	Status []StatusRange `json:"status,omitempty,omitzero"`
 
 	// Version The HTTP version. HTTP/2 is negotiated through ALPN for https, and used from the start (h2c) for http.
@@ -6098,6 +6100,11 @@ type Phases struct {
 	//
 	// Examples: 30s
 	FirstByte Duration `json:"firstByte,omitempty,omitzero"`
+
+	// Login A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
+	//
+	// Examples: 30s
+	Login Duration `json:"login,omitempty,omitzero"`
 
 	// Tls A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
 	//

@@ -102,6 +102,10 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 	bar("dns", e.Phases.Dns)
 	bar("connect", e.Phases.Connect)
 	bar("tls", e.Phases.Tls)
+	bar("login", e.Phases.Login)
 	bar("first byte", e.Phases.FirstByte)
+	if at > 0 {
+		bar("other", (took - at).String()) // the body, further queries, or the phase that failed
+	}
 	fmt.Fprintf(w, "  %-10s %8s\n", "took", roundDuration(e.Took))
 }

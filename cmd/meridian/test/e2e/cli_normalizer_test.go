@@ -70,7 +70,7 @@ var (
 	tokenID         = regexp.MustCompile(`^[0-9a-f]{8}$`)
 	durationPattern = regexp.MustCompile(`^\d[\d.]*(ns|µs|ms|s)$`)
 	voteList        = regexp.MustCompile(`^(us-east|eu-central|ap-southeast) (up|down|pending)(, \S+ \S+)*$`)
-	tookLine        = regexp.MustCompile(`(?m)^  (dns|connect|tls|first byte|took) +\S+.*$`)
+	tookLine        = regexp.MustCompile(`(?m)^  (dns|connect|tls|first byte|other|took) +\S+.*$`)
 	// headingLine matches a table's heading line, including headings such as 1ST BYTE.
 	headingLine = regexp.MustCompile(`^[A-Z]{2,}( [A-Z]+)*(  +[A-Z0-9 ]+)+$`)
 	anyGap      = regexp.MustCompile(`  +`)

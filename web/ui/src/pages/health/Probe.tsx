@@ -13,7 +13,7 @@ import { Time, parseDuration } from '../../shared/Time'
 import css from './Health.module.css'
 import { msText } from './matrix'
 
-const phaseText: Record<string, string> = { dns: 'resolve', connect: 'connect', tls: 'TLS', firstByte: 'first byte' }
+const phaseText: Record<string, string> = { dns: 'resolve', connect: 'connect', tls: 'TLS', login: 'login', firstByte: 'first byte' }
 
 /** One probe now, from a vantage of choice, with where its time went. It counts for no verdict. */
 export function Probe({ id, monitors, vantages }: { id: string; monitors: string[]; vantages: string[] }) {
@@ -43,7 +43,7 @@ function Trace({ r }: { r: Schemas['ProbeResult'] }) {
   const e = r.evidence
   const took = parseDuration(e.took)
   let at = 0
-  const phases = (['dns', 'connect', 'tls', 'firstByte'] as const).flatMap((k) => {
+  const phases = (['dns', 'connect', 'tls', 'login', 'firstByte'] as const).flatMap((k) => {
     const d = e.phases[k]
     if (!d) return []
     const ms = parseDuration(d)
