@@ -43,7 +43,10 @@ func (l link) probe(t *testing.T, m monitor.Monitor) policy.Sample {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return p.sample(t.Context(), policy.Check{Host: "192.0.2.1", Monitor: m.WithDefaults(), StandIn: l.standIn}, nil)
+
+	s := p.sample(t.Context(), policy.Check{Host: "192.0.2.1", Monitor: m.WithDefaults(), StandIn: l.standIn}, nil)
+	<-time.After(l.rtt + l.lostSYN) // for a second attempt to connect
+	return s
 }
 
 // connect returns a connection to a new server after a handshake's time.

@@ -13,7 +13,7 @@ import (
 // probeUDP sends one datagram and checks the first reply.
 func probeUDP(ctx context.Context, t *Target) error {
 	c := t.Check.Monitor.UDP
-	send, accept, err := parseUDPCheck(c)
+	send, accept, err := parseExchange(*c)
 	if err != nil {
 		return err
 	}
@@ -38,13 +38,19 @@ func probeUDP(ctx context.Context, t *Target) error {
 
 	t.Trace.FirstByte = time.Since(sent)
 	if !accept(buf[:n]) {
-		return fail(monitor.CauseContent, 0, "the response does not match what the monitor expects")
+		return unexpectedReply(buf[:n], accept)
 	}
 	return nil
 }
 
-// parseUDPCheck returns the datagram to send, and a function that reports whether a reply is acceptable.
-func parseUDPCheck(c *monitor.UDPCheck) (send []byte, accept func([]byte) bool, err error) {
+// unexpectedReply returns the error for a reply that is not acceptable.
+func unexpectedReply(reply []byte, accept func([]byte) bool) error {
+	return fail(monitor.CauseContent, 0, "the response does not match what the monitor expects%s", lineEndHint(reply, accept))
+}
+
+// parseExchange returns the data to send, and a function that reports whether a reply is acceptable. A TCP check has the
+// same settings.
+func parseExchange(c monitor.UDPCheck) (send []byte, accept func([]byte) bool, err error) {
 	send, expect := []byte(c.Send), []byte(c.Expect)
 	if c.SendHex != "" {
 		send, err = hex.DecodeString(c.SendHex)

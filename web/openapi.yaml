@@ -4924,12 +4924,19 @@ components:
       examples: [{"name": "billing-ok", "whenStale": "keep"}]
     TCPCheck:
       type: object
-      description: A TCP connection that the server must accept. The probe sends nothing.
+      description: |-
+        A TCP connection that the server must accept.
+        With one of `expect`, `expectHex` and `matches`, the probe also reads up to 16 KiB, and passes as soon as what has arrived fits.
       additionalProperties: false
       required: [port]
       properties:
         port: {type: integer, minimum: 1, maximum: 65535, description: The port to probe.}
-      examples: [{"port": 25}]
+        send: {type: string, maxLength: 1024, description: 'Text to send as soon as the connection is open, without waiting for a greeting. No line end is added.'}
+        sendHex: {type: string, maxLength: 2048, description: 'The data to send, in hexadecimal, instead of `send`.'}
+        expect: {type: string, maxLength: 1024, description: Text that the greeting or reply must contain.}
+        expectHex: {type: string, maxLength: 2048, description: 'Bytes that the greeting or reply must contain, in hexadecimal.'}
+        matches: {type: string, maxLength: 512, description: A regular expression (RE2) that the greeting or reply must match.}
+      examples: [{"port": 25, "matches": "^220"}]
     SecretRef:
       description: |-
         Names a secret, so that passwords and keys stay out of the configuration.

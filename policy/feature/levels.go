@@ -84,6 +84,7 @@ const (
 	LiveEndpoints   = 16 // a restore leaves registered endpoints as they are
 	GradualMoves    = 16 // shares, steps and ramps divide the clients, instead of being weights inside a pool
 	LiveHints       = 16 // the hints in an endpoint's SVCB and HTTPS records leave out its dead addresses
+	Banners         = 16 // TCP monitors can send data and expect a reply
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -7,12 +7,19 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
 )
 
-// TCPCheck probes by opening a TCP connection.
+// TCPCheck probes by opening a TCP connection. With one of Expect, ExpectHex and Matches, it also checks the server's
+// greeting, or its reply to Send or SendHex.
 type TCPCheck struct {
-	Port int `json:"port"`
+	Port      int    `json:"port"`
+	Send      string `json:"send,omitempty"`
+	SendHex   string `json:"sendHex,omitempty"`
+	Expect    string `json:"expect,omitempty"`    // text that the reply must contain
+	ExpectHex string `json:"expectHex,omitempty"` // bytes that the reply must contain
+	Matches   string `json:"matches,omitempty"`   // regular expression (RE2)
 }
 
 // TLSCheck probes with a TLS handshake. The certificate must be valid for the server name and for long enough.
@@ -82,8 +89,33 @@ type ExecCheck struct {
 // summary describes the probe on one line, without the name of its kind.
 func (c *TCPCheck) summary() string { return portText(c.Port) }
 
+// ExpectsReply reports whether the probe reads from its connection.
+func (c *TCPCheck) ExpectsReply() bool { return countSet(c.Expect, c.ExpectHex, c.Matches) > 0 }
+
+// feature returns the feature level that the check's settings need.
+func (c *TCPCheck) feature() int {
+	if *c != (TCPCheck{Port: c.Port}) {
+		return feature.Banners
+	}
+	return 1
+}
+
 func (c *TCPCheck) validate(at, _ string, p *apierr.Problems) {
 	validate.Port(p, at+"/port", c.Port)
+
+	sends := countSet(c.Send, c.SendHex)
+	if sends > 1 {
+		p.Add(at, `set only one of the keys "send" or "sendHex"`)
+	}
+
+	switch wants := countSet(c.Expect, c.ExpectHex, c.Matches); {
+	case wants > 1:
+		p.Add(at, `set only one of the keys "expect", "expectHex" or "matches"; found %d`, wants)
+	case wants == 0 && sends > 0:
+		p.Add(at, `a TCP monitor that sends data needs a way to check the reply; set one of the keys "expect", "expectHex" or "matches"`)
+	}
+
+	validateExchange(p, at, UDPCheck(*c))
 }
 
 func (c *TLSCheck) withDefaults() *TLSCheck {
@@ -213,17 +245,25 @@ func (c *UDPCheck) validate(at, _ string, p *apierr.Problems) {
 		p.Add(at, `a UDP monitor needs a payload to send; set exactly one of the keys "send" or "sendHex"`)
 	}
 
-	wants := 0
-	for _, s := range []string{c.Expect, c.ExpectHex, c.Matches} {
-		if s != "" {
-			wants++
-		}
-	}
-
-	if wants != 1 {
+	if wants := countSet(c.Expect, c.ExpectHex, c.Matches); wants != 1 {
 		p.Add(at, `a UDP monitor needs a way to check the reply; set exactly one of the keys "expect", "expectHex" or "matches"; found %d`, wants)
 	}
 
+	validateExchange(p, at, *c)
+}
+
+// countSet returns the number of values that are not empty.
+func countSet(values ...string) (n int) {
+	for _, s := range values {
+		if s != "" {
+			n++
+		}
+	}
+	return n
+}
+
+// validateExchange checks the data that a UDP or TCP check sends and expects.
+func validateExchange(p *apierr.Problems, at string, c UDPCheck) {
 	validatePayload(p, at+"/send", c.Send, false)
 	validatePayload(p, at+"/sendHex", c.SendHex, true)
 	validatePayload(p, at+"/expect", c.Expect, false)
@@ -231,7 +271,7 @@ func (c *UDPCheck) validate(at, _ string, p *apierr.Problems) {
 	validatePattern(p, at+"/matches", c.Matches)
 }
 
-// validatePayload checks the text that a UDPCheck sends or expects, which is hexadecimal if isHex is set.
+// validatePayload checks the text that a check sends or expects, which is hexadecimal if isHex is set.
 func validatePayload(p *apierr.Problems, at, s string, isHex bool) {
 	n := len(s)
 	if isHex {
@@ -243,7 +283,7 @@ func validatePayload(p *apierr.Problems, at, s string, isHex bool) {
 	}
 
 	if n > 1024 {
-		p.Add(at, "the UDP payload is %d bytes; the limit is 1024", n)
+		p.Add(at, "the payload is %d bytes; the limit is 1024", n)
 	}
 }
 

@@ -31,7 +31,7 @@ const maxRoundTripCredit = units.Duration(3 * time.Second)
 // MaxRoundTripCredit returns the most by which a probe can outlast Timeout, because the round trips on a TCP connection
 // do not count towards that. It is 0 for a monitor whose probes exchange nothing over TCP.
 func (m *Monitor) MaxRoundTripCredit() units.Duration {
-	if m.Exec != nil || m.Signal != nil || m.TCP != nil || m.Connection().Datagram {
+	if m.Exec != nil || m.Signal != nil || (m.TCP != nil && !m.TCP.ExpectsReply()) || m.Connection().Datagram {
 		return 0
 	}
 	return maxRoundTripCredit

@@ -5467,9 +5467,10 @@ type Monitor struct {
 	// Examples: {"address":"10.0.0.5","port":9000}
 	Target ProbeTarget `json:"target,omitempty,omitzero"`
 
-	// Tcp A TCP connection that the server must accept. The probe sends nothing.
+	// Tcp A TCP connection that the server must accept.
+	// With one of `expect`, `expectHex` and `matches`, the probe also reads up to 16 KiB, and passes as soon as what has arrived fits.
 	//
-	// Examples: {"port":25}
+	// Examples: {"matches":"^220","port":25}
 	Tcp TCPCheck `json:"tcp,omitempty,omitzero"`
 
 	// Timeout A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
@@ -9267,12 +9268,28 @@ type Switchover struct {
 	Webhook *DrillWebhook `json:"webhook,omitempty,omitzero"`
 }
 
-// TCPCheck A TCP connection that the server must accept. The probe sends nothing.
+// TCPCheck A TCP connection that the server must accept.
+// With one of `expect`, `expectHex` and `matches`, the probe also reads up to 16 KiB, and passes as soon as what has arrived fits.
 //
-// Examples: {"port":25}
+// Examples: {"matches":"^220","port":25}
 type TCPCheck struct {
+	// Expect Text that the greeting or reply must contain.
+	Expect string `json:"expect,omitempty,omitzero"`
+
+	// ExpectHex Bytes that the greeting or reply must contain, in hexadecimal.
+	ExpectHex string `json:"expectHex,omitempty,omitzero"`
+
+	// Matches A regular expression (RE2) that the greeting or reply must match.
+	Matches string `json:"matches,omitempty,omitzero"`
+
 	// Port The port to probe.
 	Port int `json:"port"`
+
+	// Send Text to send as soon as the connection is open, without waiting for a greeting. No line end is added.
+	Send string `json:"send,omitempty,omitzero"`
+
+	// SendHex The data to send, in hexadecimal, instead of `send`.
+	SendHex string `json:"sendHex,omitempty,omitzero"`
 }
 
 // TLSCheck A TLS handshake.

@@ -188,8 +188,9 @@ func (c *cloudflareImporter) monitorFor(p *cfPool, o cfOrigin) string {
 		m.HTTPS = c.httpCheck(from, o)
 		m.HTTPS.Insecure = from.AllowInsecure
 	case "smtp":
-		c.noteSkipped(from.at, "monitor %s: the SMTP dialogue is skipped; the imported monitor only connects", from.ID)
-		fallthrough
+		// Mail servers reject a client that talks before their greeting, so the probe cannot send HELO.
+		c.note(from.at, "monitor %s: the imported monitor expects the SMTP greeting 220, and sends no HELO", from.ID)
+		m.TCP = &monitor.TCPCheck{Port: cmp.Or(from.Port, o.Port, 25), Matches: "^220"}
 	case "tcp":
 		m.TCP = &monitor.TCPCheck{Port: cmp.Or(from.Port, o.Port)}
 	case "udp_icmp":

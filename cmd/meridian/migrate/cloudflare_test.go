@@ -77,3 +77,13 @@ func FuzzCloudflare(f *testing.F) {
 		}
 	})
 }
+
+func TestCloudflareSMTPGreeting(t *testing.T) {
+	r, err := importCloudflare(t, `"type": "tcp"`, `"type": "smtp"`)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	checkResult(t, r)
+	wantText(t, configYAML(t, r), "^220")
+}

@@ -153,6 +153,12 @@ func (ed *editor) withCheck(m monitor.Monitor, wanted *monitor.Monitor, svc *pol
 		ed.warn("monitor %s keeps its target, which overrides where probes go", m.Name)
 	}
 
+	if m.TCP != nil && wanted.TCP != nil {
+		m.TCP = new(*m.TCP) // it keeps what it sends and expects
+		m.TCP.Port = wanted.TCP.Port
+		return m
+	}
+
 	m.HTTP, m.HTTPS, m.TCP = nil, nil, wanted.TCP
 	if url == nil {
 		if old != nil {

@@ -114,6 +114,23 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
   },
 })
 
+const exchange = (label: string, about: string): Check => ({
+  label,
+  about,
+  main: [
+    port(),
+    { key: 'send', label: 'Text to send', type: 'verbatim' },
+    { key: 'expect', label: 'Reply contains', type: 'verbatim' },
+  ],
+  more: {
+    'Binary data and patterns': [
+      { key: 'sendHex', label: 'Bytes to send', help: 'In hexadecimal' },
+      { key: 'expectHex', label: 'Reply contains bytes', help: 'In hexadecimal' },
+      { key: 'matches', label: 'Reply matches', help: 'A regular expression (RE2)' },
+    ],
+  },
+})
+
 const sql = (label: string, standard: number, database: string): Check => ({
   label,
   about: 'Logs in and runs a query.',
@@ -132,7 +149,7 @@ const sql = (label: string, standard: number, database: string): Check => ({
 export const checks: Record<string, Check> = {
   https: web('HTTPS', 443, { Certificates: [sni, ...trust, insecure] }),
   http: web('HTTP', 80, {}),
-  tcp: { label: 'TCP', about: 'Opens a connection.', main: [port()] },
+  tcp: exchange('TCP', 'Opens a connection, and can check the greeting or a reply.'),
   tls: {
     label: 'TLS',
     about: 'Checks the handshake and the certificate.',
@@ -201,22 +218,7 @@ export const checks: Record<string, Check> = {
     ],
     more: { Certificates: [sni, ...trust, insecure] },
   },
-  udp: {
-    label: 'UDP',
-    about: 'Sends a datagram and checks the reply.',
-    main: [
-      port(),
-      { key: 'send', label: 'Text to send', type: 'verbatim' },
-      { key: 'expect', label: 'Reply contains', type: 'verbatim' },
-    ],
-    more: {
-      'Binary data and patterns': [
-        { key: 'sendHex', label: 'Bytes to send', help: 'In hexadecimal' },
-        { key: 'expectHex', label: 'Reply contains bytes', help: 'In hexadecimal' },
-        { key: 'matches', label: 'Reply matches', help: 'A regular expression (RE2)' },
-      ],
-    },
-  },
+  udp: exchange('UDP', 'Sends a datagram and checks the reply.'),
   postgres: sql('PostgreSQL', 5432, 'postgres'),
   mysql: sql('MySQL', 3306, 'None'),
   redis: {
