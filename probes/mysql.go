@@ -13,6 +13,7 @@ import (
 
 	"github.com/go-sql-driver/mysql"
 
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -116,6 +117,9 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 
 const notMySQLText = "not a MySQL response"
 
+var errHostBlocked = fail(monitor.CauseContent, health.HostBlocked, "the server has blocked this node's address after too many broken handshakes "+
+	"(error 1129), which probes cause with a tcp monitor or the wrong TLS settings; correct those, then run FLUSH HOSTS (MariaDB) or mysqladmin flush-hosts at the server")
+
 // mysqlServerError is an error response from a MySQL server, with its number and our own message.
 type mysqlServerError struct {
 	error
@@ -161,7 +165,9 @@ func mysqlError(err error) error {
 		text = "there is no such database"
 	case 1053:
 		text = "the server is shutting down"
-	case 1129, 1130:
+	case health.HostBlocked:
+		return &mysqlServerError{errHostBlocked, e.Number}
+	case 1130:
 		text = "the server rejects this node's address"
 	case 1227:
 		text = "the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)"

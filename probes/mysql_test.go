@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -165,5 +166,14 @@ func TestGalera(t *testing.T) {
 	sql("SET GLOBAL wsrep_cluster_address = ''")
 	for _, role := range []string{"primary", "observe"} {
 		wantError(t, probePeer(t, port, mysqlMonitor(role, 0)), "the server is not part of its Galera cluster, or has not caught up")
+	}
+}
+
+func TestMySQLBlockedHost(t *testing.T) {
+	s := mysqlReplayers[0].run(t, []byte(mysqlPackets(0, "\xff\x69\x04Host is blocked")))
+	wantErrorContaining(t, s, "error 1129", "FLUSH HOSTS")
+
+	if got := health.CauseText(s.Cause, s.Detail); !strings.Contains(got, "flush-hosts") {
+		t.Errorf("the vote says %q, want it to name flush-hosts", got)
 	}
 }

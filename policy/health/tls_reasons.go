@@ -38,8 +38,15 @@ var tlsReasons = [...]string{
 	TLSIssuerExpired:     "an intermediate or CA certificate has expired",
 }
 
+// HostBlocked is the detail of monitor.CauseContent if a MySQL or MariaDB server has blocked the vantage's address. It is
+// the number of that error.
+const HostBlocked = 1129
+
 // CauseText is like [monitor.Cause.Text], but gives the reason of a failed handshake if the vantage sent it.
 func CauseText(c monitor.Cause, detail uint16) string {
+	if c == monitor.CauseContent && detail == HostBlocked {
+		return "the server has blocked the prober's address: run mysqladmin flush-hosts"
+	}
 	if (c == monitor.CauseTLS || c == monitor.CauseCertificate) && detail > 0 && int(detail) < len(tlsReasons) {
 		return tlsReasons[detail]
 	}

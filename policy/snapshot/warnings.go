@@ -25,6 +25,7 @@ func (s *Snapshot) Warnings() []string {
 	}
 	for _, o := range s.State.Pools.Refs {
 		list = append(list, s.answerWarnings(&o.Spec)...)
+		list = append(list, s.probePortWarnings(&o.Spec)...)
 	}
 	return slices.Concat(list, s.allSharedPoolWarnings(), s.otherWarnings())
 }
@@ -40,6 +41,7 @@ func (s *Snapshot) PoolWarnings(name string) []string {
 	pool, indexes := &s.State.Pools.Ref(name).Spec, s.dependents.At(at).appendTo(nil)
 	list := append(s.warningsOf(slices.Values(indexes)), s.answerWarnings(pool)...)
 	list = append(list, s.sharedPoolWarnings(name)...)
+	list = append(list, s.probePortWarnings(pool)...)
 
 	services := func(yield func(*policy.Service) bool) {
 		for _, i := range indexes {
@@ -108,7 +110,7 @@ func (s *Snapshot) warningsOf(indexes iter.Seq[int32]) (list []string) {
 
 // monitorWarnings returns the warnings about monitors.
 func (s *Snapshot) monitorWarnings() []string {
-	return slices.Concat(s.quorumWarnings(), s.signalWarnings(), s.credentialWarnings(), s.statusWarnings())
+	return slices.Concat(s.quorumWarnings(), s.signalWarnings(), s.credentialWarnings(), s.statusWarnings(), s.mysqlPortWarnings())
 }
 
 // otherWarnings returns the warnings about monitors, receivers, places and zones.

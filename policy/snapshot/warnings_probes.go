@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -28,4 +29,54 @@ func hasFinalStatus(r monitor.StatusRange) bool {
 		}
 	}
 	return false
+}
+
+const (
+	mysqlPort = 3306
+
+	blockedByMySQL = "MySQL and MariaDB count each tcp probe of port 3306 as a broken handshake, and after 100 of them block the " +
+		"node's address for all clients (max_connect_errors); use a mysql monitor"
+)
+
+// mysqlPortWarnings warns of TCP monitors on MySQL's port.
+func (s *Snapshot) mysqlPortWarnings() (list []string) {
+	for name, o := range s.State.Monitors.Refs {
+		if tcpPort(&o.Spec, nil) == mysqlPort {
+			list = append(list, "monitor "+name+": "+blockedByMySQL)
+		}
+	}
+	return list
+}
+
+// probePortWarnings warns if an endpoint of a pool turns another TCP monitor to MySQL's port.
+func (s *Snapshot) probePortWarnings(pool *policy.Pool) []string {
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if e.Probe == nil {
+			continue
+		}
+
+		names, _ := pool.MonitorsOf(e).Names()
+		for _, name := range names {
+			o := s.State.Monitors.Ref(name)
+			if o != nil && tcpPort(&o.Spec, e.Probe) == mysqlPort && tcpPort(&o.Spec, nil) != mysqlPort {
+				return []string{"pool " + pool.Name + ": " + blockedByMySQL}
+			}
+		}
+	}
+	return nil
+}
+
+// tcpPort returns the port that a TCP monitor probes at an endpoint with the given target, which may be nil. It returns 0
+// for other monitors.
+func tcpPort(m *monitor.Monitor, endpoint *monitor.ProbeTarget) int {
+	switch {
+	case m.TCP == nil:
+		return 0
+	case m.Target != nil && m.Target.Port != 0:
+		return m.Target.Port
+	case endpoint != nil && endpoint.Port != 0:
+		return endpoint.Port
+	}
+	return m.TCP.Port
 }
