@@ -29,6 +29,14 @@ type ReplicationStatus struct {
 
 	Hidden bool `json:"hidden,omitempty"` // a replica that its manager keeps readers from (Patroni's noloadbalance)
 	Router bool `json:"router,omitempty"` // a server without a role that forwards to the right one (mongos)
+
+	// The fields below are stored from feature.MultiPrimary on.
+
+	// MultiPrimary marks a primary that shares its role with the others of its Cluster, as in Galera. Cluster is 0 if it is
+	// the only member.
+	MultiPrimary bool `json:"multiPrimary,omitempty"`
+	// Assumed marks a primary that may be a writable replica, because the probe may not read its replication status.
+	Assumed bool `json:"assumed,omitempty"`
 }
 
 // HasRouters reports whether a pool consists of routers, and so needs no primary.
@@ -135,6 +143,12 @@ type Primary struct {
 	Decided bool   `json:"decided,omitempty"`
 	Term    uint64 `json:"term,omitempty"`
 	Cluster uint64 `json:"cluster,omitempty"`
+
+	// The fields below are set from feature.MultiPrimary on.
+
+	MultiPrimary bool     `json:"multiPrimary,omitempty"` // as in its last replication status
+	Peers        []string `json:"peers,omitempty"`        // the other members of its multi-primary cluster, sorted; they are no rivals
+	Assumed      bool     `json:"assumed,omitempty"`      // the role of some claimant is only assumed
 }
 
 // Claims returns all endpoints that currently claim to be the primary.
@@ -145,25 +159,24 @@ func (p *Primary) Claims() []string {
 	return append([]string{p.Endpoint}, p.Rivals...)
 }
 
-// DescribeConflict describes a conflict between primaries, and where writes go meanwhile.
-func (p *Primary) DescribeConflict() string {
+// DescribeClaims names the servers that claim to be the primary.
+func (p *Primary) DescribeClaims() string {
 	claims := p.Claims()
-	text := strings.Join(claims, " and ") + " claim to be the primary; "
 	if len(claims) == 1 {
-		text = claims[0] + " claims to be the primary; "
+		return claims[0] + " claims to be the primary"
 	}
-	if p.Endpoint == "" {
-		return text + "writes go to one of them"
-	}
-	return text + "writes go to " + p.Endpoint
+	return strings.Join(claims, " and ") + " claim to be the primary"
 }
 
-// DescribeVacancy describes where writes go while the pool has no primary.
-func (p *Primary) DescribeVacancy() string {
-	if p.Endpoint == "" {
-		return "there is no primary; the last one is no longer in the pool"
+// Describe names the primary, and says so if its role is only assumed.
+func (p *Primary) Describe() string {
+	switch {
+	case p.Assumed:
+		return p.Endpoint + " passes as the primary, but may be a replica (the monitor's user lacks " + monitor.ReplicationGrant + ")"
+	case len(p.Peers) > 0:
+		return p.Endpoint + " and " + strings.Join(p.Peers, " and ") + " accept writes as one cluster"
 	}
-	return "there is no primary; writes still go to " + p.Endpoint
+	return p.Endpoint + " is the primary"
 }
 
 func (p Primary) equal(o Primary) bool {
@@ -202,7 +215,8 @@ func (s *State) observesRoleOf(pool *Pool, e *Endpoint) bool {
 
 // claimant is an endpoint that claims to be the primary.
 type claimant struct {
-	name string
+	name     string
+	endpoint *Endpoint
 	ReplicationStatus
 }
 
@@ -231,7 +245,7 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 
 		seen = seen || st != nil
 		if st != nil && st.Role == monitor.RolePrimary {
-			claims = append(claims, claimant{e.Name, *st})
+			claims = append(claims, claimant{e.Name, e, *st})
 		}
 	}
 
@@ -242,14 +256,19 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 		next = Primary{Before: was.Endpoint, Lost: now}
 	}
 
-	winner := next.choose(claims, gone, follows)
+	next.Assumed = slices.ContainsFunc(claims, func(c claimant) bool { return c.Assumed })
+	next.Peers = nil
+
+	merged := s.mergePeers(pool, claims, next.Endpoint)
+	winner := next.choose(merged, gone, follows)
 	if winner >= 0 {
-		next.accept(claims[winner], now)
+		next.accept(merged[winner], now)
+		next.Peers = peersOf(merged[winner], claims)
 	} else if next.Lost == 0 {
 		next.Lost = now
 	}
 
-	next.setRivals(claims, winner, now)
+	next.setRivals(merged, winner, now)
 	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
 	return next, !known || !next.equal(was)
 }
@@ -271,6 +290,7 @@ func (p *Primary) accept(c claimant, now int64) {
 	p.Decided = c.Decided
 	p.Term = c.Term
 	p.Cluster = c.Cluster
+	p.MultiPrimary = c.MultiPrimary
 }
 
 // setRivals records all claims but claims[winner] as rivals, and starts or ends the conflict. winner may be -1.
@@ -302,8 +322,9 @@ func (p *Primary) choose(claims []claimant, gone, follows bool) int {
 	var eligible []int
 	var statuses []ReplicationStatus
 	holder := -1
+	last := claimant{ReplicationStatus: ReplicationStatus{MultiPrimary: p.MultiPrimary, Cluster: p.Cluster}}
 	for i, c := range claims {
-		if c.name == p.Endpoint {
+		if c.name == p.Endpoint || (holder < 0 && c.isPeerOf(last)) {
 			holder = len(eligible)
 		} else if p.outranks(c, gone, follows) {
 			continue
@@ -360,6 +381,9 @@ func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
 	if !p.AlarmDue(now) {
 		return false
 	}
+	if p.MultiPrimary { // a member that has just got or lost its only peer is a rival until both have been probed again
+		return now-p.Contested >= int64(conflictAlarmDelay)+int64(s.longestInterval(pool))
+	}
 	return s.Feature < feature.Failover || now-p.Contested >= int64(conflictAlarmDelay) || (len(p.Claims()) > 1 && !s.hasSentinels(pool))
 }
 
@@ -381,8 +405,10 @@ func (p *Primary) Advice() string {
 	switch {
 	case len(p.Rivals) == 0:
 		return ""
+	case p.Assumed:
+		return "They may only be replicas, because the probe may not read their replication status. Grant the monitor's user " + monitor.ReplicationGrant
 	case len(p.Claims()) == 1:
-		return fmt.Sprintf("Keep %s running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes of %[2]s", rivals, p.Endpoint)
+		return fmt.Sprintf("Keep %s running, as no other server takes writes. It counts as the primary once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes of %[2]s", rivals, p.Endpoint)
 	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm):
 		return fmt.Sprintf("Stop %s: DNS cannot fence a server, and clients may still be connected. Save any writes that %s lacks, and rebuild %[1]s as a replica", rivals, p.Endpoint)
 	}

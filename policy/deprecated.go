@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"encoding/json"
 	"io"
 	"iter"
@@ -854,10 +855,23 @@ func (s *State) NamesOf(id string) (names []string) { return s.ObservableNames(i
 // Deprecated: Use [Primary.AlarmDue].
 func (p *Primary) Alarming(now int64) bool { return p.AlarmDue(now) }
 
-// Deprecated: Use [Primary.DescribeConflict].
+// Deprecated: Use [Primary.DescribeClaims], and package assess for where writes go.
+func (p *Primary) DescribeConflict() string {
+	return p.DescribeClaims() + "; writes go to " + cmp.Or(p.Endpoint, "one of them")
+}
+
+// Deprecated: Use package assess, which takes where writes go from the answers.
+func (p *Primary) DescribeVacancy() string {
+	if p.Endpoint == "" {
+		return "there is no primary; the last one is no longer in the pool"
+	}
+	return "there is no primary; writes still go to " + p.Endpoint
+}
+
+// Deprecated: Use [Primary.DescribeClaims].
 func (p *Primary) Contest() string { return p.DescribeConflict() }
 
-// Deprecated: Use [Primary.DescribeVacancy].
+// Deprecated: Use package assess.
 func (p *Primary) Vacancy() string { return p.DescribeVacancy() }
 
 // Deprecated: Use [DepartureVerdict].

@@ -77,10 +77,12 @@ const (
 	flagAbstains     = 1
 	flagFailures     = 2
 
-	flagDecided = 1
-	flagLagging = 2
-	flagHidden  = 4
-	flagRouter  = 8
+	flagDecided      = 1
+	flagLagging      = 2
+	flagHidden       = 4
+	flagRouter       = 8
+	flagMultiPrimary = 16
+	flagAssumed      = 32
 )
 
 // roleNumbers lists the roles, indexed by their number in an encoded report.
@@ -158,6 +160,12 @@ func appendReplication(b []byte, o *Opinion) []byte {
 	if o.Standing.Router {
 		flags |= flagRouter
 	}
+	if o.Standing.MultiPrimary {
+		flags |= flagMultiPrimary
+	}
+	if o.Standing.Assumed {
+		flags |= flagAssumed
+	}
 
 	lag := uint32(math.MaxUint32)
 	if o.Lag >= 0 {
@@ -180,7 +188,7 @@ func readReplication(b []byte, o *Opinion) error {
 	o.Roles, o.Lag = true, LagUnknown
 	o.Standing = ReplicationStatus{
 		Role: roleNumbers[b[0]], Decided: b[1]&flagDecided != 0, Lagging: b[1]&flagLagging != 0, Term: order.Uint64(b[6:]), Cluster: order.Uint64(b[14:]),
-		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0,
+		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0, MultiPrimary: b[1]&flagMultiPrimary != 0, Assumed: b[1]&flagAssumed != 0,
 	}
 
 	if lag := order.Uint32(b[2:]); lag != math.MaxUint32 {

@@ -115,7 +115,10 @@ func mysqlRows(ctx context.Context, conn driver.Conn, query string) ([]map[strin
 	}
 }
 
-const notMySQLText = "not a MySQL response"
+const (
+	notMySQLText     = "not a MySQL response"
+	missingGrantText = "the user may not read the replication status; grant it " + monitor.ReplicationGrant
+)
 
 var errHostBlocked = fail(monitor.CauseContent, health.HostBlocked, "the server has blocked this node's address after too many broken handshakes "+
 	"(error 1129), which probes cause with a tcp monitor or the wrong TLS settings; correct those, then run FLUSH HOSTS (MariaDB) or mysqladmin flush-hosts at the server")
@@ -169,8 +172,8 @@ func mysqlError(err error) error {
 		return &mysqlServerError{errHostBlocked, e.Number}
 	case 1130:
 		text = "the server rejects this node's address"
-	case 1227:
-		text = "the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)"
+	case mysqlAccessDenied:
+		text = missingGrantText
 	}
 
 	return &mysqlServerError{fail(monitor.CauseContent, 0, "%s", text), e.Number}

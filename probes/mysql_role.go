@@ -25,13 +25,10 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 		return s, errNotMySQL
 	}
 
-	if vars["wsrep_on"] == "ON" { // an out-of-sync Galera member accepts logins but refuses to read tables
-		status, err := mysqlShow(ctx, conn, "SHOW GLOBAL STATUS LIKE 'wsrep_ready'")
-		if err != nil {
+	primary := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: vars["wsrep_on"] == "ON"}
+	if primary.MultiPrimary {
+		if primary.Cluster, err = galeraCluster(ctx, conn); err != nil {
 			return s, err
-		}
-		if status["wsrep_ready"] != "ON" {
-			return s, fail(monitor.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
 		}
 	}
 
@@ -77,12 +74,34 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 
 	switch {
 	case s.Role == monitor.RoleReplica:
+	case writable && denied && !rds:
+		s.ReplicationStatus = primary
+		s.Assumed = true
+		s.reason = "assumed, because " + missingGrantText
 	case writable:
-		s.Role = monitor.RolePrimary
+		s.ReplicationStatus = primary
 	default:
 		s.reason = "is read-only (read_only)"
 	}
 	return s, nil
+}
+
+const galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_size', 'wsrep_cluster_state_uuid')"
+
+// galeraCluster identifies a server's Galera cluster. It returns 0 for a server that is alone, because one that was
+// bootstrapped beside its running cluster keeps that cluster's UUID. It fails for a member that is out of sync, which
+// accepts logins but refuses to read tables.
+func galeraCluster(ctx context.Context, conn driver.Conn) (uint64, error) {
+	status, err := mysqlShow(ctx, conn, galeraStatusQuery)
+	switch {
+	case err != nil:
+		return 0, err
+	case status["wsrep_ready"] != "ON":
+		return 0, fail(monitor.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
+	case status["wsrep_cluster_size"] == "1":
+		return 0, nil
+	}
+	return clusterID(status["wsrep_cluster_state_uuid"]), nil
 }
 
 // mysqlVariablesQuery reads the variables that determine a server's flavour and role.

@@ -90,7 +90,7 @@ func (d *drainSurvey) moves(svc *snapshot.Service) bool {
 			case switched && m.Role == monitor.RolePrimary && m.Measured == policy.Down: // just promoted, and waiting for rise
 				return false
 			case !d.drained[m.ID]:
-			case m.Primary:
+			case m.Primary && primary.NeedsPromotion(&d.state.Pools.Ref(p.Name).Spec):
 				return false
 			default:
 				left[snapshot.Site{Pool: p.Name, Region: m.Region}] = true

@@ -52,10 +52,16 @@ func (tx *txn) syncHandovers(before *policy.State) {
 	if tx.Feature < feature.Roles || before.Controls.Sum() == tx.Controls.Sum() {
 		return
 	}
-	var pools []string
-	for name := range tx.Primaries.All {
+
+	var pools, withPeers []string
+	for name, primary := range tx.Primaries.All {
 		pools = append(pools, name)
+		if len(primary.Peers) > 0 {
+			withPeers = append(withPeers, name)
+		}
 	}
+
+	tx.updatePrimaries(withPeers) // a peer takes over at once
 	tx.advanceHandovers(pools, "")
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
-// EvacuatedPrimaryPools iterates over the pools whose primary the plan takes out of service.
+// EvacuatedPrimaryPools iterates over the pools whose primary the plan takes out of service, if replacing it takes a
+// promotion.
 func EvacuatedPrimaryPools(s *policy.State, p *policy.DrillPlan) iter.Seq[*policy.Pool] {
 	return func(yield func(*policy.Pool) bool) {
 		if s.Primaries.Len() == 0 {
@@ -22,7 +23,7 @@ func EvacuatedPrimaryPools(s *policy.State, p *policy.DrillPlan) iter.Seq[*polic
 		}
 		affected := affectedEndpoints(s, p)
 		for name, primary := range s.Primaries.All {
-			if o, ok := s.Pools.Get(name); ok && affected[policy.EndpointID(name, primary.Endpoint)] && !yield(&o.Spec) {
+			if o, ok := s.Pools.Get(name); ok && affected[policy.EndpointID(name, primary.Endpoint)] && primary.NeedsPromotion(&o.Spec) && !yield(&o.Spec) {
 				return
 			}
 		}
@@ -189,7 +190,7 @@ func endpointOf(dep policy.Departure) (pool, name string) {
 func replacedWhileDrained(s *policy.State, dep policy.Departure) bool {
 	pool, name := endpointOf(dep)
 	primary, _ := s.Primaries.Get(pool)
-	if primary.Before != name || primary.Since != dep.DecidedAt.UnixNano() {
+	if primary.MultiPrimary || primary.Before != name || primary.Since != dep.DecidedAt.UnixNano() {
 		return false
 	}
 

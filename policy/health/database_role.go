@@ -48,7 +48,7 @@ func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []
 // mergeRoleBallots combines the replication statuses in the ballots that report the given role.
 func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationStatus {
 	merged := policy.ReplicationStatus{Role: role}
-	var all, decided, lagging, hidden int
+	var all, decided, lagging, hidden, multi, assumed int
 	for i := range ballots {
 		b := &ballots[i]
 		if b.Absent != "" || b.Standing.Role != role {
@@ -65,6 +65,12 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 		if b.Standing.Hidden {
 			hidden++
 		}
+		if b.Standing.MultiPrimary {
+			multi++
+		}
+		if b.Standing.Assumed {
+			assumed++
+		}
 		if b.Standing.Term > merged.Term || merged.Cluster == 0 {
 			merged.Term, merged.Cluster = max(merged.Term, b.Standing.Term), b.Standing.Cluster
 		}
@@ -73,6 +79,8 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 	merged.Decided = 2*decided > all
 	merged.Lagging = 2*lagging > all
 	merged.Hidden = 2*hidden > all
+	merged.MultiPrimary = 2*multi > all
+	merged.Assumed = assumed == all // grants depend on the address, and one vantage that knows is enough
 	return merged
 }
 
@@ -87,6 +95,14 @@ func legacyRole(s *policy.ReplicationStatus) *policy.ReplicationStatus {
 	}
 	old.Hidden, old.Router = false, false
 	return &old
+}
+
+// legacyPrimary returns s as it is stored below feature.MultiPrimary.
+func legacyPrimary(s *policy.ReplicationStatus) *policy.ReplicationStatus {
+	if s == nil || (!s.MultiPrimary && !s.Assumed) {
+		return s
+	}
+	return &policy.ReplicationStatus{Role: s.Role}
 }
 
 // sameRole reports whether two replication statuses are equal. Either may be nil.

@@ -34,6 +34,7 @@ type VantageReport struct {
 func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule Rule, now int64) []policy.VerdictChange {
 	rule.Roles = s.Feature >= feature.Roles
 	rule.legacyRoles = s.Feature < feature.Failover
+	rule.legacyPrimaries = s.Feature < feature.MultiPrimary
 	rule.legacyRates = s.Feature < feature.ServerRates
 	box := newBallotBox(rule, checks, reports)
 	var edges []policy.VerdictChange

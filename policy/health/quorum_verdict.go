@@ -54,9 +54,10 @@ type Rule struct {
 	// Roles enables verdicts on the roles of database servers. It requires feature.Roles.
 	Roles bool
 
-	legacyRates bool // the cluster is below feature.ServerRates
-	legacyRoles bool // the cluster is below feature.Failover
-	reduced     bool // some agents are left out of the count; set by ballotBox
+	legacyRates     bool // the cluster is below feature.ServerRates
+	legacyRoles     bool // the cluster is below feature.Failover
+	legacyPrimaries bool // the cluster is below feature.MultiPrimary
+	reduced         bool // some agents are left out of the count; set by ballotBox
 }
 
 // DefaultFreshFor is how long a report counts by default: five reporting periods of one second.
@@ -109,6 +110,9 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	v.Standing = nil
 	if rule.Roles && check.Monitor.ObservesRoles() {
 		v.Standing = agreedRole(prev.Standing, v.Status, ballots)
+		if rule.legacyPrimaries {
+			v.Standing = legacyPrimary(v.Standing)
+		}
 		if rule.legacyRoles {
 			v.Standing = legacyRole(v.Standing)
 		}

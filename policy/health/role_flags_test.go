@@ -28,3 +28,30 @@ func TestRoleFlagsNeedFeatureFailover(t *testing.T) {
 		}
 	}
 }
+
+func TestPrimaryFlagsNeedTheirLevel(t *testing.T) {
+	seen := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Assumed: true, Cluster: 7}
+	sent := policy.Report{Roles: true, Opinions: []policy.Opinion{{Roles: true, Standing: seen}}}
+
+	var received policy.Report
+	data, err := sent.MarshalBinary()
+	if err == nil {
+		err = received.UnmarshalBinary(data)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for level, want := range map[int]policy.ReplicationStatus{feature.MultiPrimary - 1: {Role: monitor.RolePrimary}, feature.MultiPrimary: seen} {
+		s, checks, reports, rule := uniformCluster(1, policy.Up)
+		s.Feature = level
+		checks[0].Monitor.MySQL = &monitor.DatabaseCheck{Role: monitor.RolePrimary}
+		for _, r := range reports {
+			r.Opinions[0].Standing = received.Opinions[0].Standing
+		}
+
+		if got := *Step(s, checks, reports, rule, 1)[0].Standing; got != want {
+			t.Errorf("level %d stores %+v, want %+v", level, got, want)
+		}
+	}
+}

@@ -306,6 +306,9 @@ func (m *Monitor) requiredRole() string {
 // ObservesRoles reports whether the monitor observes the role of a database server.
 func (m *Monitor) ObservesRoles() bool { return m.requiredRole() != "" }
 
+// ReplicationGrant names the privilege with which a mysql monitor can tell a replica from a primary.
+const ReplicationGrant = "REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL"
+
 // RequiresPrimary reports whether the monitor counts only a primary as up.
 func (m *Monitor) RequiresPrimary() bool {
 	return m.requiredRole() == RolePrimary

@@ -46,6 +46,9 @@ func promotionCause(was, is *policy.State, endpoint string) (cause, by string, d
 	if before.Endpoint != name || now.Endpoint == name || now.Endpoint == "" {
 		return "", "", 0, false
 	}
+	if slices.Contains(now.Peers, name) { // it still takes writes, so a drain or another monitor took it out
+		return "", "", 0, false
+	}
 	if h, ok := was.Handovers.Get(pool); ok && h.From == name {
 		return string(policy.Drain), "control/" + h.Control, now.Since, true
 	}

@@ -1,0 +1,54 @@
+package change
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// galeraVerdicts makes some servers of the pool db members of a Galera cluster.
+func galeraVerdicts(cluster uint64, names ...string) RecordVerdicts {
+	var list []policy.VerdictChange
+	for _, name := range names {
+		v := roleVerdict(name, monitor.RolePrimary, 0)
+		v.Standing = &policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Cluster: cluster}
+		list = append(list, v)
+	}
+	return RecordVerdicts{list}
+}
+
+func TestGaleraMembersAreNoRivals(t *testing.T) {
+	cl := databaseCluster(t, "")
+	want := func(when, text string) {
+		t.Helper()
+		p, _ := cl.s.Primaries.Get("db")
+		got := fmt.Sprintf("%s peers %v rivals %v alarm %v handovers %d", p.Endpoint, p.Peers, p.Rivals, p.Alarmed, cl.s.Handovers.Len())
+		mustEqual(t, "the primary "+when, got, text)
+	}
+
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("b", monitor.RolePrimary, 1), roleVerdict("c", monitor.RolePrimary, 1)}})
+	want("before the upgrade", "a peers [] rivals [b c] alarm true handovers 0")
+
+	cl.withLevel(feature.MultiPrimary)
+	cl.accept(galeraVerdicts(7, "a", "b", "c"))
+	want("of a healthy cluster", "a peers [b c] rivals [] alarm false handovers 0")
+
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", "", 0)}})
+	want("after a failure", "b peers [c] rivals [] alarm false handovers 0")
+
+	cl.accept(galeraVerdicts(7, "a"))
+	want("after a recovery", "b peers [a c] rivals [] alarm false handovers 0")
+
+	cl.accept(PutControl{Target: "endpoint/db/b", Action: policy.Drain})
+	want("after a drain", "a peers [b c] rivals [] alarm false handovers 0")
+
+	cl.accept(galeraVerdicts(0, "c"))
+	want("just after a member was bootstrapped alone", "a peers [b] rivals [c] alarm false handovers 0")
+
+	cl.stepPrimaries(t, time.Minute, "one")
+	want("once that has lasted", "a peers [b] rivals [c] alarm true handovers 0")
+}

@@ -1,0 +1,75 @@
+package policy
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// isPeerOf reports whether two servers take writes as members of one multi-primary cluster.
+func (c *claimant) isPeerOf(other claimant) bool {
+	return c.MultiPrimary && other.MultiPrimary && c.Cluster != 0 && c.Cluster == other.Cluster
+}
+
+// mergePeers returns one claim for each multi-primary cluster, and all other claims. The member that stands for its
+// cluster gets the writers of branches with role: primary. It needs no promotion, so it is the holder only until that is
+// down or drained.
+func (s *State) mergePeers(pool *Pool, claims []claimant, holder string) (merged []claimant) {
+	if !slices.ContainsFunc(claims, func(c claimant) bool { return c.MultiPrimary }) {
+		return claims
+	}
+
+	controls := s.ActiveControls("")
+	rank := func(c claimant) int {
+		effect := controls.EffectOn(pool, c.endpoint)
+		switch {
+		case s.Health(pool, c.endpoint, nil).Status == Down:
+			return 2
+		case effect.Down != "", effect.Drained != "" && pool.waitsOnDrain():
+			return 1
+		}
+		return 0
+	}
+
+	for _, c := range claims {
+		switch i := slices.IndexFunc(merged, c.isPeerOf); {
+		case i < 0:
+			merged = append(merged, c)
+		case rank(c) < rank(merged[i]), rank(c) == rank(merged[i]) && c.name == holder:
+			merged[i] = c
+		}
+	}
+	return merged
+}
+
+// peersOf returns the names of the other members of c's multi-primary cluster, sorted.
+func peersOf(c claimant, claims []claimant) (names []string) {
+	for _, other := range claims {
+		if other.name != c.name && c.isPeerOf(other) {
+			names = append(names, other.name)
+		}
+	}
+
+	slices.Sort(names)
+	return names
+}
+
+// waitsOnDrain reports whether the pool has the default setting for a drain of its primary.
+func (p *Pool) waitsOnDrain() bool { return cmp.Or(p.OnDrain, DrainWait) == DrainWait }
+
+// NeedsPromotion reports whether writers can leave a pool's drained primary only after a promotion or switchover.
+func (p *Primary) NeedsPromotion(pool *Pool) bool { return !p.MultiPrimary || !pool.waitsOnDrain() }
+
+// longestInterval returns the longest interval among a pool's monitors.
+func (s *State) longestInterval(pool *Pool) (longest units.Duration) {
+	for i := range pool.Endpoints {
+		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
+		for _, name := range names {
+			if o := s.Monitors.Ref(name); o != nil {
+				longest = max(longest, o.Spec.WithDefaults().Interval)
+			}
+		}
+	}
+	return longest
+}
