@@ -135,7 +135,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	leftovers := s.leftoverWarnings(state, control.ID)
 
 	wg.Wait()
-	out.Warnings = slices.Concat(outages, pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, state.WriterWarnings(control.ID))
+	out.Warnings = slices.Concat(outages, pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, s.writerWarnings(state, control.ID))
 	r := s.newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, <-overlap)

@@ -5967,7 +5967,7 @@ components:
       examples: [{"items": [{"pool": "orders", "endpoint": "pg1", "since": "2026-01-02T03:04:05Z"}]}]
     Primary:
       type: object
-      description: The endpoint that receives a database pool's writers. It changes only when another endpoint becomes primary.
+      description: 'The endpoint that a database pool serves to a branch with `role: primary`. It changes only when another endpoint becomes primary.'
       required: [pool]
       properties:
         pool: {type: string, description: The pool.}
@@ -5977,6 +5977,8 @@ components:
         withoutPrimary: {$ref: '#/components/schemas/Duration', description: How long the pool had no primary before this one.}
         lostAt: {type: string, format: date-time, description: 'When the endpoint stopped reporting as primary, with no replacement yet. Absent while it is primary.'}
         rivals: {type: array, items: {type: string}, description: Other endpoints that claim to be primary.}
+        peers: {type: array, items: {type: string}, description: 'The other members of its Galera cluster. They accept writes too, and are no rivals.'}
+        assumed: {type: boolean, description: 'It or a rival may be a writable replica, because the probe may not read the replication status.'}
         contestedAt: {type: string, format: date-time, description: When the first rival appeared.}
         settled: {type: string, enum: [manager, term, holding], description: 'Why it wins over its rivals: the cluster manager names it, it was promoted last, or it was already primary and nothing else decides.'}
         advice: {type: string, description: What to do about the rivals. Absent while they may be part of a promotion.}
@@ -5984,7 +5986,7 @@ components:
       examples: [{"pool": "orders", "endpoint": "pg1", "since": "2026-01-02T03:04:05Z"}]
     Handover:
       type: object
-      description: The handover from a drained primary. Writers stay with it until the handover completes.
+      description: The handover from a drained primary. Writers stay with it until the handover completes, unless `writersLeft` is set.
       required: [pool, from, control, phase, at]
       properties:
         pool: {type: string, description: The pool.}
@@ -5995,6 +5997,7 @@ components:
         at: {type: string, format: date-time, description: When this phase started.}
         until: {type: string, format: date-time, description: 'The deadline, if any.'}
         problem: {type: string, description: Why the switchover did not happen.}
+        writersLeft: {type: boolean, description: 'The primary has left the writers'' answers already, because only the monitor has `role: primary`.'}
         code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [no-successor]}
       examples: [{"pool": "orders", "from": "pg1", "control": "c17", "phase": "waiting", "at": "2026-01-02T03:04:05Z"}]
     DrillWebhook:
@@ -7887,6 +7890,8 @@ components:
         lagging: {type: boolean, description: The replica's lag is unknown or more than its monitor allows.}
         hidden: {type: boolean, description: 'The replica gets no readers. It has Patroni''s noloadbalance tag, or the monitor asks for a synchronous standby and it is not one.'}
         router: {type: boolean, description: 'The server is a router, such as mongos, and has no role.'}
+        multiPrimary: {type: boolean, description: 'The primary is a member of a Galera cluster, all of whose members accept writes.'}
+        assumed: {type: boolean, description: 'The primary may be a writable replica. The monitor''s user lacks REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL.'}
         term: {type: integer, format: uint64, description: 'The timeline or epoch, which increases with each promotion. Absent if not reported.'}
         cluster: {type: integer, format: uint64, description: Identifies the database cluster. Absent if not reported.}
       examples: [{"role": "replica"}]

@@ -90,7 +90,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 		Capacity: forecast, Effects: append([]snapshot.Effect{}, effects...),
 		ControlRehearsal: api.ControlRehearsal{
 			Target: in.Target, Action: string(in.Action), Allowed: true, Outages: outages, Pages: pages, MoreServices: more,
-			Warnings: append(append([]string{}, out.Warnings...), next.WriterWarnings(out.Made)...),
+			Warnings: append(append([]string{}, out.Warnings...), s.writerWarnings(next, out.Made)...),
 		},
 	})
 }

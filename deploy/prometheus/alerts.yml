@@ -241,7 +241,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Pool {{ $labels.pool }} has several primaries"
-          description: "Keep the server that the metric `meridian_database_primary` names, and stop the others."
+          description: "Run `meridian status`, which says where writers are sent, and which server to stop if that is known."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasecompetingprimaries
 
   - name: meridian-cluster

@@ -396,7 +396,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, pool: web}
             exp_annotations:
               summary: "Pool web has several primaries"
-              description: "Keep the server that the metric `meridian_database_primary` names, and stop the others."
+              description: "Run `meridian status`, which says where writers are sent, and which server to stop if that is known."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandatabasecompetingprimaries
       - {alertname: MeridianDatabaseCompetingPrimaries, eval_time: 130m}
 

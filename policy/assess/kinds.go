@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
@@ -50,6 +51,10 @@ const (
 
 	// ControlRefused means that a scheduled drain or other control was refused when it was due.
 	ControlRefused Code = "control-refused"
+
+	// RoleAssumed means that a MySQL or MariaDB server passes as a primary although it may be a replica, because the probe
+	// may not read its replication status.
+	RoleAssumed Code = "role-assumed"
 
 	// AddressDown means that an endpoint works, but one of its addresses is dead.
 	AddressDown Code = "address-down"
@@ -242,6 +247,16 @@ var kinds = []Kind{
 		Command:   "meridian lift {name}",
 		Manual:    "/docs/operate/troubleshooting#a-scheduled-drain-was-refused",
 		findRisks: findRefusedControls,
+	},
+	{
+		Code: RoleAssumed, Severity: policy.SeverityNote, State: StateUp,
+		Singular: "may send writers to a replica", Plural: "may send writers to replicas",
+		Cause:      "the probe may not read the replication status, so every writable server passes as a primary",
+		Next:       "Grant the monitor's user " + monitor.ReplicationGrant + ". To see the roles",
+		Command:    "meridian get health",
+		Manual:     "/docs/traffic/databases#mysql",
+		afterDrain: "its writers go to %s, where a replica may pass as the primary (see meridian status)",
+		findPlaces: findAssumedPrimaries,
 	},
 	{
 		Code: AddressDown, Severity: policy.SeverityWarning, State: StateUp,

@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/internal/grade"
 	"github.com/meridian-gtm/meridian/policy/internal/whatif"
-	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -338,7 +337,7 @@ func (a *Assessment) withholdsIPv6(svc *snapshot.Service, offer *snapshot.Offer)
 func (a *Assessment) strandedWriters(choices []*steer.Node, served []*steer.Pool, failing bool) *steer.Pool {
 	reads := map[*steer.Pool]bool{}
 	for _, n := range choices {
-		if _, onlyPrimary := a.selection(n.Pool); n.Role != monitor.RolePrimary && !onlyPrimary {
+		if a.servesReaders(n) {
 			reads[n.Pool] = true
 		}
 	}

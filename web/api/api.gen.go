@@ -4507,7 +4507,7 @@ type HTTPCheckMethod string
 // HTTPCheckVersion The HTTP version. HTTP/2 is negotiated through ALPN for https, and used from the start (h2c) for http.
 type HTTPCheckVersion string
 
-// Handover The handover from a drained primary. Writers stay with it until the handover completes.
+// Handover The handover from a drained primary. Writers stay with it until the handover completes, unless `writersLeft` is set.
 //
 // Examples: {"at":"2026-01-02T03:04:05Z","control":"c17","from":"pg1","phase":"waiting","pool":"orders"}
 type Handover struct {
@@ -4539,6 +4539,9 @@ type Handover struct {
 
 	// Until The deadline, if any.
 	Until time.Time `json:"until,omitempty,omitzero"`
+
+	// WritersLeft The primary has left the writers' answers already, because only the monitor has `role: primary`.
+	WritersLeft bool `json:"writersLeft,omitempty,omitzero"`
 }
 
 // HandoverPhase lowering: services use their minimum TTL before the switchover. switching: the switchover was requested. waiting: you need to promote another server.
@@ -6406,12 +6409,15 @@ type Prerequisite struct {
 // PrerequisiteRequire See RFC 2136 section 2.4. rrsetEquals: the RRset has exactly these records, ignoring TTL. nameInUse: the name has records of its own; names below it do not count.
 type PrerequisiteRequire string
 
-// Primary The endpoint that receives a database pool's writers. It changes only when another endpoint becomes primary.
+// Primary The endpoint that a database pool serves to a branch with `role: primary`. It changes only when another endpoint becomes primary.
 //
 // Examples: {"endpoint":"pg1","pool":"orders","since":"2026-01-02T03:04:05Z"}
 type Primary struct {
 	// Advice What to do about the rivals. Absent while they may be part of a promotion.
 	Advice string `json:"advice,omitempty,omitzero"`
+
+	// Assumed It or a rival may be a writable replica, because the probe may not read the replication status.
+	Assumed bool `json:"assumed,omitempty,omitzero"`
 
 	// Before The previous primary.
 	Before string `json:"before,omitempty,omitzero"`
@@ -6422,13 +6428,16 @@ type Primary struct {
 	// Endpoint The endpoint name. Absent until a primary has been seen.
 	Endpoint string `json:"endpoint,omitempty,omitzero"`
 
-	// Handover The handover from a drained primary. Writers stay with it until the handover completes.
+	// Handover The handover from a drained primary. Writers stay with it until the handover completes, unless `writersLeft` is set.
 	//
 	// Examples: {"at":"2026-01-02T03:04:05Z","control":"c17","from":"pg1","phase":"waiting","pool":"orders"}
 	Handover *Handover `json:"handover,omitempty,omitzero"`
 
 	// LostAt When the endpoint stopped reporting as primary, with no replacement yet. Absent while it is primary.
 	LostAt time.Time `json:"lostAt,omitempty,omitzero"`
+
+	// Peers The other members of its Galera cluster. They accept writes too, and are no rivals.
+	Peers []string `json:"peers,omitempty,omitzero"`
 
 	// Pool The pool.
 	Pool string `json:"pool"`
@@ -8877,6 +8886,9 @@ type Spare struct {
 //
 // Examples: {"role":"replica"}
 type Standing struct {
+	// Assumed The primary may be a writable replica. The monitor's user lacks REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL.
+	Assumed bool `json:"assumed,omitempty,omitzero"`
+
 	// Cluster Identifies the database cluster. Absent if not reported.
 	Cluster uint64 `json:"cluster,omitempty,omitzero"`
 
@@ -8888,6 +8900,9 @@ type Standing struct {
 
 	// Lagging The replica's lag is unknown or more than its monitor allows.
 	Lagging bool `json:"lagging,omitempty,omitzero"`
+
+	// MultiPrimary The primary is a member of a Galera cluster, all of whose members accept writes.
+	MultiPrimary bool `json:"multiPrimary,omitempty,omitzero"`
 
 	// Role The role of a database server. The primary accepts writes.
 	Role DatabaseRole `json:"role,omitempty,omitzero"`

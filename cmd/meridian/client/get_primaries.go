@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -25,6 +26,8 @@ var primariesKind = resourceKind{
 	}),
 }
 
+const assumedRoleText = "role assumed: grant " + monitor.ReplicationGrant
+
 // primaryStateText summarizes the state of a pool's primary: lost, contested, being handed over, or normal.
 func primaryStateText(p api.Primary, now time.Time) string {
 	var list []string
@@ -33,6 +36,12 @@ func primaryStateText(p api.Primary, now time.Time) string {
 	}
 	if len(p.Rivals) > 0 {
 		list = append(list, "contested by "+strings.Join(p.Rivals, ", "))
+	}
+	if len(p.Peers) > 0 {
+		list = append(list, "one cluster with "+strings.Join(p.Peers, ", "))
+	}
+	if p.Assumed {
+		list = append(list, assumedRoleText)
 	}
 	if p.Handover != nil {
 		list = append(list, handoverBrief(*p.Handover))
@@ -59,6 +68,8 @@ func handoverText(h api.Handover) string {
 		return fmt.Sprintf("lowering: answers with longer TTLs expire at %s, then a new primary takes over from %s/%s", formatTime(h.Until), h.Pool, h.From)
 	case h.Phase == policy.HandoverSwitching:
 		return fmt.Sprintf("switching: %s/%s was asked to take over from %s", h.Pool, h.To, h.From)
+	case h.WritersLeft:
+		return fmt.Sprintf("waiting for a primary: writers have left %s/%s, but %s", h.Pool, h.From, cmp.Or(h.Problem, "no other server has been promoted"))
 	case h.Problem != "":
 		return fmt.Sprintf("waiting for a primary: writers stay with %s/%s: %s", h.Pool, h.From, h.Problem)
 	}
@@ -88,7 +99,7 @@ func handoverProgress(v api.Control, waited time.Duration) (text string, err err
 	for _, h := range v.Handovers {
 		list = append(list, handoverText(h))
 		if h.Phase == policy.HandoverWaiting && waited >= promotionTimeout {
-			err = fmt.Errorf("no new primary was promoted in pool %s within %v, so database writes still go to the drained primary: promote a replica, or cancel the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
+			err = fmt.Errorf("no new primary was promoted in pool %s within %v: promote a replica, or cancel the drain (meridian undrain %s)", h.Pool, promotionTimeout, v.Id)
 		}
 	}
 	return strings.Join(list, "; "), err
@@ -102,6 +113,10 @@ func measuredStatusText(h api.EndpointHealth) string {
 	}
 
 	switch {
+	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.Assumed }):
+		return text + ", writable, " + assumedRoleText
+	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.MultiPrimary }):
+		return text + ", primary (Galera)"
 	case h.Role == monitor.RolePrimary && !h.Writers:
 		return text + ", claims to be primary"
 	case h.Role == monitor.RolePrimary:

@@ -97,11 +97,7 @@ func (v *survey) describe(f *finding) problem {
 		if p.Target == "region/"+p.Region {
 			p.Manual = manualRegion
 		}
-		if primary := v.otherPrimary(f); primary != "" && len(f.Members) == 1 {
-			p.Next = "Bring it back as a replica of " + primary + ", and not as a second primary. To see the probes"
-		} else if primary != "" {
-			p.Next = "Repair it. If a database has a primary elsewhere, bring its servers here back as replicas. To see the probes"
-		}
+		p.Next = cmp.Or(v.rejoinAdvice(f), p.Next)
 		if sample.Measured != policy.Down {
 			v.describeBystander(sample, &p)
 		}

@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -48,7 +49,9 @@ func (v *survey) primaryProblems() (list []problem) {
 		case lost && handover.Phase != policy.HandoverSwitching:
 			list = append(list, v.describeVacancy(pool, primary, writers))
 		case handover.Problem != "" || handover.Phase == policy.HandoverWaiting:
-			list = append(list, v.describeHandover(pool, handover))
+			if sent := v.assessment.Writers(pool); !sent.Moved(handover) {
+				list = append(list, v.describeHandover(pool, handover, sent))
+			}
 		}
 	}
 
@@ -77,14 +80,19 @@ func (v *survey) describeConflict(pool string, primary *policy.Primary, writers 
 	if len(claims) > 1 {
 		p.Summary = fmt.Sprintf("Pool %s has %d primaries", pool, len(claims))
 	}
-	p.Cause = fmt.Sprintf("%s %s to be the primary; writers are sent to %s",
-		strings.Join(claims, " and "), verb(len(claims), "claims", "claim"), cmp.Or(primary.Endpoint, "one of them"))
+
+	sent := v.assessment.Writers(pool)
+	p.Cause = fmt.Sprintf("%s %s to be the primary; %s", strings.Join(claims, " and "), verb(len(claims), "claims", "claim"), sent)
 
 	p.Next = awaitPromotion
+	if primary.MultiPrimary {
+		p.Next = "A member may be joining or leaving the cluster. To follow it"
+	}
+
 	services := v.conflicts[pool]
 	if services != nil {
 		p.Tone = toneDown
-		p.Next = primary.Advice() + ". To follow it"
+		p.Next = sent.Advice() + ". To follow it"
 	}
 
 	switch {
@@ -109,9 +117,13 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 		p.Next = awaitPromotion
 	}
 
-	p.Cause = "the last one is no longer in the pool"
-	if primary.Endpoint != "" {
+	switch sent := v.assessment.Writers(pool); {
+	case primary.Endpoint == "":
+		p.Cause = "the last one is no longer in the pool"
+	case slices.Equal(sent.Servers, []string{primary.Endpoint}):
 		p.Cause = "writers are still sent to " + primary.Endpoint + v.addressOf(pool, primary.Endpoint)
+	default:
+		p.Cause = sent.String()
 	}
 
 	if writers.count > 0 {
@@ -122,9 +134,13 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 }
 
 // describeHandover describes a drained primary that no other server has replaced.
-func (v *survey) describeHandover(pool string, h policy.Handover) problem {
+func (v *survey) describeHandover(pool string, h policy.Handover, sent assess.Writers) problem {
 	p := newPrimaryProblem(pool, h.At)
 	p.Summary = fmt.Sprintf("Writes to pool %s still go to its drained primary %s%s", pool, h.From, v.addressOf(pool, h.From))
+	if !slices.Contains(sent.Servers, h.From) {
+		p.Summary = fmt.Sprintf("The primary %s%s of pool %s is drained, and %s", h.From, v.addressOf(pool, h.From), pool, sent)
+	}
+
 	p.Cause = cmp.Or(wording.WithTokenNames(v.snap.State, h.Problem), "no other server has been promoted")
 	p.Next = "Switch the primary over by hand, or lift the drain. To follow it"
 	p.Manual = manualHandover
@@ -143,12 +159,19 @@ func (v *survey) disputedPools() (list []string) {
 	return list
 }
 
-// otherPrimary returns the primary of one of a finding's pools that is not among its endpoints, or "" if there is none.
-func (v *survey) otherPrimary(f *finding) string {
-	for pool := range f.Pools {
-		primary, _ := v.snap.State.Primaries.Get(pool)
-		if primary.Endpoint != "" && primary.Lost == 0 && f.Members[policy.EndpointID(pool, primary.Endpoint)] == nil {
-			return primary.Endpoint
+// rejoinAdvice says how to bring back the endpoints of a finding if one of their pools has its primary elsewhere, and
+// otherwise returns "".
+func (v *survey) rejoinAdvice(f *finding) string {
+	for _, pool := range slices.Sorted(maps.Keys(f.Pools)) {
+		switch primary, _ := v.snap.State.Primaries.Get(pool); {
+		case primary.Endpoint == "" || primary.Lost != 0 || f.Members[policy.EndpointID(pool, primary.Endpoint)] != nil:
+		case primary.MultiPrimary:
+		case primary.Assumed:
+			return "Repair it, and check the roles yourself: " + primary.Describe() + ". To see the probes"
+		case len(f.Members) == 1:
+			return "Bring it back as a replica of " + primary.Endpoint + ", and not as a second primary. To see the probes"
+		default:
+			return "Repair it. If a database has a primary elsewhere, bring its servers here back as replicas. To see the probes"
 		}
 	}
 	return ""

@@ -28,7 +28,7 @@ func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	ev.addCauses()
 	ev.addServices(a.SteeringOutages())
 	ev.addNames(a.NameOutages())
-	addPrimaries(ev.state, ev.services, ev.conds)
+	addPrimaries(a, ev.state, ev.services, ev.conds)
 	addSignings(ev.state, ev.conds)
 
 	// The result is kept until the next one is complete, and a lost region has megabytes of these.

@@ -10,7 +10,7 @@ import (
 )
 
 // addPrimaries adds conditions for pools with no primary or several, and for drained primaries without a successor.
-func addPrimaries(s *policy.State, services map[string][]string, conds conditions) {
+func addPrimaries(a *assess.Assessment, s *policy.State, services map[string][]string, conds conditions) {
 	for name, primary := range s.Primaries.All {
 		h, drained := s.Handovers.Get(name)
 		add := func(key string, down bool, since int64, severity, downText, upText string) {
@@ -19,22 +19,28 @@ func addPrimaries(s *policy.State, services map[string][]string, conds condition
 			}
 			conds[key+"/"+name] = condition{down: down, since: since, severity: severity, services: services[name], downText: downText, upText: upText}
 		}
-		now := fmt.Sprintf("pool %s: %s is the primary", name, primary.Endpoint)
+
+		var writers assess.Writers
+		if primary.Lost != 0 || primary.Alarmed || drained {
+			writers = a.Writers(name)
+		}
+
+		now := fmt.Sprintf("pool %s: %s", name, primary.Describe())
 		if primary.Endpoint != "" || primary.Before != "" { // else it never had one
 			add("primary", primary.Lost != 0 && !assess.InSwitchover(s, name), max(primary.Lost, primary.Since), notification.Critical,
-				fmt.Sprintf("pool %s: %s", name, primary.DescribeVacancy()), now)
+				fmt.Sprintf("pool %s: there is no primary; %s", name, writers), now)
 			conds.awaitElection(s, name, primary)
 		}
 
 		add("primaries", primary.Alarmed, primary.Contested, notification.Critical,
-			fmt.Sprintf("pool %s: %s. %s", name, primary.DescribeConflict(), primary.Advice()), now+", and no other server claims to be")
+			fmt.Sprintf("pool %s: %s; %s. %s", name, primary.DescribeClaims(), writers, writers.Advice()), now+", and no other server claims the role")
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = h.Problem
 		}
 
-		add("handover", drained && (h.Told || (h.Phase == policy.HandoverWaiting && h.Problem != "")), h.At, notification.Warning,
-			fmt.Sprintf("pool %s: its primary %s is drained but still receives writes: %s", name, h.From, problem), now)
+		add("handover", drained && !writers.Moved(h) && (h.Told || (h.Phase == policy.HandoverWaiting && h.Problem != "")), h.At, notification.Warning,
+			fmt.Sprintf("pool %s: its primary %s is drained, and %s: %s", name, h.From, writers, problem), now)
 	}
 }
 

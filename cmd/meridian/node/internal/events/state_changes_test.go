@@ -247,16 +247,16 @@ func TestEventsOfPrimaries(t *testing.T) {
 	const (
 		stop = "Stop b: DNS cannot fence a server, and clients may still be connected. Save any writes that a lacks, and rebuild b as a replica"
 		find = "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"
-		keep = "Keep b running, as no other server takes writes. It gets the writers once the cluster manager names it, or you remove a from the pool. It may lack the latest writes of a"
+		keep = "Keep b running, as no other server takes writes. It counts as the primary once the cluster manager names it, or you remove a from the pool. It may lack the latest writes of a"
 	)
 
 	both := []string{"a", "b"}
 	for want, is := range map[string]policy.Primary{
-		"pool db: a and b claim to be the primary; writes go to a. " + stop:           {Endpoint: "a", Settled: policy.ByManager, Rivals: both[1:], Alarmed: true},
-		"pool db: a and b claim to be the primary; writes go to one of them. " + find: {Lost: 1, Rivals: both, Alarmed: true},
-		"pool db: b claims to be the primary; writes go to a. " + keep:                {Endpoint: "a", Lost: 1, Rivals: both[1:], Alarmed: true},
-		"pool db: there is no primary; writes still go to a":                          {Endpoint: "a", Lost: 2},
-		"pool db: there is no primary; the last one is no longer in the pool":         {Before: "a", Lost: 2},
+		"pool db: a and b claim to be the primary. " + stop:                   {Endpoint: "a", Settled: policy.ByManager, Rivals: both[1:], Alarmed: true},
+		"pool db: a and b claim to be the primary. " + find:                   {Lost: 1, Rivals: both, Alarmed: true},
+		"pool db: b claims to be the primary. " + keep:                        {Endpoint: "a", Lost: 1, Rivals: both[1:], Alarmed: true},
+		"pool db: there is no primary":                                        {Endpoint: "a", Lost: 2},
+		"pool db: there is no primary; the last one is no longer in the pool": {Before: "a", Lost: 2},
 	} {
 		old, next := policy.NewState(), policy.NewState()
 		old.Primaries.Set("db", policy.Primary{Endpoint: is.Endpoint, Lost: is.Lost % 2})
