@@ -13,5 +13,6 @@ type TrialResult struct {
 	Result string
 	Detail string // why it did not pass everywhere
 
-	WrongRole bool // a database server answered, but has another role than the monitor asks for
+	WrongRole   bool // a database server answered, but has another role than the monitor asks for
+	NoSpareVote bool // it passed, but not on every node, and needs each of those on which it did
 }

@@ -8245,6 +8245,7 @@ components:
         result: {type: string, description: '`passed` if fewer nodes saw it fail than the monitor''s quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`. `skipped` for an exec or signal check, one that only agents probe, or one that would send a secret to a host name in your own zones.'}
         detail: {type: string, description: Why it did not pass on every node.}
         blocking: {type: boolean, description: 'It failed or is unknown, and a service uses its undrained endpoint. It is false for an exclusive standby or a database with another role while another endpoint of the pool passes, and for a monitor without which the endpoint can be up.'}
+        noSpareVote: {type: boolean, description: 'It passed, but not on every node, and could not be found up if one of the others were lost.'}
         alreadyDown: {type: boolean, description: 'Its endpoint or address is down by the present checks. It does not block a change whose monitor passes on another endpoint.'}
       examples: [{"check": "web/a@web", "destination": "192.0.2.11:443", "result": "failed", "detail": "ns1: connection refused", "blocking": true}]
     ProbeResult:

@@ -340,6 +340,7 @@ func (t *trial) render() api.Trial {
 		out.Ok = out.Ok && !blocking
 		out.Checks = append(out.Checks, api.TrialCheck{
 			Check: c.ID, Destination: destinationsOf(&c.Check)[0], Result: c.Result, Detail: c.Detail, Blocking: blocking, AlreadyDown: c.down,
+			NoSpareVote: c.NoSpareVote,
 		})
 		counts[c.Result]++
 	}

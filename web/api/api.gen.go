@@ -9898,6 +9898,9 @@ type TrialCheck struct {
 	// Detail Why it did not pass on every node.
 	Detail string `json:"detail,omitempty,omitzero"`
 
+	// NoSpareVote It passed, but not on every node, and could not be found up if one of the others were lost.
+	NoSpareVote bool `json:"noSpareVote,omitempty,omitzero"`
+
 	// Result `passed` if fewer nodes saw it fail than the monitor's quorum needs, otherwise `failed`. `unknown` if no node could send the probe, for example because of `probing.allow`. `skipped` for an exec or signal check, one that only agents probe, or one that would send a secret to a host name in your own zones.
 	Result string `json:"result"`
 }

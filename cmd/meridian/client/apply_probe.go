@@ -7,6 +7,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -102,6 +104,8 @@ func printTrial(w io.Writer, trial *api.Trial) {
 	}
 
 	fmt.Fprintf(w, "%s.\n", trial.Summary)
+
+	var narrow []string
 	for _, c := range trial.Checks {
 		note := ""
 		if !c.Blocking && (c.Result == policy.TrialFailed || c.Result == policy.TrialUnknown) {
@@ -117,5 +121,13 @@ func printTrial(w io.Writer, trial *api.Trial) {
 		if c.Detail != "" {
 			fmt.Fprintf(w, "  %-7s  %s at %s (%s)%s\n", c.Result, c.Check, c.Destination, c.Detail, note)
 		}
+		if c.NoSpareVote {
+			narrow = append(narrow, c.Check)
+		}
+	}
+
+	if len(narrow) > 0 {
+		fmt.Fprintf(w, "warning: %s passed with no vote to spare, so a healthy server could stay down while another node is away; "+
+			"let every node's probes through, or lengthen the monitor's timeout if they need longer\n", strings.Join(slices.Compact(narrow), ", "))
 	}
 }

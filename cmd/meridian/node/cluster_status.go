@@ -114,7 +114,8 @@ func (n *Node) clusterStatus(ctx context.Context, brief bool) policy.ClusterStat
 		alarmsOf = alarms.ForPresentMembers
 	}
 
-	c.Amiss, c.Notes = alarmsOf(c, time.Now()), n.vantage.Checks(s).LossNotes(s)
+	c.Amiss = alarmsOf(c, time.Now())
+	c.Notes = slices.Concat(n.vantage.DissentNotes(), n.vantage.Checks(s).LossNotes(s))
 	if snap := n.publisher.Snapshot(); snap != nil {
 		if note := snap.GeolocationNote(); note != "" {
 			c.Notes = append(slices.Clip(c.Notes), note)

@@ -200,6 +200,7 @@ func (n *Node) steps() []timing.Step {
 		{Interval: tickInterval, Do: recheck},
 		{Interval: time.Second, Do: n.island.Poll},
 		{Interval: time.Second, Do: n.publishFrozen},
+		{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},
 		{Interval: requests.Interval, Do: n.requests.Poll},
 	}
 }

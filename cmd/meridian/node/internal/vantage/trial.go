@@ -82,17 +82,20 @@ func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply]) policy.TrialRe
 
 	sent, failed, wrongRole := 0, 0, false
 	nodesByError := map[string][]string{}
-	for _, r := range replies {
+	ballots := make([]policy.Ballot, len(replies))
+	for i, r := range replies {
 		sample, ok := r.Value[c.ID]
 		switch {
 		case !ok:
 			sample.Error = "not probed: the node did not answer"
 		case sample.OK:
 			sent++
+			ballots[i].Status = policy.Up
 			continue
 		case !sample.Refused:
 			sent++
 			failed++
+			ballots[i].Status = policy.Down
 			wrongRole = wrongRole || sample.Cause == monitor.CauseRole
 		}
 		nodesByError[sample.Error] = append(nodesByError[sample.Error], r.Member.Node)
@@ -110,6 +113,8 @@ func judgeTrial(c *policy.Check, replies []rpc.Reply[trialReply]) policy.TrialRe
 		result.Result = policy.TrialUnknown
 	} else if failed >= min(sent, c.Monitor.Quorum.Need(sent)) {
 		result.Result = policy.TrialFailed
+	} else if len(details) > 0 {
+		result.NoSpareVote = !health.HasSpareVote(ballots, c.Monitor.Quorum)
 	}
 	return result
 }

@@ -38,6 +38,7 @@ type Vantage struct {
 	suspicions suspicionRelay
 	triggers   recheckTriggers
 	frozen     frozenVerdicts
+	dissent    dissentTracker
 }
 
 // Checks returns the check list of s, which is cached.
