@@ -78,6 +78,9 @@ type FailureVerdict struct {
 	// Flaky is true while an avoided target is marked down but still passes some probes. It keeps its clients if
 	// all their destinations fail about as often.
 	Flaky bool `json:"flaky,omitempty"`
+	// Distant is true if the failures are timeouts at distant vantages, while a nearby one has none. It affects only
+	// advice. From feature.DistantTimeouts.
+	Distant bool `json:"distant,omitempty"`
 
 	Began int64          `json:"began,omitempty"` // state clock when the incident began; relapses keep it
 	Calm  int64          `json:"calm,omitempty"`  // state clock since which an unreliable target has passed most of its probes
@@ -123,11 +126,13 @@ type Incident struct {
 	Writers bool // the monitor selects the one server that takes writes, so no setting would make them leave
 }
 
-// Effect describes what the incident does to clients, or what would make them leave.
+// Effect describes what the incident does to clients, or what to do if they stay.
 func (i Incident) Effect() string {
 	switch {
 	case i.Avoided:
 		return "its clients leave if they have a clearly better destination"
+	case i.Distant:
+		return "only probes from afar time out, so check the links, or lengthen the timeout of monitor " + i.Monitor
 	case i.Writers:
 		return "its clients stay, because monitor " + i.Monitor + " selects the one server that takes writes"
 	}

@@ -8310,6 +8310,7 @@ components:
         pool: {type: boolean, description: The whole pool is or was unreliable.}
         rate: {type: integer, minimum: 0, maximum: 100, description: 'The percentage of failed probes that steering compares. For an unreliable check, it is the one measured while it failed.'}
         settled: {type: boolean, description: The rate rests on enough probes to be compared with that of another unreliable check.}
+        distant: {type: boolean, description: 'The failures are timeouts at distant vantages, while a nearby one has none.'}
         flaky: {type: boolean, description: 'The check is down but still passes some probes. It keeps its clients if all their destinations fail about as often.'}
         began: {type: integer, format: int64, description: 'When it first became unreliable, in nanoseconds. Relapses keep it.'}
         calm: {type: integer, format: int64, description: 'Since when an unreliable check has gone without a relapse, in nanoseconds.'}

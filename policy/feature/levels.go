@@ -86,6 +86,7 @@ const (
 	LiveHints       = 16 // the hints in an endpoint's SVCB and HTTPS records leave out its dead addresses
 	Banners         = 16 // TCP monitors can send data and expect a reply
 	MultiPrimary    = 16 // the members of a Galera cluster are no rivals, and verdicts mark a role that is only assumed
+	DistantTimeouts = 16 // the verdict on a failure rate says if only distant vantages time out
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -1,6 +1,7 @@
 package health
 
 import (
+	"math"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -90,6 +91,40 @@ func (b *ballotBox) medianRate(check int, holds func(policy.FailureOpinion) bool
 	}
 	slices.Sort(rates)
 	return rates[(len(rates)-1)/2], 2*unsettled < len(rates)
+}
+
+// failsOnlyAfar reports whether a check works for a vantage whose probes take under half as long as those of every
+// vantage that doubts it.
+func (b *ballotBox) failsOnlyAfar(check int) bool {
+	var working, failing uint32 = math.MaxUint32, math.MaxUint32 // the lowest latencies
+	for _, i := range b.voters(check) {
+		list := b.reports[i]
+		if check >= len(list) || list[check].Latency == 0 {
+			continue
+		}
+
+		switch o := &list[check]; {
+		case isDoubtful(o.Failures):
+			failing = min(failing, o.Latency)
+		case o.Status == policy.Up && o.Failures.Sampled && (o.Failures.Rate == 0 || isReliable(o.Failures)):
+			working = min(working, o.Latency)
+		}
+	}
+	return working < failing/2
+}
+
+// failsByTimeouts reports whether some vantage's last probe of a check timed out, and none failed in another way.
+func (b *ballotBox) failsByTimeouts(check int) (found bool) {
+	for _, list := range b.reports {
+		if check >= len(list) || list[check].Cause == monitor.CauseNone {
+			continue
+		}
+		if list[check].Cause != monitor.CauseTimeout {
+			return false
+		}
+		found = true
+	}
+	return found
 }
 
 // passesSomeProbes reports whether a check that is down is still alive. It is dead after steadyRun failures in a row,

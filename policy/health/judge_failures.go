@@ -122,6 +122,7 @@ func (b *ballotBox) markUnreliable(f *policy.FailureVerdict, check int, now int6
 	rate, settled := b.medianRate(check, isDoubtful)
 	f.Rate = dampedRate(f.Rate, rate, b.checks[check].Monitor.FailureLimit())
 	f.Settled = f.Settled || settled
+	f.Distant = !b.rule.legacyTimeouts && b.failsOnlyAfar(check) && (f.Distant || b.failsByTimeouts(check))
 }
 
 // awaitRecovery updates the verdict on an unreliable check that no quorum finds so any more, and ends it after its wait.

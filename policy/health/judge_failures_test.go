@@ -1,10 +1,12 @@
 package health
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -83,6 +85,38 @@ func TestFlakyEndpointsCountForDownWhen(t *testing.T) {
 
 		if down := DownDomains(s, nil); (len(down) > 0) != want {
 			t.Errorf("at level %d, these domains are down: %v", level, down)
+		}
+	}
+}
+
+func TestAdviceForTimeoutsFromAfar(t *testing.T) {
+	for name, c := range map[string]struct {
+		level   int
+		cause   monitor.Cause
+		latency uint32 // at the vantage that sees no failures
+		want    string
+	}{
+		"timeouts from afar":  {feature.DistantTimeouts, monitor.CauseTimeout, 2, "lengthen the timeout"},
+		"errors from afar":    {feature.DistantTimeouts, monitor.CauseStatus, 2, "set maxFailureRate"},
+		"all are equally far": {feature.DistantTimeouts, monitor.CauseTimeout, 400, "set maxFailureRate"},
+		"an older level":      {feature.DistantTimeouts - 1, monitor.CauseTimeout, 2, "set maxFailureRate"},
+	} {
+		s, checks, reports, rule := uniformCluster(1, policy.Up)
+		s.Feature = c.level
+
+		setFailureOpinions(reports[:1], policy.Reliable, 0)
+		reports[0].Opinions[0].Cause = monitor.CauseNone
+		reports[0].Opinions[0].Latency = c.latency
+
+		setFailureOpinions(reports[1:], policy.Unreliable, 30)
+		for _, r := range reports[1:] {
+			r.Opinions[0].Cause = c.cause
+			r.Opinions[0].Latency = 500
+		}
+
+		incident := policy.Incident{FailureVerdict: Step(s, checks, reports, rule, 1)[0].Failures}
+		if got := incident.Effect(); !strings.Contains(got, c.want) {
+			t.Errorf("%s: got the advice %q, want %q", name, got, c.want)
 		}
 	}
 }

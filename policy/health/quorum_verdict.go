@@ -57,6 +57,7 @@ type Rule struct {
 	legacyRates     bool // the cluster is below feature.ServerRates
 	legacyRoles     bool // the cluster is below feature.Failover
 	legacyPrimaries bool // the cluster is below feature.MultiPrimary
+	legacyTimeouts  bool // the cluster is below feature.DistantTimeouts
 	reduced         bool // some agents are left out of the count; set by ballotBox
 }
 

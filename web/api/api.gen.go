@@ -4095,6 +4095,9 @@ type FailureVerdict struct {
 	// Calm Since when an unreliable check has gone without a relapse, in nanoseconds.
 	Calm int64 `json:"calm,omitempty,omitzero"`
 
+	// Distant The failures are timeouts at distant vantages, while a nearby one has none.
+	Distant bool `json:"distant,omitempty,omitzero"`
+
 	// Flaky The check is down but still passes some probes. It keeps its clients if all their destinations fail about as often.
 	Flaky bool `json:"flaky,omitempty,omitzero"`
 

@@ -183,6 +183,8 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	case verdict.Unreliable() && verdict.Calm != 0:
 		p.Cause += " earlier"
 		p.Next = fmt.Sprintf("Wait; it has improved, and must stay so for %v. To see the probes", verdict.Wait)
+	case verdict.Unreliable() && verdict.Distant:
+		p.Next = "Only probes from afar time out, so check the links, or lengthen the monitor's timeout. To see the probes"
 	case f.Effect != assess.ServesErrors:
 	case f.Holding != "":
 		c := v.snap.State.Controls.Ref(f.Holding)
