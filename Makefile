@@ -26,7 +26,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 .PHONY: build help ui run test test-all test-pure compile-race test-unprivileged fuzz sim sim-clients e2e peers check
 .PHONY: check-go check-ui bench bench-everything bench-burst soak faults harm bench-age bench-drills real-clients brownouts oceans
 .PHONY: certificates anycast traffic roles current dnssec kubernetes ui-stories terraform packages packages-test site
-.PHONY: docs geo clean
+.PHONY: recipes docs geo clean
 
 build: ## build bin/meridian
 	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
@@ -181,6 +181,9 @@ brownouts: ## how soon three nodes leave a pool that fails a share of its reques
 
 oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
 	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
+
+recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current; takes 15 minutes
+	MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(GO) test -count 1 -v -run TestRecipe -parallel 3 -timeout 60m ./cmd/meridian/test/docs
 
 certificates: bin/tools/pebble ## certbot and lego 4 in two regions, in the layout of docs/start/production.md (as root, with nsd and unbound)
 	MERIDIAN_CERTIFICATES=1 $(GO) test -count 1 -v -run TestProductionPage ./cmd/meridian/test/docs

@@ -1,6 +1,8 @@
 package docs
 
 import (
+	"cmp"
+	"crypto/tls"
 	"fmt"
 	"io"
 	"log"
@@ -34,6 +36,7 @@ const (
 
 var (
 	documentationAddr = regexp.MustCompile(`\b(192\.0\.2|198\.51\.100|203\.0\.113)\.\d+`)
+	cloudHostname     = regexp.MustCompile(`[\w.-]+\.amazonaws\.com`)
 	quiet             = log.New(io.Discard, "", 0)
 )
 
@@ -49,12 +52,15 @@ func retryCommand(t *testing.T, limit time.Duration, what string, fn func() erro
 	})
 }
 
-// recipe is a page of docs/recipes, and a node with the zone example.com.
+// recipe is a page of docs/recipes, and a cluster with the zone example.com.
 type recipe struct {
 	t         *testing.T
 	text      string
 	dir       string
-	cert, key string // for every name in the recipes; the node trusts it
+	cert, key string   // for every name in the recipes; the nodes trust it
+	nodes     []string // the addresses of those that can be reached
+	api       string   // for commands; "" for the default
+	oceans    *oceans  // nil for a single node on loopback
 }
 
 // runRecipe calls test in a network namespace that has the page's addresses, so that its configuration needs no edits.
@@ -88,15 +94,28 @@ func runRecipe(t *testing.T, page string, programs []string, test func(*recipe))
 	case !strings.Contains(string(out), "--- PASS: "+t.Name()):
 		t.Skipf("%s", out)
 	}
+
+	for line := range strings.Lines(string(out)) {
+		if _, result, ok := strings.Cut(line, resultPrefix); ok {
+			t.Log(t.Name()+":", strings.TrimSpace(result))
+		}
+	}
 }
 
 func startRecipe(t *testing.T, text string) *recipe {
 	r := &recipe{t: t, text: text, dir: t.TempDir()}
-	r.cert, r.key = (&harness.Cluster{T: t, Dir: r.dir}).WriteSelfSignedCert("example.com", "*.example.com")
+	hosts := slices.Concat([]string{"example.com", "*.example.com"}, documentationAddr.FindAllString(text, -1), cloudHostname.FindAllString(text, -1))
+	r.cert, r.key = (&harness.Cluster{T: t, Dir: r.dir}).WriteSelfSignedCert(hosts...)
 	r.write("example.com.zone", string(harness.DemoZone))
-	r.write("node.yaml", "node: ns1\ndataDir: "+r.dir+"/data\ndns: {listen: [\"127.0.0.1:53\"]}\ncluster: {listen: \"127.0.0.1:7300\", bootstrap: true}\n")
 
-	peertest.Start(t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
+	if os.Getenv(oceansEnv) != "" {
+		r.startOceans()
+	} else {
+		r.nodes = []string{"127.0.0.1"}
+		r.write("node.yaml", "node: ns1\ndataDir: "+r.dir+"/data\ndns: {listen: [\"127.0.0.1:53\"]}\ncluster: {listen: \"127.0.0.1:7300\", bootstrap: true}\n")
+		peertest.Start(t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
+	}
+
 	retryCommand(t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })
 	return r
 }
@@ -110,9 +129,16 @@ func (r *recipe) write(name, text string) string {
 func (r *recipe) command(line string) *exec.Cmd {
 	cmd := exec.Command("sh", "-c", line)
 	cmd.Dir = r.dir
-	cmd.Env = append(os.Environ(), "PATH="+filepath.Dir(os.Getenv(recipeEnv))+":"+os.Getenv("PATH"), "SSL_CERT_FILE="+r.cert,
-		"MERIDIAN_ADDR=http://127.0.0.1:8080", "MERIDIAN_TOKEN="+harness.AdminToken, "XDG_CACHE_HOME="+r.dir, "MERIDIAN_CONFIG="+r.dir+"/contexts.yaml")
+	cmd.Env = append(os.Environ(), r.environment()...)
 	return cmd
+}
+
+// environment returns the variables that the nodes and commands need.
+func (r *recipe) environment() []string {
+	return []string{
+		"PATH=" + filepath.Dir(os.Getenv(recipeEnv)) + ":" + os.Getenv("PATH"), "SSL_CERT_FILE=" + r.cert, "XDG_CACHE_HOME=" + r.dir,
+		"MERIDIAN_ADDR=" + cmp.Or(r.api, "http://127.0.0.1:8080"), "MERIDIAN_TOKEN=" + harness.AdminToken, "MERIDIAN_CONFIG=" + r.dir + "/contexts.yaml",
+	}
 }
 
 func (r *recipe) run(line string) string {
@@ -161,15 +187,15 @@ func (r *recipe) awaitUp(endpoints ...string) {
 	}
 }
 
-// await waits until ten answers in a row give client only addresses among want.
+// await waits until ten answers in a row from each node give client only addresses among want.
 func (r *recipe) await(name, client string, want ...string) {
 	r.t.Helper()
 	query := harness.WWWQuery(client)
 	query.Question[0].Name = dns.Fqdn(name)
 
 	harness.Eventually(r.t, 2*time.Minute, fmt.Sprintf("%s leads %s to %v", name, client, want), func() error {
-		for range 10 {
-			m, err := dns.Exchange(query, "127.0.0.1:53")
+		for _, node := range slices.Repeat(r.nodes, 10) {
+			m, err := dns.Exchange(query, node+":53")
 			if err != nil {
 				return err
 			}
@@ -180,36 +206,56 @@ func (r *recipe) await(name, client string, want ...string) {
 		}
 		return nil
 	})
+	r.reportFollowed(name)
 }
 
 // resolveThroughNode makes the node the system's resolver. Mounts are private to the recipe's namespace.
 func (r *recipe) resolveThroughNode() {
 	r.t.Helper()
-	r.run("mount --bind " + peertest.PrivateFile(r.t, "postgres", "nameserver 127.0.0.1\n") + " /etc/resolv.conf")
+	r.run("mount --bind " + peertest.PrivateFile(r.t, "postgres", "nameserver "+r.nodes[0]+"\n") + " /etc/resolv.conf")
 }
 
-// serveHealth serves HTTP at addr. Every request fails while the result is set.
-func (r *recipe) serveHealth(addr string) (failing *atomic.Bool) {
+// healthHandler fails every request while it is set.
+type healthHandler struct{ atomic.Bool }
+
+func (h *healthHandler) ServeHTTP(w http.ResponseWriter, _ *http.Request) {
+	if h.Load() {
+		w.WriteHeader(http.StatusServiceUnavailable)
+	}
+}
+
+// serveHealth serves a healthHandler at addr.
+func (r *recipe) serveHealth(addr string) (failing *healthHandler) {
+	failing = new(healthHandler)
+	r.serve(addr, failing, nil)
+	return failing
+}
+
+// serve serves HTTP at addr, over TLS unless config is nil.
+func (r *recipe) serve(addr string, handler http.Handler, config *tls.Config) {
 	l, err := net.Listen("tcp", addr)
 	if err != nil {
 		r.t.Fatal(err)
 	}
+	if config != nil {
+		l = tls.NewListener(l, config)
+	}
 
-	failing = new(atomic.Bool)
-	server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		if failing.Load() {
-			w.WriteHeader(http.StatusServiceUnavailable)
-		}
-	})}
+	server := &http.Server{Handler: handler, ErrorLog: quiet}
 	go func() { _ = server.Serve(l) }()
 	r.t.Cleanup(func() { server.Close() })
-	return failing
 }
 
-// startPostgres starts a server without TLS, as it comes, with the user of docs/traffic/databases.md.
-func (r *recipe) startPostgres(host string, port int) *peertest.PG {
+// postgresTLS returns the options that give PostgreSQL the recipe's certificate.
+func (r *recipe) postgresTLS() []string {
+	file := peertest.PrivateFile(r.t, "postgres", r.run("cat "+r.cert+" "+r.key))
+	return []string{"-c", "ssl=on", "-c", "ssl_cert_file=" + file, "-c", "ssl_key_file=" + file}
+}
+
+// startPostgres starts a server with the user of docs/traffic/databases.md.
+func (r *recipe) startPostgres(host string, port int, options ...string) *peertest.PG {
 	hba := peertest.PrivateFile(r.t, "postgres", "host all,replication all all scram-sha-256\n")
-	db := peertest.PostgresAt(r.t, host, port, "-c", "hba_file="+hba)
+	db := peertest.PostgresAt(r.t, host, port, append(options, "-c", "hba_file="+hba)...)
 	db.Query(r.t, "CREATE ROLE meridian LOGIN PASSWORD '"+peertest.Password+"'; GRANT pg_monitor TO meridian")
 	return db
 }
@@ -234,7 +280,9 @@ func TestRecipePoolers(t *testing.T) {
 		r.apply()
 		r.awaitUp("pooler-us/a", "pooler-eu/a")
 		r.await("orders.example.com", american, "192.0.2.61")
+		r.stayHealthy()
 
+		r.expectFailure("pooler-us/a")
 		stopAmerican()
 		r.await("orders.example.com", american, "198.51.100.61")
 		if out := r.rehearse("meridian explain"); !strings.Contains(out, "198.51.100.61") {
@@ -242,6 +290,7 @@ func TestRecipePoolers(t *testing.T) {
 		}
 
 		// The pooler follows the name to a new primary, long before the record's TTL has passed.
+		r.expectFailure("pooler-eu/a")
 		db.Stop()
 		db.Host = "127.0.0.3"
 		db.Restart(t)
@@ -252,14 +301,16 @@ func TestRecipePoolers(t *testing.T) {
 
 func TestRecipeReadReplicas(t *testing.T) {
 	runRecipe(t, "read-replicas.md", []string{"initdb"}, func(r *recipe) {
-		primary := r.startPostgres("192.0.2.31", 5432)
+		primary := r.startPostgres("192.0.2.31", 5432, r.postgresTLS()...)
 		replica := primary.ReplicaAt(t, "198.51.100.31", 5432)
-		r.apply("role: observe", "role: observe, "+r.quote("add `(tls: .*?)`"))
+		r.apply()
 		r.awaitUp("ledger/a", "ledger/b")
 		r.await("ledger-rw.example.com", american, primary.Host)
 		r.await("ledger-ro.example.com", american, replica.Host)
 		r.await("ledger-fresh.example.com", american, replica.Host)
+		r.stayHealthy()
 
+		r.expectFailure("ledger/a")
 		primary.Stop()
 		replica.Promote(t)
 		r.await("ledger-rw.example.com", american, replica.Host)
@@ -267,38 +318,58 @@ func TestRecipeReadReplicas(t *testing.T) {
 	})
 }
 
+// sqlEndpoints lists those of distributed-sql.md, in the order of the page.
+var sqlEndpoints = []string{"roach-us/a", "roach-us/b", "roach-eu/a", "roach-eu/b", "roach-ap/a", "roach-ap/b"}
+
 // PostgreSQL stands in for YugabyteDB, which speaks its protocol and also comes without TLS.
 func TestRecipeYugabyte(t *testing.T) {
 	runRecipe(t, "distributed-sql.md", []string{"initdb"}, func(r *recipe) {
-		r.startPostgres("198.51.100.81", 5433).Query(t, "CREATE DATABASE yugabyte")
+		hosts := documentationAddr.FindAllString(r.text, len(sqlEndpoints))
+		start := func(hosts []string) *peertest.PG {
+			db := r.startPostgres(hosts[0], 5433, "-h", strings.Join(hosts, ","))
+			db.Query(t, "CREATE DATABASE yugabyte")
+			return db
+		}
+		us := start(hosts[:2])
+		start(hosts[2:])
+
 		r.apply(r.quote(`https: \{.*?\}\}`), r.quote("`(postgres: .*?)`"))
-		r.awaitUp("roach-eu/a")
-		r.await("sql.example.com", american, "198.51.100.81")
+		r.awaitUp(sqlEndpoints...)
+		r.await("sql.example.com", american, hosts[:2]...)
+		r.stayHealthy()
+
+		r.expectFailure(sqlEndpoints[:2]...)
+		us.Stop()
+		r.await("sql.example.com", american, hosts[2:4]...)
 	})
 }
 
 func TestRecipeCockroach(t *testing.T) {
 	cockroach := peertest.CurrentProgram(t, "cockroach")
 	runRecipe(t, "distributed-sql.md", nil, func(r *recipe) {
-		const us, eu = "192.0.2.81", "198.51.100.81"
-		for _, args := range []string{"create-ca", "create-node " + us + " " + eu, "create-client root"} {
+		hosts := documentationAddr.FindAllString(r.text, len(sqlEndpoints))
+		for _, args := range []string{"create-ca", "create-node " + strings.Join(hosts, " "), "create-client root"} {
 			r.run(cockroach + " cert " + args + " --certs-dir=certs --ca-key=ca.key")
 		}
 
-		for _, host := range []string{us, eu} {
+		for _, host := range hosts {
 			line := fmt.Sprintf("COCKROACH_SKIP_ENABLING_DIAGNOSTIC_REPORTING=true exec %s start-single-node --certs-dir=certs --store=%s --listen-addr=%[2]s", cockroach, host)
 			peertest.Start(t, r.command(line), syscall.SIGKILL)
 		}
 
 		r.run(r.quote("`(meridian secret set .*?)`"))
 		r.apply()
-		r.awaitUp("roach-us/a", "roach-eu/a")
-		r.await("sql.example.com", american, us)
+		r.awaitUp(sqlEndpoints...)
+		r.await("sql.example.com", american, hosts[:2]...)
+		r.stayHealthy()
 
 		// The node's ID is left out, because conda-forge's version drains only the node that it connects to.
+		r.expectFailure("roach-us/a")
 		r.run(cockroach + " node drain " + r.quote("cockroach node drain 1 (.*)"))
-		r.await("sql.example.com", american, eu)
+		r.await("sql.example.com", american, hosts[1])
+
 		r.rehearse("meridian drain")
+		r.await("sql.example.com", american, hosts[2:4]...)
 	})
 }
 
@@ -308,7 +379,14 @@ func TestRecipeCircuitBreaker(t *testing.T) {
 		r.serveHealth("192.0.2.113:8080")
 		r.apply()
 		r.awaitUp("search/a", "search/b", "search/c")
+		r.stayHealthy()
 
+		if r.oceans != nil { // the distant nodes stand in, and must not open the circuit
+			r.loseAmericanNode()
+			<-time.After(r.oceans.rest / 3)
+		}
+
+		r.expectFailure("search/a", "search/b")
 		a.Store(true)
 		b.Store(true)
 		r.await("search.example.com", american, "198.51.100.111")
@@ -317,9 +395,9 @@ func TestRecipeCircuitBreaker(t *testing.T) {
 	})
 }
 
-// skipUnlessCurrent leaves a slow test to `make current`.
+// skipUnlessCurrent leaves a slow test to `make current` and `make recipes`.
 func skipUnlessCurrent(t *testing.T) {
-	if os.Getenv(peertest.CurrentEnv) == "" {
+	if os.Getenv(peertest.CurrentEnv) == "" && os.Getenv(oceansEnv) == "" {
 		t.Skip("run make current")
 	}
 }
@@ -362,11 +440,18 @@ func TestRecipePatroni(t *testing.T) {
 		r.awaitUp("orders/pg1", "orders/pg2", "orders/pg3")
 		r.await("orders-rw.example.com", american, hosts[0])
 		r.await("orders-ro.example.com", american, hosts[1:]...)
+		r.stayHealthy()
 
+		r.expectFailure("orders/pg1", "orders/pg2", "orders/pg3") // Patroni may restart any of them
 		r.rehearse("meridian drain")
 		primary := cluster.AwaitNewPrimary(t, cluster.Members[0])
 		r.rehearse("meridian undrain")
 		r.await("orders-rw.example.com", american, primary.Host)
+
+		cluster.AwaitAll(t)
+		r.expectFailure()
+		primary.Kill()
+		r.await("orders-rw.example.com", american, cluster.AwaitNewPrimary(t, primary).Host)
 	})
 }
 
@@ -380,6 +465,12 @@ func TestRecipeSessions(t *testing.T) {
 		r.awaitUp("app-us/a", "app-eu/a", "sessions/a", "sessions/b", "sessions/c")
 		r.await("app.example.com", american, "192.0.2.11")
 		r.await("sessions.example.com", american, "192.0.2.41")
+		r.stayHealthy()
+
+		if r.oceans != nil {
+			r.expectFailure("app-us/a", "sessions/a")
+			r.loseAmerica()
+		}
 
 		r.run("echo " + peertest.Password + " | " + r.quote("(?m)^redis-cli .*"))
 		r.await("sessions.example.com", american, group.AwaitNewPrimary(t, group.Members[0]).Host)
@@ -405,13 +496,16 @@ func TestRecipeObjectStores(t *testing.T) {
 		r.awaitUp("store-us/lb", "store-eu/lb", "files-us/lb", "files-eu/lb")
 		r.await("s3.example.com", american, us)
 		r.await("s3.example.com", german, eu)
+		r.stayHealthy()
 
 		// Two of four drives are enough to read, but not to write.
+		r.expectFailure("store-us/lb")
 		r.run("cd " + us + " && for drive in 3 4; do mv $drive lost-$drive && touch $drive; done")
 		r.await("s3.example.com", american, eu)
 		r.run("meridian probe files-us/lb")
 		r.await("files.example.com", american, us)
 
+		r.expectFailure("files-us/lb")
 		stopAmerican()
 		r.await("files.example.com", american, eu)
 		r.rehearse("meridian drain")

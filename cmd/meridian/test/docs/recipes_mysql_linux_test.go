@@ -48,7 +48,9 @@ func (r *recipe) followMySQLRoles(setting string, killPrimary func(), onReplica 
 	r.await("ledger-rw.example.com", american, ledgerPrimary)
 	r.await("ledger-ro.example.com", american, ledgerReplica)
 	r.await("ledger-fresh.example.com", american, ledgerReplica)
+	r.stayHealthy()
 
+	r.expectFailure("ledger/a")
 	killPrimary()
 	onReplica(r.quote("`(STOP REPLICA.*?)`"))
 	r.await("ledger-rw.example.com", american, ledgerReplica)

@@ -6,6 +6,8 @@ import (
 	"math/rand/v2"
 	"net/netip"
 	"os"
+	"os/exec"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -111,6 +113,35 @@ func (w *WAN) AddHost(name, addr string) *Namespace {
 	w.hosts[netip.MustParsePrefix(addr+"/24").Masked()] = h
 	w.running.Go(func() { w.relay(h) })
 	return n
+}
+
+// AddNetwork connects a /24 or /32 of the test's own namespace like a host, through a device with the given name. The test
+// must run in a [Namespace].
+func (w *WAN) AddNetwork(name, prefix string) {
+	w.t.Helper()
+	tun, err := openTun(name)
+	if err != nil {
+		w.t.Skipf("no tun device can be made: %v", err)
+	}
+	w.t.Cleanup(func() { tun.Close() })
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	table := strconv.Itoa(1000 + len(w.hosts))
+	for _, args := range [][]string{
+		{"link", "set", name, "txqueuelen", "5000", "up"},
+		{"route", "add", "default", "dev", name, "congctl", "cubic", "table", table},
+		{"rule", "add", "from", prefix, "table", table},
+	} {
+		if out, err := exec.Command("ip", args...).CombinedOutput(); err != nil {
+			w.t.Fatalf("ip %v: %v\n%s", args, err, out)
+		}
+	}
+
+	h := &wanHost{name: name, tun: tun}
+	w.hosts[netip.MustParsePrefix(prefix)] = h
+	w.running.Go(func() { w.relay(h) })
 }
 
 // openTun creates a tun device in the current network namespace.
