@@ -72,7 +72,7 @@ func (r *recipe) startOceans() {
 
 	o.wan.SetPaths(oceanPath)
 	o.wan.AddNetwork("office", officeAddr+"/32")
-	r.run("ip address add " + officeAddr + " dev office && ip route add default dev office")
+	r.run("ip address add " + officeAddr + " dev office && ip route add 45.33.0.0/16 dev office")
 	r.serve(officeAddr+":80", http.HandlerFunc(o.receive), nil)
 
 	for i, c := range continents {
