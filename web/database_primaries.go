@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"net/http"
+	"sync"
 	"time"
 
 	"github.com/gin-gonic/gin"
@@ -16,19 +17,20 @@ import (
 func (s *server) ListPrimaries(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.PrimaryList{Items: []api.Primary{}}
+	writersOf := s.writerFinder()
 	for pool, v := range state.Primaries.All {
 		p := api.Primary{
 			Pool: pool, Endpoint: v.Endpoint, Since: clockTime(v.Since), Before: v.Before, LostAt: clockTime(v.Lost), Rivals: v.Rivals, ContestedAt: clockTime(v.Contested), Settled: api.PrimarySettled(v.Settled),
 			Peers: v.Peers, Assumed: v.Assumed,
 		}
 		if v.Alarmed {
-			p.Advice = cmp.Or(s.writersOf(pool).Advice(), v.Advice())
+			p.Advice = cmp.Or(writersOf(pool).Advice(), v.Advice())
 		}
 		if v.Gap > 0 {
 			p.WithoutPrimary = v.Gap.String()
 		}
 		if h, ok := state.Handovers.Get(pool); ok {
-			p.Handover = s.renderHandover(pool, h)
+			p.Handover = s.renderHandover(pool, h, writersOf(pool))
 		}
 		list.Items = append(list.Items, p)
 	}
@@ -39,11 +41,12 @@ func (s *server) ListPrimaries(c *gin.Context) {
 
 // controlHandovers returns the primary handovers that a control has caused.
 func (s *server) controlHandovers(state *policy.State, control string) (list []api.Handover) {
+	writersOf := s.writerFinder()
 	for pool, h := range state.Handovers.All {
 		if h.Control != control {
 			continue
 		}
-		if handover := s.renderHandover(pool, h); handover != nil {
+		if handover := s.renderHandover(pool, h, writersOf(pool)); handover != nil {
 			list = append(list, *handover)
 		}
 	}
@@ -52,8 +55,7 @@ func (s *server) controlHandovers(state *policy.State, control string) (list []a
 
 // renderHandover converts the handover of a pool's database primary to its API form. It returns nil if the writers get
 // another primary already.
-func (s *server) renderHandover(pool string, h policy.Handover) *api.Handover {
-	writers := s.writersOf(pool)
+func (s *server) renderHandover(pool string, h policy.Handover, writers assess.Writers) *api.Handover {
 	if writers.Moved(h) {
 		return nil
 	}
@@ -66,13 +68,16 @@ func (s *server) renderHandover(pool string, h policy.Handover) *api.Handover {
 	return v
 }
 
-// writersOf returns where this node sends the writers of a pool. The result is zero if the node serves nothing.
-func (s *server) writersOf(pool string) assess.Writers {
+// writerFinder returns a function that says where this node sends the writers of a pool. Its result is zero if the node
+// serves nothing.
+func (s *server) writerFinder() func(pool string) assess.Writers {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		return assess.Writers{}
+		return func(string) assess.Writers { return assess.Writers{} }
 	}
-	return assess.Of(snap, 0).Writers(pool)
+
+	assessment := sync.OnceValue(func() *assess.Assessment { return assess.Of(snap, 0) })
+	return func(pool string) assess.Writers { return assessment().Writers(pool) }
 }
 
 // writerWarnings warns of the primaries that keep their writers although the control id drains them.

@@ -17,9 +17,9 @@ type Writers struct {
 	// Servers lists those of the pool by name, and those of other pools as POOL/NAME.
 	Servers []string
 
-	primary    policy.Primary
-	used       bool // some service uses the pool for writers
-	getPrimary bool // one of Servers takes writes
+	primary policy.Primary
+	used    bool // some service uses the pool for writers
+	safe    bool // all of Servers are known and undisputed primaries
 }
 
 // Writers returns where the writers of a pool are sent. Other pools count only if the answers have none of its own servers.
@@ -50,8 +50,14 @@ func (a *Assessment) Writers(pool string) (w Writers) {
 	for _, id := range ids {
 		w.Servers = append(w.Servers, strings.TrimPrefix(strings.TrimPrefix(id, own), "endpoint/"))
 	}
-	w.getPrimary = slices.ContainsFunc(a.members(ids), func(m member) bool { return m.Role == monitor.RolePrimary })
+	w.safe = len(ids) > 0 && !slices.ContainsFunc(a.members(ids), a.mayLoseWrites)
 	return w
+}
+
+// mayLoseWrites reports whether a server is not a primary, or one whose role is assumed or disputed.
+func (a *Assessment) mayLoseWrites(m member) bool {
+	primary, _ := a.state.Primaries.Get(m.pool.Name)
+	return m.Role != monitor.RolePrimary || primary.Assumed || len(primary.Rivals) > 0
 }
 
 // writesTo reports whether the clients of an offer use a pool, and only for writing.
@@ -85,7 +91,7 @@ func (w Writers) Left(server string) bool { return w.used && !slices.Contains(w.
 
 // Moved reports whether a handover has nothing to wait for, because the writers get another primary already.
 func (w Writers) Moved(h policy.Handover) bool {
-	return h.Phase == policy.HandoverWaiting && h.Problem == "" && w.Left(h.From) && w.getPrimary
+	return h.Phase == policy.HandoverWaiting && h.Problem == "" && w.Left(h.From) && w.safe
 }
 
 // Advice is like [policy.Primary.Advice], but also says how to keep the writers from a rival that gets some.

@@ -32,7 +32,7 @@ func TestWritersFollowTheAnswers(t *testing.T) {
 		{role: "observe", steering: "{pool: us, role: primary}", drained: "endpoint/us/b", want: "writers are sent to b"},
 		{role: "observe", steering: "{failover: [{pool: us, role: replica}, {pool: us, role: primary}]}", want: "no service asks for its primary"},
 		{role: "primary", steering: "{pool: us}", want: "writers are split between a and b", remedy: true},
-		{role: "primary", steering: "{pool: us}", drained: "endpoint/us/b", want: "writers are sent to a", moved: true},
+		{role: "primary", steering: "{pool: us}", drained: "endpoint/us/b", want: "writers are sent to a"},
 		{role: "primary", steering: "{failover: [{pool: us}, {pool: eu}]}", drained: "pool/us", want: "writers are sent to eu/a", moved: true},
 		{role: "primary", steering: "{failover: [{pool: us}, {pool: sorry}]}", drained: "pool/us", want: "writers are sent to sorry/a"},
 	} {
