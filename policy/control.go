@@ -357,5 +357,6 @@ func (s *State) WithControls(more []Control) *State {
 	for _, v := range more {
 		c.Controls.Set(v.ID, v)
 	}
+	c.Primaries = c.primariesAfterDrains()
 	return &c
 }

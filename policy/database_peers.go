@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -41,6 +42,23 @@ func (s *State) mergePeers(pool *Pool, claims []claimant, holder string) (merged
 		}
 	}
 	return merged
+}
+
+// primariesAfterDrains returns the primaries once peers have replaced those that are drained. It is for controls that are
+// local or only assumed, and does not modify s.
+func (s *State) primariesAfterDrains() *cowtree.Tree[Primary] {
+	primaries := s.Primaries
+	for name, was := range s.Primaries.Refs {
+		if len(was.Peers) == 0 || !s.Pools.Has(name) {
+			continue
+		}
+
+		if next, _ := s.UpdatedPrimary(&s.Pools.Ref(name).Spec, s.Clock); next.Endpoint != was.Endpoint {
+			primaries = primaries.Copy()
+			primaries.Set(name, next)
+		}
+	}
+	return primaries
 }
 
 // peersOf returns the names of the other members of c's multi-primary cluster, sorted.

@@ -147,7 +147,7 @@ type Primary struct {
 	// The fields below are set from feature.MultiPrimary on.
 
 	MultiPrimary bool     `json:"multiPrimary,omitempty"` // as in its last replication status
-	Peers        []string `json:"peers,omitempty"`        // the other members of its multi-primary cluster, sorted; they are no rivals
+	Peers        []string `json:"peers,omitempty"`        // the other members of its multi-primary cluster, sorted; they are not rivals
 	Assumed      bool     `json:"assumed,omitempty"`      // the role of some claimant is only assumed
 }
 
@@ -369,6 +369,9 @@ func (p *Primary) outranks(c claimant, gone, follows bool) bool {
 	if p.Endpoint == "" {
 		return false
 	}
+	if p.MultiPrimary && c.MultiPrimary && !p.Alarmed { // c may have been the first to report that p has left
+		return false
+	}
 	if p.Term != 0 && c.Term != 0 && p.Cluster != 0 && p.Cluster == c.Cluster && p.Term != c.Term {
 		return c.Term < p.Term && !follows && !(c.Decided && gone)
 	}
@@ -406,7 +409,7 @@ func (p *Primary) Advice() string {
 	case len(p.Rivals) == 0:
 		return ""
 	case p.Assumed:
-		return "They may only be replicas, because the probe may not read their replication status. Grant the monitor's user " + monitor.ReplicationGrant
+		return "Some may be replicas, because the probe is not allowed to read their replication status. Grant the monitor's user " + monitor.ReplicationGrant
 	case len(p.Claims()) == 1:
 		return fmt.Sprintf("Keep %s running, as no other server takes writes. It counts as the primary once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes of %[2]s", rivals, p.Endpoint)
 	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm):

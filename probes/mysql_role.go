@@ -74,7 +74,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 
 	switch {
 	case s.Role == monitor.RoleReplica:
-	case writable && denied && !rds:
+	case writable && denied && !rds && !primary.MultiPrimary:
 		s.ReplicationStatus = primary
 		s.Assumed = true
 		s.reason = "assumed, because " + missingGrantText

@@ -61,7 +61,7 @@ func TestMariaDBWithTLS(t *testing.T) {
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "' REQUIRE SSL")
 	m := mysqlMonitor("primary", 0)
 	m.MySQL.TLS = monitor.TLSRequire
-	wantOK(t, probePeer(t, port, m))
+	wantReplication(t, probePeer(t, port, m), policy.ReplicationStatus{Role: monitor.RolePrimary, Assumed: true}) // the user has no grant
 	m.MySQL.TLS = monitor.TLSVerify
 
 	if s := probePeer(t, port, m); s.OK {
@@ -162,13 +162,7 @@ func TestGalera(t *testing.T) {
 	port, _, sql := startMariaDB(t, 1, "--wsrep-on=1", "--wsrep-provider="+peertest.Program(t, "libgalera_smm.so", "/usr/lib/galera"), "--wsrep-cluster-address=gcomm://",
 		"--wsrep-provider-options=gmcast.listen_addr=tcp://"+peertest.Host+":"+strconv.Itoa(peertest.Port(t)), "--wsrep-node-address="+peertest.Host, "--binlog-format=ROW")
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "'")
-	want := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Assumed: true}
-	wantReplication(t, probePeer(t, port, mysqlMonitor("primary", 0)), want)
-
-	sql("GRANT REPLICA MONITOR ON *.* TO probe@'%'")
-	want.Assumed = false
-	wantReplication(t, probePeer(t, port, mysqlMonitor("primary", 0)), want)
-
+	wantReplication(t, probePeer(t, port, mysqlMonitor("primary", 0)), policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true})
 	sql("SET GLOBAL wsrep_cluster_address = ''")
 	for _, role := range []string{"primary", "observe"} {
 		wantError(t, probePeer(t, port, mysqlMonitor(role, 0)), "the server is not part of its Galera cluster, or has not caught up")

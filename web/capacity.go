@@ -119,6 +119,14 @@ func (s *server) compareControl(next *policy.State, id string, demand *capacity.
 	before.Controls = next.Controls.Copy()
 	before.Controls.Delete(id)
 
+	before.Primaries = next.Primaries.Copy()
+	for pool, primary := range next.Primaries.All {
+		if primary.MultiPrimary && primary.Since == control.CreatedAt { // the control has made a peer take over
+			primary.Endpoint = primary.Before
+			before.Primaries.Set(pool, primary)
+		}
+	}
+
 	return s.compare(&before, next.WithControls([]policy.Control{control}), demand)
 }
 

@@ -5977,7 +5977,7 @@ components:
         withoutPrimary: {$ref: '#/components/schemas/Duration', description: How long the pool had no primary before this one.}
         lostAt: {type: string, format: date-time, description: 'When the endpoint stopped reporting as primary, with no replacement yet. Absent while it is primary.'}
         rivals: {type: array, items: {type: string}, description: Other endpoints that claim to be primary.}
-        peers: {type: array, items: {type: string}, description: 'The other members of its Galera cluster. They accept writes too, and are no rivals.'}
+        peers: {type: array, items: {type: string}, description: 'The other members of its Galera cluster. They accept writes too, and are not rivals.'}
         assumed: {type: boolean, description: 'It or a rival may be a writable replica, because the probe may not read the replication status.'}
         contestedAt: {type: string, format: date-time, description: When the first rival appeared.}
         settled: {type: string, enum: [manager, term, holding], description: 'Why it wins over its rivals: the cluster manager names it, it was promoted last, or it was already primary and nothing else decides.'}

@@ -21,7 +21,7 @@ func galeraVerdicts(cluster uint64, names ...string) RecordVerdicts {
 	return RecordVerdicts{list}
 }
 
-func TestGaleraMembersAreNoRivals(t *testing.T) {
+func TestGaleraMembersAreNotRivals(t *testing.T) {
 	cl := databaseCluster(t, "")
 	want := func(when, text string) {
 		t.Helper()
@@ -43,6 +43,10 @@ func TestGaleraMembersAreNoRivals(t *testing.T) {
 	cl.accept(galeraVerdicts(7, "a"))
 	want("after a recovery", "b peers [a c] rivals [] alarm false handovers 0")
 
+	assumed := cl.s.WithControls([]policy.Control{{ID: "c0", Target: "endpoint/db/b", Action: policy.Drain}})
+	mustEqual(t, "the primary under an assumed drain", assumed.Primaries.Ref("db").Endpoint, "a")
+	want("beside an assumed drain", "b peers [a c] rivals [] alarm false handovers 0")
+
 	cl.accept(PutControl{Target: "endpoint/db/b", Action: policy.Drain})
 	want("after a drain", "a peers [b c] rivals [] alarm false handovers 0")
 
@@ -51,4 +55,15 @@ func TestGaleraMembersAreNoRivals(t *testing.T) {
 
 	cl.stepPrimaries(t, time.Minute, "one")
 	want("once that has lasted", "a peers [b] rivals [c] alarm true handovers 0")
+}
+
+func TestLastGaleraMemberTakesOver(t *testing.T) {
+	cl := databaseCluster(t, "").withLevel(feature.MultiPrimary)
+	cl.accept(galeraVerdicts(7, "a", "b"))
+	cl.accept(galeraVerdicts(0, "b"))
+
+	failing := roleVerdict("a", "", 0)
+	failing.Status = policy.Up
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{failing}})
+	mustEqual(t, "the primary", cl.s.Primaries.Ref("db").Endpoint, "b")
 }

@@ -85,7 +85,7 @@ const (
 	GradualMoves    = 16 // shares, steps and ramps divide the clients, instead of being weights inside a pool
 	LiveHints       = 16 // the hints in an endpoint's SVCB and HTTPS records leave out its dead addresses
 	Banners         = 16 // TCP monitors can send data and expect a reply
-	MultiPrimary    = 16 // the members of a Galera cluster are no rivals, and verdicts mark a role that is only assumed
+	MultiPrimary    = 16 // the members of a Galera cluster are not rivals, and verdicts mark a role that is only assumed
 	DistantTimeouts = 16 // the verdict on a failure rate says if only distant vantages time out
 )
 

@@ -124,6 +124,7 @@ func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.Van
 	}
 
 	seen := g.observe(p, opinions)
+	seen.claimants = slices.DeleteFunc(seen.claimants, func(name string) bool { return slices.Contains(known.Peers, name) })
 	named, confirmed := seen.managerPrimary(cmp.Or(p.followed, agreed))
 	missed := confirmed && named.endpoint != agreed.endpoint && newer(named)
 	if !missed || p.behind.IsZero() {
