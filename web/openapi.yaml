@@ -7853,7 +7853,7 @@ components:
         poolFailureRate: {type: integer, minimum: 0, maximum: 100, x-go-type-skip-optional-pointer: false, description: 'The same for its pool, apart from endpoints that are steadily down.'}
         unreliable: {type: string, description: '`endpoint` or `pool` while the cluster finds that unreliable, and until it has all its clients back.', examples: [pool]}
         role: {$ref: '#/components/schemas/DatabaseRole', description: The database role seen by most vantages.}
-        writers: {type: boolean, description: 'The endpoint is the pool''s primary and receives writers, whatever role it reports now.'}
+        writers: {type: boolean, description: 'The endpoint is the pool''s primary, which branches with `role: primary` serve, whatever role it reports now.'}
         warning: {type: string, description: 'Why this node''s probes may say nothing about the endpoint, such as a redirect to a name that is steered elsewhere.'}
         lagging: {type: boolean, description: The replica lags more than its monitor allows.}
         lag: {$ref: '#/components/schemas/Duration', description: 'The median replica lag across vantages, if known.'}

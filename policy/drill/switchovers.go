@@ -61,7 +61,7 @@ func checkPrimaries(s *policy.State, p *policy.DrillPlan, check func(name, resul
 		case to == "":
 			add(policy.CheckFail, "no-successor", "%s is the primary of pool %s, and no replica can take over: %s", primary.Endpoint, pool.Name, message.Raw(strings.Join(why, ", ")))
 		case pool.OnDrain != policy.DrainSwitchover:
-			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s and keeps receiving writes until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", primary.Endpoint, pool.Name, to)
+			add(policy.CheckWarn, "manual-promotion", "%s is the primary of pool %s until another server, such as %s, is promoted; add a step that promotes it, or set onDrain: switchover", primary.Endpoint, pool.Name, to)
 		case !readers:
 			add(policy.CheckWarn, "no-readers", "pool %s will have no replica for reads once %s is the primary", pool.Name, to)
 		default:
@@ -148,7 +148,7 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 		v.At.Ended = max(v.At.Closed, v.At.Decided)
 		v.Timeline = []policy.DrillNote{
 			{At: v.At.Decided, Phase: "promoted", Text: "a new primary was detected"},
-			{At: v.At.Published, Phase: "published", Text: "all nodes return the new primary"},
+			{At: v.At.Published, Phase: "published", Text: "all nodes serve the change"},
 			{At: v.At.Closed, Phase: "closed", Text: "the TTL window closed"},
 		}
 

@@ -130,7 +130,11 @@ func (ed *editor) readdress(pool *policy.Pool, e, old, successor *policy.Endpoin
 // checkPrimary asks for force if an endpoint that goes away has the writers of a database.
 func (ed *editor) checkPrimary(pool *policy.Pool, e *policy.Endpoint) {
 	if primary, _ := ed.State.Primaries.Get(pool.Name); primary.Endpoint == e.Name {
-		ed.needForce("%s is the primary of pool %s, and has its writers; switch over first", addressOf(e), pool.Name)
+		if len(primary.Peers) > 0 { // one of them takes over
+			return
+		}
+
+		ed.needForce("%s is the primary of pool %s; switch over first", addressOf(e), pool.Name)
 		ed.warn("the writers of pool %s lose their primary, %s", pool.Name, addressOf(e))
 	}
 }

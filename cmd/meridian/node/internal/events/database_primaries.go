@@ -24,6 +24,8 @@ func (log *Log) emitPrimaries(old, next *policy.State) {
 			emit(name, is, "there is no primary; the last one is no longer in the pool")
 		case is.Lost != 0 && was.Lost == 0 && known:
 			emit(name, is, "there is no primary")
+		case is.Lost == 0 && was.Lost != 0 && is.Assumed:
+			emit(name, is, "%s", is.Describe())
 		case is.Lost == 0 && was.Lost != 0:
 			emit(name, is, "%s is the primary again", is.Endpoint)
 		}

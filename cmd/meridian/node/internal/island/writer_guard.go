@@ -232,14 +232,14 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 	const silent = "pool %s: this node is behind the cluster, and no cluster manager confirms a primary, so "
 	switch {
 	case !w.Unconfirmed && w.Primary == "":
-		return fmt.Sprintf("pool %s: this node sends writers to the cluster's primary again", pool)
+		return fmt.Sprintf("pool %s: this node follows the cluster's primary again", pool)
 	case !w.Unconfirmed:
-		return fmt.Sprintf("pool %s: this node sends writers to %s, which the cluster manager names, although no verdict says so yet", pool, w.Primary)
+		return fmt.Sprintf("pool %s: this node treats %s as the primary, because the cluster manager names it, although no verdict says so yet", pool, w.Primary)
 	case spec != nil && spec.Spec.Unconfirmed == policy.UnconfirmedRefuse:
 		return fmt.Sprintf(silent+"it answers writers with SERVFAIL (unconfirmed: refuse); restore its connection to the other nodes", pool)
 	}
 
-	return fmt.Sprintf(silent+"it still sends writers to %s, which may have been deposed; restore its connection to the other nodes, and consider unconfirmed: refuse",
+	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; restore its connection to the other nodes, and consider unconfirmed: refuse",
 		pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"))
 }
 
