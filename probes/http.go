@@ -270,7 +270,7 @@ func (t *Target) checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) er
 		return nil
 	}
 
-	if resp.ContentLength < 0 && c.MaxLatency == 0 {
+	if mayBeStream(resp) && c.MaxLatency == 0 {
 		return checkStream(resp, t.conn, c.Body)
 	}
 

@@ -75,6 +75,7 @@ func TestBodyOfStream(t *testing.T) {
 		"other text":     {chunked, "2\r\nno\r\n", contains, timeout},
 		"needs the end":  {chunked + "2\r\nok\r\n", "", monitor.BodyCheck{Matches: "^[^!]*$"}, timeout},
 		"stalls halfway": {"HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nok", "", contains, timeout},
+		"page stalls":    {"HTTP/1.1 200 OK\r\nContent-Type: text/html\r\n\r\nok", "", contains, timeout},
 		"line end": {chunked + "3\r\nok\n\r\n0\r\n\r\n", "", monitor.BodyCheck{Matches: "^ok$"},
 			`the body does not match the monitor's regular expression, because of its trailing newline; write \s*$ instead of $`},
 	} {

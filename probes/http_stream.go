@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -22,11 +23,17 @@ type streamWatcher struct {
 	mu       sync.Mutex
 	timer    *time.Timer
 	text     []byte
+	checked  int // the length of text at the last poll
 	passed   bool
 	finished bool
 }
 
-// checkStream is like checkBody for a response of unknown length, which may never end.
+// mayBeStream reports whether a response may be meant never to end. A web page that stalls halfway is broken.
+func mayBeStream(resp *http.Response) bool {
+	return resp.ContentLength < 0 && !strings.Contains(strings.ToLower(resp.Header.Get("Content-Type")), "html")
+}
+
+// checkStream is like checkBody for a response that may never end.
 func checkStream(resp *http.Response, conn io.Closer, c *monitor.BodyCheck) error {
 	w := &streamWatcher{check: c, conn: conn}
 	w.mu.Lock()
@@ -65,10 +72,11 @@ func (w *streamWatcher) poll() {
 
 	switch {
 	case w.finished:
-	case checkBody(w.text, w.check) == nil && !dependsOnEnd(w.text, w.check.Matches):
+	case len(w.text) > w.checked && checkBody(w.text, w.check) == nil && !dependsOnEnd(w.text, w.check.Matches):
 		w.passed = true
 		w.conn.Close()
 	default:
+		w.checked = len(w.text)
 		w.timer.Reset(streamPoll)
 	}
 }

@@ -4605,7 +4605,7 @@ components:
       description: |-
         Conditions on the first 64 KiB of the body, all of which must hold.
         The probe first decodes gzip and deflate, and removes a byte-order mark.
-        A body of unknown length, such as a stream, need not end unless `matches` refers to its end or `maxLatency` is set.
+        A body of unknown length, such as a stream, need not end unless it is HTML, `matches` refers to its end, or `maxLatency` is set.
         Other encodings, such as br and zstd, fail the check.
       additionalProperties: false
       properties:
