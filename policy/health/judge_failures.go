@@ -122,7 +122,12 @@ func (b *ballotBox) markUnreliable(f *policy.FailureVerdict, check int, now int6
 	rate, settled := b.medianRate(check, isDoubtful)
 	f.Rate = dampedRate(f.Rate, rate, b.checks[check].Monitor.FailureLimit())
 	f.Settled = f.Settled || settled
-	f.Distant = !b.rule.legacyTimeouts && b.failsOnlyAfar(check) && (f.Distant || b.failsByTimeouts(check))
+
+	if f.Distant { // latencies and causes vary from probe to probe, and would fill the log
+		f.Distant = b.anyHolds(check, hasLowRate)
+	} else {
+		f.Distant = !b.rule.legacyTimeouts && b.failsOnlyAfar(check) && b.failsByTimeouts(check)
+	}
 }
 
 // awaitRecovery updates the verdict on an unreliable check that no quorum finds so any more, and ends it after its wait.
