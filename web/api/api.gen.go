@@ -1002,7 +1002,7 @@ type BeaconTaken struct {
 
 // BodyCheck Conditions on the first 64 KiB of the body, all of which must hold.
 // The probe first decodes gzip and deflate, and removes a byte-order mark.
-// A body of unknown length, such as a stream, need not end unless `matches` refers to its end or `maxLatency` is set.
+// A body of unknown length, such as a stream, need not end unless it is HTML, `matches` refers to its end, or `maxLatency` is set.
 // Other encodings, such as br and zstd, fail the check.
 //
 // Examples: {"contains":"ok","json":{"equals":"up","path":"$.status"}}
@@ -3801,7 +3801,7 @@ type EndpointHealth struct {
 	// Why Why the effective status does not follow from the verdicts alone: a failure domain, a control, the panic threshold, a failure rate, no leader or no monitor. It also names dead addresses.
 	Why string `json:"why,omitempty,omitzero"`
 
-	// Writers The endpoint is the pool's primary and receives writers, whatever role it reports now.
+	// Writers The endpoint is the pool's primary, which branches with `role: primary` serve, whatever role it reports now.
 	Writers bool `json:"writers,omitempty,omitzero"`
 }
 
@@ -4411,7 +4411,7 @@ type HTTPCheck struct {
 
 	// Body Conditions on the first 64 KiB of the body, all of which must hold.
 	// The probe first decodes gzip and deflate, and removes a byte-order mark.
-	// A body of unknown length, such as a stream, need not end unless `matches` refers to its end or `maxLatency` is set.
+	// A body of unknown length, such as a stream, need not end unless it is HTML, `matches` refers to its end, or `maxLatency` is set.
 	// Other encodings, such as br and zstd, fail the check.
 	//
 	// Examples: {"contains":"ok","json":{"equals":"up","path":"$.status"}}
@@ -6439,7 +6439,7 @@ type Primary struct {
 	// LostAt When the endpoint stopped reporting as primary, with no replacement yet. Absent while it is primary.
 	LostAt time.Time `json:"lostAt,omitempty,omitzero"`
 
-	// Peers The other members of its Galera cluster. They accept writes too, and are no rivals.
+	// Peers The other members of its Galera cluster. They accept writes too, and are not rivals.
 	Peers []string `json:"peers,omitempty,omitzero"`
 
 	// Pool The pool.

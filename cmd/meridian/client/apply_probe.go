@@ -128,6 +128,6 @@ func printTrial(w io.Writer, trial *api.Trial) {
 
 	if len(narrow) > 0 {
 		fmt.Fprintf(w, "warning: %s passed with no vote to spare, so a healthy server could stay down while another node is away; "+
-			"let every node's probes through, or lengthen the monitor's timeout if they need longer\n", strings.Join(slices.Compact(narrow), ", "))
+			"correct what the nodes report above, such as a firewall or too short a timeout\n", strings.Join(slices.Compact(narrow), ", "))
 	}
 }

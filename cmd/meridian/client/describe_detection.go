@@ -12,13 +12,15 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// detectionTime is how long a monitor takes to detect a hung endpoint.
+// detectionTime is how long a monitor takes to detect a silent endpoint.
 type detectionTime struct {
 	Expected units.Duration `json:"expected"` // while the vantages that vote now keep working
 	AtMost   units.Duration `json:"atMost"`   // when some of them are lost too
 	// WholeRegion is like AtMost for the last endpoint of a region that fails as a whole, when the limits on extra probes and
 	// on verdicts apply. It is 0 if they add nothing.
 	WholeRegion units.Duration `json:"wholeRegion,omitempty"`
+	// RoundTrips is the most that distance adds to each probe of a server that hangs after accepting its connection.
+	RoundTrips units.Duration `json:"roundTrips,omitempty"`
 }
 
 // detectionTimeOf returns the detection time of object, or nil unless it is a monitor that probes. endpoints must hold
@@ -30,7 +32,7 @@ func detectionTimeOf(cfg *policy.Config, object string, endpoints []api.Endpoint
 	}
 
 	m := cfg.Monitors[i].WithDefaults()
-	d := &detectionTime{AtMost: m.DetectionTime(1)}
+	d := &detectionTime{AtMost: m.DetectionTime(1), RoundTrips: m.MaxRoundTripCredit()}
 	vantages := 1
 	for _, h := range endpoints {
 		for _, c := range h.Checks {
@@ -115,5 +117,8 @@ func (d *detectionTime) print(w io.Writer) {
 	fmt.Fprintln(w)
 	if d.WholeRegion > 0 {
 		fmt.Fprintf(w, "  up to %s if a whole region fails, because extra probes and verdicts are rate-limited\n", d.WholeRegion.Brief())
+	}
+	if d.RoundTrips > 0 {
+		fmt.Fprintf(w, "  longer if a distant server connects and then hangs: round trips add up to %s to each probe\n", d.RoundTrips.Brief())
 	}
 }

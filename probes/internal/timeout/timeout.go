@@ -2,8 +2,8 @@
 //
 // An exchange is a request and its reply, or the wait for a server's greeting. Each exchange on a connection postpones
 // the deadline by the connection's lowest round-trip time. That credit is given when the exchange begins, because no reply
-// can arrive sooner, and the next exchange begins only after a reply. Connecting, the server's work, queues and
-// retransmissions all count towards the timeout.
+// can arrive sooner, and the next exchange begins only after a reply. A long reply also gets the round trips of TCP's
+// slow start. Connecting, the server's work, queues and retransmissions all count towards the timeout.
 package timeout
 
 import (

@@ -119,7 +119,7 @@ func (g dissentGroup) describe(checks []*policy.Check) string {
 
 	effect := "those checks have no vote to spare"
 	if g.spare {
-		effect = "its vote is no spare one"
+		effect = "there is one vote less to spare"
 	} else if len(checks) == 1 {
 		effect = "that check has no vote to spare"
 	}

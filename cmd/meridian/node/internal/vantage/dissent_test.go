@@ -32,7 +32,7 @@ func TestLastingDissentIsNoted(t *testing.T) {
 		{"UUT", 30, ""},
 		{"UUT", 1, "ns3 keeps finding web/a@m down while others disagree, so that check has no vote to spare: its probes connect and then time out"},
 		{"U-F", 1, "no vote to spare: its probes get no reply, so a firewall"},
-		{"UUFUU", 1, "so its vote is no spare one"},
+		{"UUFUU", 1, "so there is one vote less to spare"},
 		{"UUU", 1, ""},
 		{"UUT", 20, ""},
 		{"TTT", 60, ""},
