@@ -79,13 +79,14 @@ func (p *Pool) waitsOnDrain() bool { return cmp.Or(p.OnDrain, DrainWait) == Drai
 // NeedsPromotion reports whether writers can leave a pool's drained primary only after a promotion or switchover.
 func (p *Primary) NeedsPromotion(pool *Pool) bool { return !p.MultiPrimary || !pool.waitsOnDrain() }
 
-// longestInterval returns the longest interval among a pool's monitors.
-func (s *State) longestInterval(pool *Pool) (longest units.Duration) {
+// longestProbeCycle returns the longest time from a change of a server's role until a pool's monitors have seen it.
+func (s *State) longestProbeCycle(pool *Pool) (longest units.Duration) {
 	for i := range pool.Endpoints {
 		names, _ := pool.MonitorsOf(&pool.Endpoints[i]).Names()
 		for _, name := range names {
 			if o := s.Monitors.Ref(name); o != nil {
-				longest = max(longest, o.Spec.WithDefaults().Interval)
+				m := o.Spec.WithDefaults()
+				longest = max(longest, 2*(m.Interval+m.Timeout)+m.MaxRoundTripCredit()) // one timeout keeps the role
 			}
 		}
 	}

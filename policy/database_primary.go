@@ -149,6 +149,9 @@ type Primary struct {
 	MultiPrimary bool     `json:"multiPrimary,omitempty"` // as in its last replication status
 	Peers        []string `json:"peers,omitempty"`        // the other members of its multi-primary cluster, sorted; they are not rivals
 	Assumed      bool     `json:"assumed,omitempty"`      // the role of some claimant is only assumed
+
+	// BeforeStale is true until Before has been seen as a replica. From feature.DivergedRivals.
+	BeforeStale bool `json:"beforeStale,omitempty"`
 }
 
 // Claims returns all endpoints that currently claim to be the primary.
@@ -217,6 +220,7 @@ func (s *State) observesRoleOf(pool *Pool, e *Endpoint) bool {
 type claimant struct {
 	name     string
 	endpoint *Endpoint
+	diverged bool // as from hasDiverged
 	ReplicationStatus
 }
 
@@ -227,6 +231,7 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 	next = was
 
 	var claims []claimant
+	var replicas []string
 	var seen bool                  // some endpoint has a role
 	var exists, gone, follows bool // the previous primary: gone if it is down or a replica, follows if it is a replica
 	for i := range pool.Endpoints {
@@ -244,8 +249,12 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 		}
 
 		seen = seen || st != nil
+		if st != nil && st.Role == monitor.RoleReplica {
+			replicas = append(replicas, e.Name)
+		}
 		if st != nil && st.Role == monitor.RolePrimary {
-			claims = append(claims, claimant{e.Name, e, *st})
+			diverged := s.hasDiverged(pool, &was, e.Name, st, now)
+			claims = append(claims, claimant{e.Name, e, diverged, *st})
 		}
 	}
 
@@ -268,9 +277,23 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 		next.Lost = now
 	}
 
+	next.BeforeStale = s.Feature >= feature.DivergedRivals && next.Before != "" &&
+		(was.BeforeStale || next.Endpoint != was.Endpoint) && !slices.Contains(replicas, next.Before)
+
 	next.setRivals(merged, winner, now)
 	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
 	return next, !known || !next.equal(was)
+}
+
+// hasDiverged reports whether a rival lacks writes of the primary p: it is a replaced primary that came back without
+// replicating, or a member that runs alone beside its cluster. The two must have been seen together for longer than their
+// verdicts can overlap in a quick failover.
+func (s *State) hasDiverged(pool *Pool, p *Primary, name string, st *ReplicationStatus, now int64) bool {
+	suspect := p.BeforeStale && name == p.Before
+	if st.MultiPrimary {
+		suspect = st.Cluster == 0 && p.Cluster != 0
+	}
+	return suspect && slices.Contains(p.Rivals, name) && cmp.Or(p.Lost, now)-p.Contested > int64(s.longestProbeCycle(pool))
 }
 
 // accept makes c the primary, or confirms it if it is the primary already.
@@ -369,13 +392,13 @@ func (p *Primary) outranks(c claimant, gone, follows bool) bool {
 	if p.Endpoint == "" {
 		return false
 	}
-	if p.MultiPrimary && c.MultiPrimary && !p.Alarmed { // c may have been the first to report that p has left
+	if p.MultiPrimary && c.MultiPrimary && !p.Alarmed && !c.diverged { // c may have been the first to report that p has left
 		return false
 	}
 	if p.Term != 0 && c.Term != 0 && p.Cluster != 0 && p.Cluster == c.Cluster && p.Term != c.Term {
 		return c.Term < p.Term && !follows && !(c.Decided && gone)
 	}
-	return !c.Decided && (p.Decided || (!gone && slices.Contains(p.Rivals, c.name)))
+	return !c.Decided && (p.Decided || (c.diverged && !follows) || (!gone && slices.Contains(p.Rivals, c.name)))
 }
 
 // conflictAlarmDue is like [Primary.AlarmDue], but gives a promotion time to finish. A promoted server takes writes
@@ -385,7 +408,7 @@ func (s *State) conflictAlarmDue(pool *Pool, p *Primary, now int64) bool {
 		return false
 	}
 	if p.MultiPrimary { // a member that has just got or lost its only peer is a rival until both have been probed again
-		return now-p.Contested >= int64(conflictAlarmDelay)+int64(s.longestInterval(pool))
+		return now-p.Contested >= int64(conflictAlarmDelay)+int64(s.longestProbeCycle(pool))
 	}
 	return s.Feature < feature.Failover || now-p.Contested >= int64(conflictAlarmDelay) || (len(p.Claims()) > 1 && !s.hasSentinels(pool))
 }
@@ -410,6 +433,8 @@ func (p *Primary) Advice() string {
 		return ""
 	case p.Assumed:
 		return "Some may be replicas, because the probe is not allowed to read their replication status. Grant the monitor's user " + monitor.ReplicationGrant
+	case p.MultiPrimary && p.Lost == 0:
+		return fmt.Sprintf("%s is not in the Galera cluster of %s. Find the side with the latest writes, and restart the other so that it joins", rivals, p.Endpoint)
 	case len(p.Claims()) == 1:
 		return fmt.Sprintf("Keep %s running, as no other server takes writes. It counts as the primary once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes of %[2]s", rivals, p.Endpoint)
 	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm):

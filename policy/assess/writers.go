@@ -97,7 +97,7 @@ func (w Writers) Moved(h policy.Handover) bool {
 // Advice is like [policy.Primary.Advice], but also says how to keep the writers from a rival that gets some.
 func (w Writers) Advice() string {
 	isRival := func(server string) bool { return slices.Contains(w.primary.Rivals, server) }
-	if w.primary.Assumed || len(w.Servers) < 2 || !slices.ContainsFunc(w.Servers, isRival) {
+	if w.primary.Assumed || w.primary.MultiPrimary || len(w.Servers) < 2 || !slices.ContainsFunc(w.Servers, isRival) {
 		return w.primary.Advice()
 	}
 

@@ -53,8 +53,43 @@ func TestGaleraMembersAreNotRivals(t *testing.T) {
 	cl.accept(galeraVerdicts(0, "c"))
 	want("just after a member was bootstrapped alone", "a peers [b] rivals [c] alarm false handovers 0")
 
-	cl.stepPrimaries(t, time.Minute, "one")
+	cl.stepPrimaries(t, 2*time.Minute, "one")
 	want("once that has lasted", "a peers [b] rivals [c] alarm true handovers 0")
+
+	cl.accept(RecordVerdicts{[]policy.VerdictChange{lostVerdict("a"), lostVerdict("b")}})
+	want("while the cluster cannot be reached", "a peers [] rivals [c] alarm true handovers 0")
+}
+
+// lostVerdict marks a server of the pool db down.
+func lostVerdict(name string) policy.VerdictChange {
+	v := roleVerdict(name, "", 0)
+	v.Status = policy.Down
+	return v
+}
+
+// These servers have no terms, like MySQL and Redis.
+func TestWritersDoNotReturnToReplacedPrimary(t *testing.T) {
+	for name, c := range map[string]struct {
+		level    int
+		rebuilt  bool
+		together time.Duration
+		want     string
+	}{
+		"it came back writable":   {feature.DivergedRivals, false, time.Minute, "b"},
+		"it was a replica since":  {feature.DivergedRivals, true, time.Minute, "a"},
+		"a shared disk went back": {feature.DivergedRivals, false, 5 * time.Second, "a"},
+		"an older level":          {feature.DivergedRivals - 1, false, time.Minute, "a"},
+	} {
+		cl := databaseCluster(t, "").withLevel(c.level)
+		cl.accept(RecordVerdicts{[]policy.VerdictChange{lostVerdict("a"), roleVerdict("b", monitor.RolePrimary, 0)}})
+		if c.rebuilt {
+			cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RoleReplica, 0)}})
+		}
+
+		cl.accept(RecordVerdicts{[]policy.VerdictChange{roleVerdict("a", monitor.RolePrimary, 0)}})
+		cl.acceptChange(Change{Clock: cl.s.Clock + int64(c.together), Body: RecordVerdicts{[]policy.VerdictChange{lostVerdict("b")}}})
+		mustEqual(t, name+": the primary", cl.s.Primaries.Ref("db").Endpoint, c.want)
+	}
 }
 
 func TestLastGaleraMemberTakesOver(t *testing.T) {

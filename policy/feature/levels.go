@@ -87,6 +87,7 @@ const (
 	Banners         = 16 // TCP monitors can send data and expect a reply
 	MultiPrimary    = 16 // the members of a Galera cluster are not rivals, and verdicts mark a role that is only assumed
 	DistantTimeouts = 16 // the verdict on a failure rate says if only distant vantages time out
+	DivergedRivals  = 16 // a rival that lacks the primary's writes does not take over when the primary fails
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
