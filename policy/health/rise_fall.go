@@ -81,7 +81,14 @@ func (t Track) ForNewAddress(rule monitor.Monitor) Track {
 
 // withRole returns the track with the database role from a sample. The role changes at once, because writers must
 // follow a promotion. The lagging flag follows rise and fall, so a replica that falls behind briefly keeps its readers.
+//
+// A single timeout on an open connection changes nothing, because lost packets cause those on a long link.
 func (t Track) withRole(s policy.Sample, rule monitor.Monitor) Track {
+	isFirstFailure := t.status == policy.Up && t.against == 0 && rule.Fall > 1
+	if isFirstFailure && s.Cause == monitor.CauseTimeout && s.Detail == TimeoutConnected {
+		return t
+	}
+
 	was := t.replication
 	t.replication, t.lag = s.Standing, s.Lag
 	if s.Standing.Role != monitor.RoleReplica {

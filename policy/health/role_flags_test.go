@@ -55,3 +55,22 @@ func TestPrimaryFlagsNeedTheirLevel(t *testing.T) {
 		}
 	}
 }
+
+func TestRoleSurvivesOneTimeout(t *testing.T) {
+	rule := monitor.Monitor{Fall: 3, Rise: 1}
+	samples := map[rune]policy.Sample{
+		'P': {OK: true, Standing: policy.ReplicationStatus{Role: monitor.RolePrimary}},
+		'T': {Cause: monitor.CauseTimeout, Detail: TimeoutConnected},
+		'D': {Cause: monitor.CauseTimeout}, // a dead host
+	}
+
+	for series, want := range map[string]string{"PT": monitor.RolePrimary, "PTPT": monitor.RolePrimary, "PTT": "", "PD": ""} {
+		var track Track
+		for _, s := range series {
+			track = track.Next(samples[s], rule)
+		}
+		if got := track.replication.Role; got != want {
+			t.Errorf("after %s, the role is %q, want %q", series, got, want)
+		}
+	}
+}
