@@ -120,8 +120,8 @@ const (
 	missingGrantText = "the user may not read the replication status; grant it " + monitor.ReplicationGrant
 )
 
-var errHostBlocked = fail(monitor.CauseContent, health.HostBlocked, "the server has blocked this node's address after too many broken handshakes "+
-	"(error 1129), which probes cause with a tcp monitor or the wrong TLS settings; correct those, then run FLUSH HOSTS (MariaDB) or mysqladmin flush-hosts at the server")
+const hostBlockedText = "the server has blocked this node's address after too many broken handshakes " +
+	"(error 1129), which probes cause with a tcp monitor or the wrong TLS settings; correct those, then run FLUSH HOSTS (MariaDB) or mysqladmin flush-hosts at the server"
 
 // mysqlServerError is an error response from a MySQL server, with its number and our own message.
 type mysqlServerError struct {
@@ -169,12 +169,12 @@ func mysqlError(err error) error {
 	case 1053:
 		text = "the server is shutting down"
 	case health.HostBlocked:
-		return &mysqlServerError{errHostBlocked, e.Number}
+		text = hostBlockedText
 	case 1130:
 		text = "the server rejects this node's address"
 	case mysqlAccessDenied:
 		text = missingGrantText
 	}
 
-	return &mysqlServerError{fail(monitor.CauseContent, 0, "%s", text), e.Number}
+	return &mysqlServerError{fail(monitor.CauseContent, e.Number, "%s", text), e.Number}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -97,7 +98,7 @@ func galeraCluster(ctx context.Context, conn driver.Conn) (uint64, error) {
 	case err != nil:
 		return 0, err
 	case status["wsrep_ready"] != "ON":
-		return 0, fail(monitor.CauseContent, 0, "the server is not part of its Galera cluster, or has not caught up")
+		return 0, fail(monitor.CauseContent, health.GaleraNotReady, "the server is not part of its Galera cluster, or has not caught up")
 	case status["wsrep_cluster_size"] == "1":
 		return 0, nil
 	}

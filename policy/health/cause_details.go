@@ -38,14 +38,23 @@ var tlsReasons = [...]string{
 	TLSIssuerExpired:     "an intermediate or CA certificate has expired",
 }
 
-// HostBlocked is the detail of monitor.CauseContent if a MySQL or MariaDB server has blocked the vantage's address. It is
-// the number of that error.
-const HostBlocked = 1129
+// The details of monitor.CauseContent, which are the numbers of MySQL's errors.
+const (
+	GaleraNotReady = 1047
+	HostBlocked    = 1129
+	GrantMissing   = 1227
+)
 
-// CauseText is like [monitor.Cause.Text], but gives the reason of a failed handshake if the vantage sent it.
+var contentReasons = map[uint16]string{
+	GaleraNotReady: "the Galera member has no quorum, or has not caught up",
+	HostBlocked:    "the server has blocked the prober's address: run mysqladmin flush-hosts",
+	GrantMissing:   "the monitor's user lacks " + monitor.ReplicationGrant,
+}
+
+// CauseText is like [monitor.Cause.Text], but gives the exact reason if the vantage sent it.
 func CauseText(c monitor.Cause, detail uint16) string {
-	if c == monitor.CauseContent && detail == HostBlocked {
-		return "the server has blocked the prober's address: run mysqladmin flush-hosts"
+	if c == monitor.CauseContent && contentReasons[detail] != "" {
+		return contentReasons[detail]
 	}
 	if (c == monitor.CauseTLS || c == monitor.CauseCertificate) && detail > 0 && int(detail) < len(tlsReasons) {
 		return tlsReasons[detail]

@@ -113,7 +113,9 @@ func (v *survey) describeVacancy(pool string, primary *policy.Primary, writers n
 	p.Summary = "Pool " + pool + " has no primary"
 
 	p.Next = assess.NoPrimary.Kind().Next
-	if v.now.UnixNano()-primary.Lost < int64(assess.NoPrimary.Kind().Delay) {
+	if primary.MultiPrimary {
+		p.Next = "Bring members back until the Galera cluster has a quorum. To follow it"
+	} else if v.now.UnixNano()-primary.Lost < int64(assess.NoPrimary.Kind().Delay) {
 		p.Next = awaitPromotion
 	}
 
