@@ -110,7 +110,7 @@ func (s *Snapshot) warningsOf(indexes iter.Seq[int32]) (list []string) {
 
 // monitorWarnings returns the warnings about monitors.
 func (s *Snapshot) monitorWarnings() []string {
-	return slices.Concat(s.quorumWarnings(), s.signalWarnings(), s.credentialWarnings(), s.statusWarnings(), s.mysqlPortWarnings())
+	return slices.Concat(s.quorumWarnings(), s.signalWarnings(), s.credentialWarnings(), s.statusWarnings(), s.tcpWarnings())
 }
 
 // otherWarnings returns the warnings about monitors, receivers, places and zones.

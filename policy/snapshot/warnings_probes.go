@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -38,11 +39,14 @@ const (
 		"node's address for all clients (max_connect_errors); use a mysql monitor"
 )
 
-// mysqlPortWarnings warns of TCP monitors on MySQL's port.
-func (s *Snapshot) mysqlPortWarnings() (list []string) {
+// tcpWarnings warns of TCP monitors on MySQL's port, and of those whose line end was not read as one.
+func (s *Snapshot) tcpWarnings() (list []string) {
 	for name, o := range s.State.Monitors.Refs {
 		if tcpPort(&o.Spec, nil) == mysqlPort {
 			list = append(list, "monitor "+name+": "+blockedByMySQL)
+		}
+		if c := o.Spec.TCP; c != nil && strings.HasSuffix(c.Send, `\n`) {
+			list = append(list, "monitor "+name+": send ends in a backslash and an n; for a line end, put the text in double quotes in YAML")
 		}
 	}
 	return list

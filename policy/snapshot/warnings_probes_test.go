@@ -20,6 +20,8 @@ func TestProbeWarnings(t *testing.T) {
 		{`{"tcp":{"port":80},"target":{"port":3306}}`, 0, "monitor m: MySQL"},
 		{`{"tcp":{"port":80}}`, 3306, "pool p: MySQL"},
 		{`{"tcp":{"port":80},"target":{"port":81}}`, 3306, ""},
+		{`{"tcp":{"port":80,"send":"PING\\r\\n"}}`, 0, "monitor m: send ends in a backslash"},
+		{`{"tcp":{"port":80,"send":"PING\r\n"}}`, 0, ""},
 		{`{"mysql":{"port":3306}}`, 0, ""},
 		{`{"http":{"status":[103]}}`, 0, "monitor m: it can never pass"},
 		{`{"https":{"status":[101],"version":"2"}}`, 0, "monitor m: it can never pass"},
