@@ -182,7 +182,7 @@ brownouts: ## how soon three nodes leave a pool that fails a share of its reques
 oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
 	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
 
-recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current; takes 15 minutes
+recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current; takes 12 minutes
 	MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(GO) test -count 1 -v -run TestRecipe -parallel 3 -timeout 60m ./cmd/meridian/test/docs
 
 certificates: bin/tools/pebble ## certbot and lego 4 in two regions, in the layout of docs/start/production.md (as root, with nsd and unbound)
