@@ -2,6 +2,7 @@ package web
 
 import (
 	"cmp"
+	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -80,7 +81,7 @@ func (s *server) writerFinder() func(pool string) assess.Writers {
 	return func(pool string) assess.Writers { return assessment().Writers(pool) }
 }
 
-// writerWarnings warns of the primaries that keep their writers although the control id drains them.
+// writerWarnings says where the writers of the primaries that the control id drains are sent, unless that is safe.
 func (s *server) writerWarnings(state *policy.State, id string) []string {
 	warnings := state.WriterWarnings(id)
 	if len(warnings) == 0 {
@@ -92,12 +93,23 @@ func (s *server) writerWarnings(state *policy.State, id string) []string {
 		return warnings
 	}
 
+	var doubtful []string
 	a := assess.Of(snap, 0)
-	kept := state.Clone()
-	for pool, h := range state.Handovers.Refs {
-		if a.Writers(pool).Left(h.From) {
-			kept.Primaries.Delete(pool)
+	staying := state.Clone() // with only the primaries that keep their writers
+	for pool, h := range state.Handovers.All {
+		if h.Control != id {
+			continue
+		}
+
+		writers := a.Writers(pool)
+		if !writers.Left(h.From) {
+			continue
+		}
+
+		staying.Primaries.Delete(pool)
+		if !writers.Moved(h) {
+			doubtful = append(doubtful, fmt.Sprintf("no server has replaced %s as the primary of pool %s, but %s, so writes may fail or be lost", h.From, pool, writers))
 		}
 	}
-	return kept.WriterWarnings(id)
+	return append(doubtful, staying.WriterWarnings(id)...)
 }
