@@ -106,16 +106,23 @@ func (t limitedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 
 var errResponseTooLarge = errors.New("its response is over the limit of " + formatSize(maxProviderResponse))
 
-// providerClient makes requests to the OIDC provider. It times out after 10 seconds, uses no proxy and follows no
-// redirects.
-var providerClient = &http.Client{
-	Timeout:       10 * time.Second,
-	CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	Transport:     limitedTransport{&http.Transport{TLSHandshakeTimeout: 5 * time.Second, ResponseHeaderTimeout: 10 * time.Second, MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true, IdleConnTimeout: time.Minute}},
+// withProviderClient returns a context with the client for requests to the OIDC provider. That times out after 10 seconds,
+// and follows no redirects.
+func (s *server) withProviderClient(ctx context.Context) context.Context {
+	transport := &http.Transport{
+		Proxy: s.cfg.ProviderProxy, TLSHandshakeTimeout: 5 * time.Second, ResponseHeaderTimeout: 10 * time.Second,
+		MaxResponseHeaderBytes: 64 << 10, ForceAttemptHTTP2: true, DisableKeepAlives: true,
+	}
+
+	return oidc.ClientContext(ctx, &http.Client{
+		Timeout:       10 * time.Second,
+		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
+		Transport:     limitedTransport{transport},
+	})
 }
 
 // getProvider returns the cached provider for cfg, or fetches its discovery document.
-func (p *oidcCache) getProvider(cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
+func (p *oidcCache) getProvider(ctx context.Context, cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
@@ -124,7 +131,7 @@ func (p *oidcCache) getProvider(cfg *policy.OIDC, now time.Time) (*oidc.Provider
 	}
 
 	// The library keeps this context to fetch the provider's keys later.
-	provider, err := oidc.NewProvider(oidc.ClientContext(context.Background(), providerClient), cfg.Issuer)
+	provider, err := oidc.NewProvider(ctx, cfg.Issuer)
 	if err != nil {
 		return nil, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
 	}
@@ -180,7 +187,7 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 		secret = string(clear)
 	}
 
-	provider, err := s.logins.oidc.getProvider(cfg, s.cfg.Now())
+	provider, err := s.logins.oidc.getProvider(s.withProviderClient(context.Background()), cfg, s.cfg.Now())
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -304,7 +311,8 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		return session, err
 	}
 
-	got, err := client.Exchange(oidc.ClientContext(ctx, providerClient), code, oauth2.VerifierOption(f.Verifier))
+	ctx = s.withProviderClient(ctx)
+	got, err := client.Exchange(ctx, code, oauth2.VerifierOption(f.Verifier))
 	var refused *oauth2.RetrieveError
 	switch {
 	case errors.As(err, &refused):
@@ -320,7 +328,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	}
 
 	raw, _ := got.Extra("id_token").(string)
-	id, err := provider.Verifier(&oidc.Config{ClientID: cfg.ClientID, Now: s.cfg.Now}).Verify(oidc.ClientContext(ctx, providerClient), raw)
+	id, err := provider.Verifier(&oidc.Config{ClientID: cfg.ClientID, Now: s.cfg.Now}).Verify(ctx, raw)
 	if err != nil {
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token is not valid: %.500v", err)
 	}
@@ -377,7 +385,7 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	}
 
 	more := oidcClaims{}
-	info, err := provider.UserInfo(oidc.ClientContext(ctx, providerClient), oauth2.StaticTokenSource(token))
+	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err == nil {
 		err = info.Claims(&more)
 	}

@@ -13,6 +13,7 @@ import (
 	"math/big"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"net/url"
 	"strings"
 	"sync"
@@ -533,5 +534,20 @@ func TestOIDCSubjectIsOnePerson(t *testing.T) {
 		if !strings.Contains(body, "oidc/anna@example.com") || strings.Contains(body, "person") {
 			t.Errorf("GET %s: want the name and no person, got %s", path, body)
 		}
+	}
+}
+
+func TestOIDCUsesTheProxy(t *testing.T) {
+	paths := make(chan string, 10)
+	proxy := httptest.NewServer(&httputil.ReverseProxy{Rewrite: func(r *httputil.ProxyRequest) { paths <- r.In.URL.Path }})
+	defer proxy.Close()
+
+	s := newServerWithOIDC(t, newMockProvider(t))
+	s.cfg.ProviderProxy = func(*http.Request) (*url.URL, error) { return url.Parse(proxy.URL) }
+
+	b := newBrowser(t, s)
+	b.expect(302, "GET", b.authorizeAtProvider(), "", crossSiteHeaders...)
+	if len(paths) != 3 {
+		t.Errorf("the proxy got %d requests, want 3: for discovery, the token and the keys", len(paths))
 	}
 }

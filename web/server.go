@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -38,6 +39,9 @@ type Config struct {
 	Proxies  []netip.Prefix       // reverse proxies whose X-Forwarded-For is trusted
 	Version  string               // the program's version, recorded in backups
 	Memory   int64                // bytes that the process may use; 0: unknown
+
+	// ProviderProxy returns the proxy for a request to the OIDC provider, or nil for none. It may be nil.
+	ProviderProxy func(*http.Request) (*url.URL, error)
 
 	LocalToken string // makes its holder an admin, but only on a Unix socket; may be empty
 

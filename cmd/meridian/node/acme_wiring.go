@@ -26,6 +26,7 @@ func (n *Node) openACME() error {
 	cert := new(reload.Certificate)
 	n.acme = acme.NewDeferred(n.cfg.ACME, acme.Node{
 		Label: n.cfg.Node, Log: n.log, State: n.State, Propose: n.Propose, Seal: n.dir.Seal, Open: n.dir.Unseal, Behind: n.serversBehind, Clock: n.clock,
+		Proxy: n.cfg.Proxy,
 		Use: func(issued *tls.Certificate) {
 			cert.Set(issued)
 			_ = n.dir.Remove(datadir.TemporaryCertFile) // it does no harm if it stays

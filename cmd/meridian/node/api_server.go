@@ -51,6 +51,7 @@ func (n *Node) serveAPI(ctx context.Context) error {
 		Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken, SigningTime: n.dns.SigningTime, Memory: n.opts.Memory,
 		Validated: &n.validated, Manual: n.opts.Manual, Yield: n.yield, Behind: n.freshness.Behind,
 		Incidents: n.incidents, Tracer: &n.incidents.Tracer, LocalToken: n.localToken, ClockAhead: n.members.ClockAhead,
+		ProviderProxy: n.cfg.Proxy.For,
 	})
 
 	server := web.NewServer(handler)

@@ -27,7 +27,7 @@ func (n *Node) newNotifier() *notify.Notifier {
 	n.registry.MustRegister(failures)
 
 	return notify.New(notify.Config{
-		Failed: failures.Inc, Yield: n.yield,
+		Failed: failures.Inc, Yield: n.yield, Proxy: n.cfg.Proxy,
 		Compile: func(s *policy.State) (*snapshot.Snapshot, error) { return n.alerting.Compile(s) },
 		Relay: func(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
 			return n.alerting.Relay(ctx, req)

@@ -18,6 +18,7 @@ import (
 
 	"golang.org/x/crypto/acme"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/acmecert"
@@ -48,6 +49,8 @@ type Node struct {
 	Use func(*tls.Certificate)
 	// Clock dates the leases and retries in the state.
 	Clock timing.ClusterClock
+	// Proxy, if not nil, replaces the proxy that the environment names.
+	Proxy *egress.Proxy
 }
 
 // Manager keeps one node's certificate current.
@@ -78,6 +81,10 @@ func New(c *Config, node Node) (*Manager, error) {
 // NewDeferred is like New, but reads the files only when a certificate is due. It orders none while they are broken.
 func NewDeferred(c *Config, node Node) *Manager {
 	transport := &http.Transport{Proxy: http.ProxyFromEnvironment, MaxResponseHeaderBytes: maxHeaderBytes}
+	if node.Proxy != nil {
+		transport.Proxy = node.Proxy.For
+	}
+
 	m := &Manager{node: node, want: c.wantedCertificate(), http: &http.Client{Transport: boundedTransport{transport}, Timeout: requestTimeout}}
 	if c.Email != "" {
 		m.account.Contact = []string{"mailto:" + c.Email}

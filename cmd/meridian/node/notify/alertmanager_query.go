@@ -63,10 +63,7 @@ func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) (
 	}
 	req.Header = messages[0].header
 
-	client := n.newHTTPClient(req.URL.Scheme == "http")
-	defer client.CloseIdleConnections()
-
-	res, err := client.Do(req)
+	res, err := n.client().RoundTrip(req)
 	if err != nil {
 		return nil, err
 	}

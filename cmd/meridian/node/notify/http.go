@@ -9,7 +9,6 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptrace"
-	"net/url"
 	"regexp"
 	"strconv"
 	"sync/atomic"
@@ -37,13 +36,7 @@ func (n *Notifier) post(ctx context.Context, r *notification.Receiver, m message
 		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
 	}
 
-	client := n.newHTTPClient(req.URL.Scheme == "http")
-	defer client.CloseIdleConnections()
-
-	res, err := client.Do(req)
-	if u, ok := errors.AsType[*url.Error](err); ok { // which contains the URL
-		err = u.Err
-	}
+	res, err := n.client().RoundTrip(req)
 	if err != nil {
 		return attempt{connected: connected.Load(), err: err}
 	}
@@ -56,17 +49,6 @@ func (n *Notifier) post(ctx context.Context, r *notification.Receiver, m message
 		a.err = fmt.Errorf("the receiver returned %d %s%s", a.code, http.StatusText(a.code), reasonIn(body))
 	}
 	return a
-}
-
-// newHTTPClient returns a client that uses no proxy and follows no redirects. plain is set for a URL without TLS.
-func (n *Notifier) newHTTPClient(plain bool) *http.Client {
-	return &http.Client{
-		Transport: &http.Transport{
-			DialContext:         n.dialer("HTTP", !plain).DialContext,
-			TLSHandshakeTimeout: attemptTimeout, MaxResponseHeaderBytes: maxReplyBytes, ForceAttemptHTTP2: true,
-		},
-		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
-	}
 }
 
 // plainReason matches a short reason in words, such as "channel_not_found". Anything else might quote a credential.

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -31,6 +32,7 @@ type Config struct {
 	// Incidents replicates the records of a receiver's open pages.
 	Incidents func(ctx context.Context, receiver string, keys []string) error
 	Allow     []netip.Prefix // hosts to which plain HTTP may go
+	Proxy     *egress.Proxy  // for HTTP; may be nil
 	Log       *slog.Logger
 	Failed    func()                // called for each failed request; may be nil
 	Yield     func(context.Context) // waits until more urgent work is done; may be nil

@@ -2,25 +2,21 @@ package notify
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math/rand/v2"
-	"net"
 	"net/http"
-	"net/netip"
-	"slices"
-	"syscall"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
 const (
 	retryFor         = 30 * time.Minute // after this a message is dropped; a longer Retry-After still gets one more attempt
-	attemptTimeout   = 10 * time.Second // for one request, or to connect
+	attemptTimeout   = 10 * time.Second // for one request
 	mailTimeout      = 45 * time.Second // for an SMTP session; servers delay their replies to deter spam
-	maxReplyBytes    = 64 << 10         // read of an HTTP reply's headers, of its body, and of a whole SMTP session
+	maxReplyBytes    = 64 << 10         // read of an HTTP reply's body, and of a whole SMTP session
 	maxDeferredMails = 100              // retried at once for some of their recipients
 	maxErrorLength   = 500              // characters of an error
 )
@@ -150,21 +146,9 @@ func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message
 	return a
 }
 
-// dialer returns a dialer that connects only to addresses that probes may reach (S-16). For a protocol without TLS, it
-// connects only to those that the node's configuration lists.
-func (n *Notifier) dialer(protocol string, encrypted bool) *net.Dialer {
-	return &net.Dialer{Timeout: attemptTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
-		to, err := netip.ParseAddrPort(address)
-		if err != nil {
-			return errors.New("refused: the destination is not an IP address")
-		}
-
-		listed := slices.ContainsFunc(n.cfg.Allow, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) })
-		if !encrypted && !listed {
-			return fmt.Errorf("refused: plain %s to %s; use TLS, or add it to notifications.allow in the node's configuration", protocol, to.Addr())
-		}
-		return n.cfg.Check(to)
-	}}
+// client returns the client for connections to receivers.
+func (n *Notifier) client() egress.Client {
+	return egress.Client{Check: n.cfg.Check, Plain: n.cfg.Allow, Proxy: n.cfg.Proxy}
 }
 
 // Test sends a test notification to a receiver, without retries, and returns the result.
@@ -198,6 +182,9 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 		for _, m := range messages {
 			a := n.send(ctx, &o.Spec, m)
 			d.Code = a.code
+			if a.err != nil && o.Spec.Email == nil {
+				return fail(fmt.Errorf("%w%s", a.err, n.cfg.Proxy.Hint()))
+			}
 			if a.err != nil {
 				return fail(a.err)
 			}

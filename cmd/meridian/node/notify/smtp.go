@@ -32,7 +32,7 @@ func (n *Notifier) sendMail(ctx context.Context, e *notification.EmailReceiver, 
 
 	port, security := e.Connection()
 	address := net.JoinHostPort(e.Host, strconv.Itoa(port))
-	conn, err := n.dialer("SMTP", security != notification.NoTLS).DialContext(ctx, "tcp", address)
+	conn, err := n.client().Dialer("SMTP", security != notification.NoTLS).DialContext(ctx, "tcp", address)
 	if err != nil {
 		return attempt{err: err}
 	}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
@@ -48,6 +49,7 @@ type Config struct {
 	Notifications Notifications `json:"notifications,omitempty"`
 	Backup        Backup        `json:"backup,omitempty"`
 	ACME          *acme.Config  `json:"acme,omitempty"`
+	Proxy         *egress.Proxy `json:"proxy,omitempty"`
 }
 
 // Census configures the counts of queries and requests by client network.
@@ -317,6 +319,7 @@ func (c *Config) Validate() error {
 	}
 
 	c.Backup.validate(&p)
+	c.Proxy.Validate(&p)
 	c.validateTelemetry(&p)
 	c.validateACME(&p)
 	return p.Err("the node's configuration is not valid")
@@ -342,6 +345,9 @@ func (c *Config) validateAgent(p *apierr.Problems) {
 	}
 	if len(c.Notifications.Allow) > 0 {
 		p.Add("/notifications", "an agent does not send notifications; remove the \"notifications\" section")
+	}
+	if c.Proxy != nil {
+		p.Add("/proxy", "an agent only probes, and probes use no proxy; remove the \"proxy\" section")
 	}
 	if c.Backup != (Backup{}) {
 		p.Add("/backup", "an agent has no state to back up; remove the \"backup\" section")
