@@ -53,6 +53,19 @@ func (s *Service) TTLRange() TTL {
 	return *s.TTL
 }
 
+// ServicesByPool returns the sorted IDs of the services that use each pool.
+func (s *State) ServicesByPool() map[string][]string {
+	services := make(map[string][]string, s.Pools.Len())
+	for id, o := range s.Services.Refs {
+		for pool := range s.PoolsOf(&o.Spec) {
+			if list := services[pool]; len(list) == 0 || list[len(list)-1] != id {
+				services[pool] = append(list, id)
+			}
+		}
+	}
+	return services
+}
+
 // PoolsOf iterates depth first over the pools in a service's tree, including those in templates, last resorts and its
 // inside. A pool may appear more than once.
 func (s *State) PoolsOf(svc *Service) iter.Seq[string] {

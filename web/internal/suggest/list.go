@@ -22,7 +22,7 @@ type Health struct {
 
 // Servers groups the endpoints that pass a filter by address and region. health holds them by ID.
 func Servers(s *policy.State, filter api.ListServersParams, health map[string]Health) ([]api.ServerSummary, error) {
-	users := poolUsers(s)
+	users := s.ServicesByPool()
 	selects, err := parseFilter(s, filter, users)
 	if err != nil {
 		return nil, err

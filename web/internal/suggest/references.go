@@ -12,19 +12,6 @@ import (
 // referrers are the kinds of object that [references] looks into.
 var referrers = []string{"service", "template", "pool"}
 
-// poolUsers returns the sorted IDs of the services that use each pool.
-func poolUsers(s *policy.State) map[string][]string {
-	users := map[string][]string{}
-	for id, o := range s.Services.Refs {
-		for pool := range s.PoolsOf(&o.Spec) {
-			if list := users[pool]; len(list) == 0 || list[len(list)-1] != id {
-				users[pool] = append(list, id)
-			}
-		}
-	}
-	return users
-}
-
 // references returns the IDs of the templates, pools, monitors and regions that an object names, with repetitions.
 func references(s *policy.State, id string) (ids []string) {
 	add := func(kind string, names ...string) {

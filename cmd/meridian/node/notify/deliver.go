@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -88,16 +89,7 @@ func (n *Notifier) RunDelivery(ctx context.Context, changed func() <-chan struct
 // replicateProgress periodically replicates the last index delivered to each receiver, until ctx ends. It also does
 // so when a condition is due to change, because only a write advances the clock of an idle state.
 func (n *Notifier) replicateProgress(ctx context.Context) {
-	tick := time.NewTicker(progressInterval)
-	defer tick.Stop()
-
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
-
+	for timing.Sleep(ctx, progressInterval) {
 		s := n.cfg.State()
 		progress := map[string]uint64{}
 
@@ -145,7 +137,7 @@ func (n *Notifier) runReceiver(ctx context.Context, r *notification.Receiver, la
 			}
 		}
 
-		if !sleep(ctx, batchWindow) {
+		if !timing.Sleep(ctx, batchWindow) {
 			return
 		}
 
@@ -177,18 +169,6 @@ func (n *Notifier) nextBatch(r *notification.Receiver, seq int) (list []notifica
 		n.cfg.Log.Warn("notifications were dropped before they could be delivered", "receiver", r.Name, "notices", forgotten)
 	}
 	return slices.DeleteFunc(list, func(v notification.Notice) bool { return !r.Wants(&v) }), next, index
-}
-
-// sleep waits for d, and returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-t.C:
-		return true
-	}
 }
 
 // deliver sends notices to a receiver, with retries, and reports whether it accepted them all.

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -21,7 +22,7 @@ func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (cod
 	wait := initialBackoff
 	for {
 		a := n.send(ctx, r, m)
-		if a.final(r) || !sleep(ctx, max(a.retryAfter, wait)) {
+		if a.final(r) || !timing.Sleep(ctx, max(a.retryAfter, wait)) {
 			return a.code, a.err
 		}
 		wait = min(2*wait, maxBackoff)

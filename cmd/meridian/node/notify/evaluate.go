@@ -20,7 +20,7 @@ const bootGrace = 5 * time.Minute
 // adds those of database primaries and signed zones. last holds the conditions of an earlier state, if there was one.
 func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	a := assess.Of(snap, 0)
-	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: servicesByPool(snap.State), probes: map[string]probeSummary{}}
+	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: snap.State.ServicesByPool(), probes: map[string]probeSummary{}}
 	ev.calm = map[string]int64{}
 	ev.conds = make(conditions, ev.state.Verdicts.Len()+ev.state.Pools.Len()+ev.state.Services.Len())
 
@@ -49,19 +49,6 @@ type evaluation struct {
 	assessment  *assess.Assessment
 	tracedPools int
 	hasClients  sync.Map // the results of facts.HasClients, by place and service
-}
-
-// servicesByPool returns the IDs of the services that use each pool.
-func servicesByPool(s *policy.State) map[string][]string {
-	services := make(map[string][]string, s.Pools.Len())
-	for id, o := range s.Services.Refs {
-		for pool := range s.PoolsOf(&o.Spec) {
-			if list := services[pool]; len(list) == 0 || list[len(list)-1] != id {
-				services[pool] = append(list, id)
-			}
-		}
-	}
-	return services
 }
 
 // servicesOf returns the services that use any of the pools, by pool.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -103,7 +104,7 @@ func (n *Notifier) Follow(ctx context.Context, initial *policy.State, changed fu
 			began := time.Now()
 			n.ObserveState(old, s)
 			old = s
-			sleep(ctx, min(restFactor*time.Since(began), maxRest))
+			timing.Sleep(ctx, min(restFactor*time.Since(began), maxRest))
 		}
 
 		select {

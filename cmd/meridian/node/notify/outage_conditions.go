@@ -127,10 +127,7 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 		}
 
 		n := notification.Notice{Event: "endpoint", What: "was-down", Severity: notification.Warning, Key: "report/" + id}
-		subject, wholeRegion := strings.Join(v.Targets[:min(len(v.Targets), 4)], ", "), true
-		if more := len(v.Targets) - 4; more > 0 {
-			subject += fmt.Sprintf(" and %d more", more)
-		}
+		subject, wholeRegion := drill.Abridge(v.Targets), true
 
 		regions, pools := map[string]bool{}, map[string]bool{}
 		for _, target := range v.Targets {

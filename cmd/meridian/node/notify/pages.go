@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
@@ -49,7 +50,7 @@ func (n *Notifier) newPageSender(r *notification.Receiver) *pageSender {
 func (ps *pageSender) run(ctx context.Context, lastIndex uint64) {
 	n := ps.n
 	seq := n.seqAfterIndex(lastIndex)
-	for sleep(ctx, batchWindow) {
+	for timing.Sleep(ctx, batchWindow) {
 		if n.observed() == 0 {
 			continue // an open page must not end because nothing is known
 		}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
@@ -81,7 +82,7 @@ func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, 
 			return d.Status == notification.Delivered
 		}
 
-		if !sleep(ctx, max(a.retryAfter, time.Duration(rand.Int64N(int64(longest))))) {
+		if !timing.Sleep(ctx, max(a.retryAfter, time.Duration(rand.Int64N(int64(longest))))) {
 			return false
 		}
 		longest = min(2*longest, maxBackoff)
@@ -98,7 +99,7 @@ func (n *Notifier) retryDeferred(ctx context.Context, r notification.Receiver, m
 
 	r.Email = new(*r.Email)
 	d := notification.Delivery{ID: m.id + "-deferred", Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
-	for began := time.Now(); sleep(ctx, maxBackoff); {
+	for began := time.Now(); timing.Sleep(ctx, maxBackoff); {
 		r.Email.To = to
 		d.Attempts++
 		a := n.send(ctx, &r, m)

@@ -40,11 +40,13 @@ func RunSteps(ctx context.Context, steps []Step) {
 	loops.Wait()
 }
 
-// Sleep waits for d, or until ctx is done.
-func Sleep(ctx context.Context, d time.Duration) {
+// Sleep waits for d, and returns false if ctx is done first.
+func Sleep(ctx context.Context, d time.Duration) bool {
 	select {
 	case <-ctx.Done():
+		return false
 	case <-time.After(d):
+		return true
 	}
 }
 
