@@ -142,7 +142,9 @@ type State struct {
 	EmptiedDrains *cowtree.Tree[EmptiedDrain] // by control ID
 
 	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
-	Undrains   *cowtree.Tree[int64]    // by target: the state clock at which a drain has just ended; empty below feature.Undrains
+
+	FailingReceivers *cowtree.Tree[string] // by receiver: why its last delivery failed; empty below feature.Receipts
+	Undrains         *cowtree.Tree[int64]  // by target: the state clock at which a drain has just ended; empty below feature.Undrains
 
 	FormerAddresses *cowtree.Tree[FormerAddress] // by HostOf; empty below feature.Nodes
 

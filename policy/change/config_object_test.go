@@ -156,7 +156,14 @@ func TestNotified(t *testing.T) {
 	cl.accept(PutIncidents{"ops", nil})
 	mustEqual(t, "incidents that have ended", cl.s.Incidents.Len(), 0)
 	cl.accept(PutIncidents{"ops", []string{"pool/eu"}})
+
+	cl.reject(apierr.Conflict, "needs feature level 16", PutReceiverFailure{"ops", "refused"})
+	cl.withLevel(feature.Receipts)
+	cl.accept(PutReceiverFailure{"ops", "refused"})
+	cl.accept(PutReceiverFailure{"nobody", "refused"})
+	mustList(t, "the failing receivers", keys(cl.s.FailingReceivers), "ops")
+
 	cl.accept(DeleteObject{Object: "notification/ops"})
-	mustEqual(t, "what is left", cl.s.Notified.Len()+cl.s.Incidents.Len(), 0)
+	mustEqual(t, "what is left", cl.s.FailingReceivers.Len()+cl.s.Notified.Len()+cl.s.Incidents.Len(), 0)
 	cl.accept(DeleteSecret{"hook"})
 }

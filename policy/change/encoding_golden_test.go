@@ -167,6 +167,7 @@ func sampleChanges(t testingT) []Change {
 		with(&PutOIDC{&policy.OIDC{Issuer: "https://id.example.com", ClientID: "meridian", ClientSecret: &secrets.Ref{Secret: "oidc"}, RedirectURL: "https://gtm.example.com/api/v1/auth/oidc/callback",
 			Scopes: []string{"openid"}, GroupsClaim: "roles", Domains: []string{"example.com"}, Roles: []policy.OIDCRole{{Group: "dns", Role: policy.RoleEditor, Limits: policy.Scopes{"zone/*"}}, {Email: "a@example.com", Role: policy.RoleAdmin}}}}),
 		with(&PutNotified{map[string]uint64{"ops": 17, "b": 3}}),
+		with(&PutReceiverFailure{"ops", "refused"}),
 		with(&PutDraft{"d17", "a title", []byte{1, 0, 255}}),
 		with(&ReviewDraft{"d17", true, "well"}),
 		with(&PublishDraft{"d17"}),
@@ -419,6 +420,8 @@ func TestStateGolden(t *testing.T) {
 	states["state-losses"] = lossesState()
 	states["state-undrains"] = policy.NewState()
 	states["state-undrains"].Undrains.Set("region/us", 1)
+	states["state-failing"] = policy.NewState()
+	states["state-failing"].FailingReceivers.Set("ops", "refused")
 	states["state-former"] = policy.NewState()
 	states["state-former"].FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Node: "ns3", Kind: policy.FormerAdvertised})
 	seen := map[byte]bool{}

@@ -138,6 +138,7 @@ var kinds = []kind{
 	{"address.keep", 1, func() Body { return new(KeepAddress) }},             // likewise
 	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints
 	{"control.end", 1, func() Body { return new(EndDrains) }},                // likewise
+	{"failing.put", 1, func() Body { return new(PutReceiverFailure) }},       // from feature.Receipts
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -32,7 +33,7 @@ func (b PutNotified) apply(tx *txn) error {
 	return nil
 }
 
-// dropOrphanNotified deletes the notification progress and the incidents of deleted receivers.
+// dropOrphanNotified deletes the notification progress, the incidents and the failures of deleted receivers.
 func (tx *txn) dropOrphanNotified() {
 	gone := map[string]bool{}
 	for name := range tx.Notified.All {
@@ -41,11 +42,15 @@ func (tx *txn) dropOrphanNotified() {
 	for name := range tx.Incidents.All {
 		gone[name] = !tx.Receivers.Has(name)
 	}
+	for name := range tx.FailingReceivers.All {
+		gone[name] = !tx.Receivers.Has(name)
+	}
 
 	for name, deleted := range gone {
 		if deleted {
 			tx.Notified.Delete(name)
 			tx.Incidents.Delete(name)
+			tx.FailingReceivers.Delete(name)
 		}
 	}
 }
@@ -72,6 +77,31 @@ func (b PutIncidents) apply(tx *txn) error {
 		keys := slices.Clone(b.Keys)
 		slices.Sort(keys)
 		tx.Incidents.Set(b.Receiver, slices.Compact(keys))
+	}
+
+	tx.outcome.Revision = tx.Revision
+	return nil
+}
+
+// PutReceiverFailure records why the last delivery to a notification receiver failed, so that a later leader knows. It
+// is not configuration and creates no revision. It ignores a receiver that has been deleted.
+type PutReceiverFailure struct {
+	Receiver string `json:"receiver"`
+	Error    string `json:"error,omitempty"` // empty if it no longer fails
+}
+
+func (PutReceiverFailure) level() int { return feature.Receipts }
+
+func (b PutReceiverFailure) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+
+	switch {
+	case b.Error == "":
+		tx.FailingReceivers.Delete(b.Receiver)
+	case tx.Receivers.Has(b.Receiver):
+		tx.FailingReceivers.Set(b.Receiver, b.Error)
 	}
 
 	tx.outcome.Revision = tx.Revision

@@ -88,6 +88,7 @@ const (
 	MultiPrimary    = 16 // the members of a Galera cluster are not rivals, and verdicts mark a role that is only assumed
 	DistantTimeouts = 16 // the verdict on a failure rate says if only distant vantages time out
 	DivergedRivals  = 16 // a rival that lacks the primary's writes does not take over when the primary fails
+	Receipts        = 16 // the state records what each receiver has accepted, and which are failing
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

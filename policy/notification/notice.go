@@ -34,7 +34,7 @@ type Notice struct {
 const (
 	Delivered = "delivered"
 	Retrying  = "retrying"
-	Failed    = "failed" // no more retries
+	Failed    = "failed" // refused, replaced or given up; a page is tried again while it is open
 )
 
 // Delivery is one message to a receiver.
