@@ -34,18 +34,34 @@ func (n *Node) newNotifier() *notify.Notifier {
 		},
 		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
 		Note: func(ctx context.Context, delivered map[string]uint64) error {
-			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: change.PutNotified{Upto: delivered}})
-			return err
+			return n.replicateDelivery(ctx, change.PutNotified{Upto: delivered})
 		},
 		Incidents: func(ctx context.Context, receiver string, keys []string) error {
-			body := change.PutIncidents{Receiver: receiver, Keys: keys}
-			if err := change.CheckFeatureLevel(n.State(), body); err != nil {
-				return err // while there are nodes of an older version
-			}
-			_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: body})
-			return err
+			return n.replicateDelivery(ctx, change.PutIncidents{Receiver: receiver, Keys: keys})
+		},
+		Failing: func(ctx context.Context, receiver, why string) error {
+			return n.replicateDelivery(ctx, change.PutReceiverFailure{Receiver: receiver, Error: why})
 		},
 	})
+}
+
+// replicateTimeout limits how long a page waits for its record to be replicated.
+const replicateTimeout = 5 * time.Second
+
+// replicateDelivery commits a change about deliveries, unless the cluster's feature level is too low for it.
+func (n *Node) replicateDelivery(ctx context.Context, body change.Body) error {
+	if err := change.CheckFeatureLevel(n.State(), body); err != nil {
+		return err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, replicateTimeout)
+	defer cancel()
+
+	_, err := n.Propose(ctx, change.Change{Actor: "node/" + n.cfg.Node, Body: body})
+	if err != nil {
+		n.log.Debug("could not replicate the progress of notifications", "change", change.KindOf(body), "error", err)
+	}
+	return err
 }
 
 // connectAlerting creates the component that feeds the notifier. It needs the membership manager from connectCluster.

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -20,7 +21,7 @@ const (
 )
 
 // alertmanagerMessages encodes notices as Alertmanager requests. Firing alerts expire unless they are sent again.
-func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, cluster string, now time.Time) (messages []message, err error) {
+func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, cluster string, now time.Time) (messages []message) {
 	type alert struct {
 		Labels      map[string]string `json:"labels"`
 		Annotations map[string]string `json:"annotations"`
@@ -45,41 +46,27 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 				start = now
 			}
 
-			switch {
-			case v.Firing:
+			if v.Resolves { // Alertmanager keeps its start time if each resent end is earlier than the last
+				a.EndsAt = start.Add(-now.Sub(start)/1000 - endBackdate).Format(time.RFC3339Nano)
+			} else { // a one-off event also fires long enough to be seen
 				a.StartsAt = start.Format(time.RFC3339Nano)
 				a.EndsAt = now.Add(alertLifetime).Format(time.RFC3339Nano)
-			case v.Resolves: // Alertmanager keeps its start time if each resent end is earlier than the last
-				end := now
-				if v.At.Before(now) {
-					end = v.At.Add(-now.Sub(v.At) / 1000)
-				}
-				a.EndsAt = end.Add(-endBackdate).Format(time.RFC3339Nano)
-			default: // a one-off event fires long enough to be seen
-				if v.What != namesLost { // its key is unique, and its recovery needs the same labels
-					a.Labels["event"] = v.ID
-				}
-				a.StartsAt = start.Format(time.RFC3339Nano)
-				a.EndsAt = now.Add(alertLifetime).Format(time.RFC3339Nano)
+			}
+			if !v.Firing && !v.Resolves && v.What != namesLost { // whose key is unique, and whose recovery needs the same labels
+				a.Labels["event"] = v.ID
 			}
 			alerts = append(alerts, a)
 		}
 
-		m, e := newMessage(messageID(r.Name, part), strings.TrimSuffix(r.Alertmanager.URL, "/")+"/api/v2/alerts", alerts, part)
-		if e != nil {
-			return nil, e
-		}
-		messages = append(messages, m)
+		messages = append(messages, newMessage(strings.TrimSuffix(r.Alertmanager.URL, "/")+"/api/v2/alerts", alerts))
 	}
-
-	return messages, nil
+	return messages
 }
 
 // currentAlerts returns the notices to send to an Alertmanager: all firing ones, recently resolved ones, and the
 // one-off events in fresh. It repeats resolutions for a while, as Prometheus does, because the first may have been
 // lost, or in the future by Alertmanager's clock.
 func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.Notice) (list []notification.Notice) {
-	now := n.firing()
 	added := map[string]bool{}
 	add := func(v notification.Notice) {
 		if !added[v.Key] && r.Wants(&v) {
@@ -88,7 +75,7 @@ func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.
 		}
 	}
 
-	for _, v := range now {
+	for _, v := range n.firing() {
 		add(v)
 	}
 
@@ -125,6 +112,7 @@ type firstLabels struct {
 	Cause    string   `json:"cause,omitempty"`
 	Regions  []string `json:"regions,omitempty"`
 	Services []string `json:"services,omitempty"`
+	Later    []string `json:"later,omitempty"` // the services in its later notices, which are no label
 
 	resolved time.Time
 }
@@ -133,29 +121,34 @@ type firstLabels struct {
 // adds them to the recoveries in list, so that those reach the same receivers. The lock must be held.
 func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) {
 	merge := func(a, b []string) []string {
-		if slices.Equal(a, b) {
+		if len(b) == 0 || slices.Equal(a, b) { // thousands of notices may share one list
 			return a
 		}
-		return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+		return paging.Union(a, b)
 	}
 
 	for i := range list {
 		v := &list[i]
-		switch first := n.opened[v.Key]; {
+		first := n.opened[v.Key]
+		switch {
 		case v.Firing && !first.Firing:
 			first = firstLabels{Firing: true, Regions: v.Regions, Services: v.Services}
 			if withCause {
 				first.Cause = v.Cause
 			}
-			n.opened[v.Key] = first
-			n.labelEdits++
+		case v.Firing:
+			first.Later = merge(v.Services, first.Later)
 		case v.Resolves && first.Firing:
-			v.Regions, v.Services = merge(v.Regions, first.Regions), merge(v.Services, first.Services)
+			v.Regions = merge(v.Regions, first.Regions)
+			v.Services = merge(merge(v.Services, first.Services), first.Later)
 			v.Cause = cmp.Or(first.Cause, v.Cause)
 			first.Firing, first.resolved = false, v.At
-			n.opened[v.Key] = first
-			n.labelEdits++
+		default:
+			continue
 		}
+
+		n.opened[v.Key] = first
+		n.labelEdits++
 	}
 
 	if n.condsState != nil {

@@ -1,10 +1,10 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"time"
@@ -53,28 +53,11 @@ func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) (
 		return nil, err
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
-	defer cancel()
-
 	query := url.Values{"filter": {fmt.Sprintf("cluster=%q", n.cfg.State().Cluster.ID)}}
-	req, err := http.NewRequestWithContext(ctx, http.MethodGet, messages[0].url+"?"+query.Encode(), nil)
-	if err != nil {
-		return nil, err
-	}
-	req.Header = messages[0].header
-
-	res, err := n.client().RoundTrip(req)
-	if err != nil {
-		return nil, err
-	}
-	defer res.Body.Close()
-
-	if res.StatusCode != http.StatusOK {
-		return nil, fmt.Errorf("the receiver returned %d", res.StatusCode)
-	}
+	body, a := n.request(ctx, http.MethodGet, message{url: messages[0].url + "?" + query.Encode(), header: messages[0].header}, maxAlertListBytes)
 
 	var alerts []struct{ Labels alertLabels }
-	if err := json.NewDecoder(io.LimitReader(res.Body, maxAlertListBytes)).Decode(&alerts); err != nil {
+	if err := cmp.Or(a.err, json.Unmarshal(body, &alerts)); err != nil {
 		return nil, err
 	}
 

@@ -97,11 +97,7 @@ func TestAlertmanagerWithWrongClusterClock(t *testing.T) {
 				Firing: firing, Resolves: !firing, At: time.Now().Add(ahead),
 			}
 
-			messages, err := alertmanagerMessages(&r, []notification.Notice{v}, "test", time.Now())
-			if err == nil {
-				err = n.send(t.Context(), &r, messages[0]).err
-			}
-			if err != nil {
+			if err := n.sendAll(t.Context(), &r, []notification.Notice{v}, n.send).err; err != nil {
 				t.Fatalf("%v ahead: %v", ahead, err)
 			}
 
@@ -120,10 +116,7 @@ func TestAlertmanagerWithSlowClock(t *testing.T) {
 
 	post := func(now time.Time, v notification.Notice) {
 		t.Helper()
-		messages, err := alertmanagerMessages(&r, []notification.Notice{v}, "test", now)
-		if err != nil {
-			t.Fatal(err)
-		}
+		messages := alertmanagerMessages(&r, []notification.Notice{v}, "test", now)
 		if err := n.send(t.Context(), &r, messages[0]).err; err != nil {
 			t.Fatal(err)
 		}
@@ -174,7 +167,7 @@ func TestCutOffNodeDoesNotReopenAlerts(t *testing.T) {
 
 	w.notifiers = []*Notifier{leader}
 	w.setVerdicts(policy.Up, "eu/a@web")
-	leader.deliver(t.Context(), &r, leader.currentAlerts(&r, nil))
+	leader.deliver(t.Context(), &r, leader.currentAlerts(&r, nil), time.Time{})
 	voice.Lost(t.Context(), View{}, time.Now().Add(time.Hour))
 
 	if got, want := slices.Sorted(slices.Values(fires())), []string{leaderlessKey, "pool/us0"}; !slices.Equal(got, want) {
@@ -195,7 +188,7 @@ func TestRestoredNamesEndTheirAlert(t *testing.T) {
 		next := old.Clone()
 		next.Clock = time.Now().UnixNano()
 		next.NameLosses.Set("1", policy.NameLoss{Index: 1, At: next.Clock, Count: 30, Restored: restored})
-		n.deliver(t.Context(), &r, n.currentAlerts(&r, diffNotices(old, next, nil, nil)))
+		n.deliver(t.Context(), &r, n.currentAlerts(&r, diffNotices(old, next, nil, nil)), time.Time{})
 
 		if got := fires(); slices.Contains(got, "names-lost/1") == restored {
 			t.Errorf("restored: %v, but %q fire", restored, got)

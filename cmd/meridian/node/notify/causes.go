@@ -68,7 +68,7 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 
 	for _, p := range open {
 		region := f.conds.failedRegionOf(f.state, p.Key)
-		list = append(list, paging.Problem{Notice: p.Notice, Group: groupOf(p.Notice, region), Age: max(0, now.Sub(p.At))})
+		list = append(list, paging.Problem{Notice: p.Notice, Group: groupOf(p.Notice, region), Age: max(0, now.Sub(p.At)), Parts: p.extent().Parts})
 	}
 	return list, f
 }
@@ -81,7 +81,7 @@ func (c condition) problem(s *policy.State, key string, clock time.Time) paging.
 	if c.probeError != "" && !c.planned {
 		v.Text += " (" + c.probeError + ")"
 	}
-	return paging.Problem{Notice: v, Group: groupOf(v, c.group), Age: max(0, clock.Sub(v.At)), Quiet: c.passes, Unreliable: c.unreliable}
+	return paging.Problem{Notice: v, Group: groupOf(v, c.group), Age: max(0, clock.Sub(v.At)), Quiet: c.passes, Parts: c.extent().Parts}
 }
 
 // downKeys returns the keys of the conditions that are down, sorted.

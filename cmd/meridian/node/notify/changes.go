@@ -54,9 +54,10 @@ func (n *Notifier) tellRemoved(ctx context.Context, r *notification.Receiver, ol
 	l.addNameLosses(old, next)
 
 	list := slices.DeleteFunc(l.notices, func(v notification.Notice) bool { return !r.Wants(&v) })
-	if len(list) > 0 {
-		n.deliver(ctx, r, list)
-		n.forgetStatus(r.Name)
+	if len(list) > 0 && r.PagerDuty == nil {
+		deadline := time.Now().Add(retryFor)
+		retry(ctx, deadline, func() attempt { return n.deliver(ctx, r, list, deadline) })
+		n.forgetStatus(ctx, r.Name)
 	}
 }
 

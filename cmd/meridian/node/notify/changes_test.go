@@ -40,7 +40,7 @@ func TestNoticesNameARecentChange(t *testing.T) {
 		{"pool/us0", time.Minute, false}, // it was only created
 	} {
 		conds := conditions{c.key: {down: true, since: s.Clock + int64(c.after)}}
-		if text := conds.firing(s)[0].Text; strings.Contains(text, "meridian undo") != c.named {
+		if text := (&Notifier{conds: conds, condsState: s}).firing()[0].Text; strings.Contains(text, "meridian undo") != c.named {
 			t.Errorf("%s, down %v after the change: got %q, want an undo command: %v", c.key, c.after, text, c.named)
 		}
 	}

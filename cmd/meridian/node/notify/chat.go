@@ -14,8 +14,8 @@ import (
 // channel's settings has no version, and so gets version 6.
 var oldDiscordAPI = regexp.MustCompile(`^/api(/v[1-7])?/webhooks/`)
 
-// chatMessages encodes notices as one message to a webhook whose URL is a secret.
-func (n *Notifier) chatMessages(r *notification.Receiver, ref *secrets.Ref, list []notification.Notice, body any) ([]message, error) {
+// chatMessages returns one message to a webhook whose URL is a secret.
+func (n *Notifier) chatMessages(r *notification.Receiver, ref *secrets.Ref, body any) ([]message, error) {
 	to, err := n.secret(ref)
 	if err != nil {
 		return nil, err
@@ -32,8 +32,7 @@ func (n *Notifier) chatMessages(r *notification.Receiver, ref *secrets.Ref, list
 		to = u.String()
 	}
 
-	m, err := newMessage(messageID(r.Name, list), to, body, list)
-	return []message{m}, err
+	return []message{newMessage(to, body)}, nil
 }
 
 // slackSigns holds the emoji for each label.

@@ -9,10 +9,12 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -45,18 +47,28 @@ type condition struct {
 	mended       bool   // it was unreliable, and has just stopped failing
 }
 
+// extent returns how far a condition reaches. A program is not told again that a place is down because a further service
+// has been configured to use it.
+func (c condition) extent() paging.Extent {
+	e := paging.Extent{Severity: c.severity}
+	if !c.unreliable {
+		e.Parts = []string{"down"}
+	}
+	if c.group == "" {
+		e.Services = c.services
+	}
+	return e
+}
+
 // conditions holds the condition of every monitored object, by notice key.
 type conditions map[string]condition
 
 // describeDownVotes returns how many vantages voted a check down, with one of their errors.
 func describeDownVotes(v policy.Verdict) string {
-	agreed, observed := 0, ""
+	agreed := 0
 	for _, b := range v.Ballots {
 		if b.Absent == "" && b.Status == policy.Down {
 			agreed++
-			if observed == "" {
-				observed = b.Error
-			}
 		}
 	}
 
@@ -65,18 +77,10 @@ func describeDownVotes(v policy.Verdict) string {
 	}
 
 	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
-	if observed != "" {
+	if observed := snapshot.BallotError(v.Ballots); observed != "" {
 		text += ": " + observed
 	}
 	return text
-}
-
-// firing returns a notice for each condition that is down, sorted by key.
-func (conds conditions) firing(s *policy.State) (list []notification.Notice) {
-	for _, key := range conds.downKeys() {
-		list = append(list, conds[key].notice(s, key))
-	}
-	return withSuspects(s, list)
 }
 
 // notice returns the firing or resolving notice for a condition.
@@ -142,10 +146,8 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) []noti
 func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []notification.Notice) {
 	for key, c := range nextConds {
 		before := oldConds[key]
-		graver := c.severity == notification.Critical && before.severity != notification.Critical
-		dies := before.unreliable && !c.unreliable
-		escalates := c.down && before.down && (graver || dies || spreads(key, before, c))
-		eases := c.down && before.down && !graver && c.severity != before.severity
+		escalates := c.down && before.down && c.extent().Exceeds(before.extent())
+		eases := c.down && before.down && before.severity == notification.Critical && c.severity != before.severity
 		if eases {
 			c.lowered, c.severity = c.severity, before.severity
 		}

@@ -28,7 +28,7 @@ func TestOversizedReplyFailsOneAttempt(t *testing.T) {
 	}
 }
 
-func TestOutdatedFailuresAreForgotten(t *testing.T) {
+func TestFailureLastsUntilAnEditOrSuccess(t *testing.T) {
 	broken := newFakeReceiver(t, http.StatusForbidden, http.StatusForbidden)
 	receiver := notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: broken.URL}}
 	w := newTestCluster(t, 2, receiver)
@@ -51,8 +51,16 @@ func TestOutdatedFailuresAreForgotten(t *testing.T) {
 
 	fail()
 	stop()
+
+	n = w.addNotifier()
 	w.lead(n)
-	eventually(t, "a new term forgets the failure", forgotten)
+	if forgotten() {
+		t.Error("got no failure from the next leader, want that of the last")
+	}
+
+	if _, err := n.Test(t.Context(), "ops"); err != nil || w.State().FailingReceivers.Len() > 0 {
+		t.Errorf("got the error %v and %d failing receivers after a success, want none", err, w.State().FailingReceivers.Len())
+	}
 }
 
 func TestRetryAfter(t *testing.T) {

@@ -20,9 +20,7 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 	s := n.cfg.State()
 	var found *watched
 	if lost {
-		found = lostMember(node, silent, tolerance())
-		found.notice.Firing = true
-		found.notice = stampNotice(s, found.notice, 0)
+		found = Problems{Lost: map[string]time.Duration{node: silent}, Spare: tolerance()}.byCause(nil)[memberKey+node]
 	}
 
 	n.mu.Lock()
@@ -33,7 +31,7 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 	case lost == (open != nil), s.Receivers.Len() == 0:
 		return
 	case lost:
-		v = found.notice
+		v = found.announce(s, time.Unix(0, s.Clock))
 		n.watched[v.Key] = found
 	default:
 		v = open.recovery(s, time.Now())

@@ -5,7 +5,6 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -18,28 +17,18 @@ func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (cod
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	r, m := callMessage(call)
-	wait := initialBackoff
-	for {
-		a := n.send(ctx, r, m)
-		if a.final(r) || !timing.Sleep(ctx, max(a.retryAfter, wait)) {
-			return a.code, a.err
-		}
-		wait = min(2*wait, maxBackoff)
-	}
+	a := retry(ctx, time.Now().Add(callTimeout), func() attempt { return n.call(ctx, call) })
+	return a.code, a.err
 }
 
 // CallOnce is like Call, but makes a single attempt.
 func (n *Notifier) CallOnce(ctx context.Context, call notification.WebhookCall) (code int, err error) {
-	r, m := callMessage(call)
-	a := n.send(ctx, r, m)
+	a := n.call(ctx, call)
 	return a.code, a.err
 }
 
-// callMessage converts a webhook call to a receiver and a message for send.
-func callMessage(call notification.WebhookCall) (*notification.Receiver, message) {
-	return &notification.Receiver{Name: "call " + call.Key, Webhook: &notification.WebhookReceiver{URL: call.URL, Secret: call.Secret}},
-		message{id: call.Key, url: call.URL, body: call.Body, header: http.Header{
-			"Content-Type": {"application/json"}, "Idempotency-Key": {call.Key}, "User-Agent": {"Meridian"},
-		}}
+func (n *Notifier) call(ctx context.Context, call notification.WebhookCall) attempt {
+	r := &notification.Receiver{Webhook: &notification.WebhookReceiver{Secret: call.Secret}}
+	header := http.Header{"Content-Type": {"application/json"}, "Idempotency-Key": {call.Key}, "User-Agent": {"Meridian"}}
+	return n.send(ctx, r, message{url: call.URL, body: call.Body, header: header})
 }

@@ -22,9 +22,8 @@ func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.N
 		return nil, err
 	}
 
-	id := messageID(r.Name, list)
 	_, domain, _ := strings.Cut(r.Email.From, "@")
-	email.SetMessageIDWithValue(id + "@" + domain)
+	email.SetMessageIDWithValue(messageID(r.Name, list) + "@" + domain)
 	email.SetGenHeader("Auto-Submitted", "auto-generated") // no out-of-office replies (RFC 3834)
 	email.Subject(emailSubject(list))
 
@@ -36,7 +35,7 @@ func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.N
 
 	var body bytes.Buffer
 	_, err := email.WriteTo(&body)
-	return []message{{id: id, body: body.Bytes(), notices: list}}, err
+	return []message{{body: body.Bytes()}}, err
 }
 
 // emailSubject names the most urgent notice, so that a recovery never hides a new problem from a mail filter.

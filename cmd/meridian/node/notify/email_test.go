@@ -21,6 +21,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -171,8 +172,8 @@ func TestEmailWithExim(t *testing.T) {
 			n.cfg.Check = refuse
 		}
 
-		a := n.sendMail(t.Context(), r.Email, []byte("Subject: test\r\n\r\ntext\r\n"))
-		if !strings.Contains(fmt.Sprint(a.err), cmp.Or(c.err, "<nil>")) || a.final(&r) == c.retry {
+		a := n.send(t.Context(), &r, message{body: []byte("Subject: test\r\n\r\ntext\r\n")})
+		if !strings.Contains(fmt.Sprint(a.err), cmp.Or(c.err, "<nil>")) || a.final() == c.retry {
 			t.Errorf("%s: got code %d and error %v, want %q and retry %v", name, a.code, a.err, c.err, c.retry)
 		}
 		if got := server.take(t); !strings.Contains(got, c.queued) || (got == "") != (c.queued == "") {
@@ -183,7 +184,7 @@ func TestEmailWithExim(t *testing.T) {
 	// A deferred recipient gets the email later, and the other gets no second copy.
 	n, r := w.addNotifier(), mailReceiver(server.submission)
 	r.Email.To = append(r.Email.To, "grey@example.com")
-	n.deliver(t.Context(), &r, []notification.Notice{{Text: "down"}})
+	n.deliver(t.Context(), &r, []notification.Notice{{Text: "down"}}, time.Time{})
 	eventually(t, "the retry succeeds", func() bool { return !n.Status().Receivers[0].LastSuccess.IsZero() })
 
 	if got := server.take(t); strings.Count(got, "\nops@example.com") != 1 || strings.Count(got, "\ngrey@example.com") != 1 {

@@ -19,36 +19,45 @@ import (
 
 // post sends a message over HTTP.
 func (n *Notifier) post(ctx context.Context, r *notification.Receiver, m message) attempt {
-	var connected atomic.Bool
-	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
-
-	req, err := http.NewRequestWithContext(ctx, http.MethodPost, m.url, bytes.NewReader(m.body))
-	if err != nil {
-		return attempt{err: errors.New("the receiver's URL is not valid")}
-	}
-
-	req.Header = m.header.Clone()
 	if r.Webhook != nil && r.Webhook.Secret != nil {
 		key, err := n.secret(r.Webhook.Secret)
 		if err != nil {
 			return attempt{err: err}
 		}
-		req.Header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
+		m.header.Set("X-Meridian-Signature", Sign(key, time.Now(), m.body))
 	}
+
+	_, a := n.request(ctx, http.MethodPost, m, maxReplyBytes)
+	return a
+}
+
+// request makes an HTTP request, and returns up to limit bytes of the reply.
+func (n *Notifier) request(ctx context.Context, method string, m message, limit int64) ([]byte, attempt) {
+	ctx, cancel := context.WithTimeout(ctx, attemptTimeout)
+	defer cancel()
+
+	var connected atomic.Bool
+	ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }})
+
+	req, err := http.NewRequestWithContext(ctx, method, m.url, bytes.NewReader(m.body))
+	if err != nil {
+		return nil, attempt{err: errors.New("the receiver's URL is not valid")}
+	}
+	req.Header = m.header.Clone()
 
 	res, err := n.client().RoundTrip(req)
 	if err != nil {
-		return attempt{connected: connected.Load(), err: err}
+		return nil, attempt{connected: connected.Load(), err: err}
 	}
 	defer res.Body.Close()
 
 	a := attempt{connected: true, code: res.StatusCode}
-	body, _ := io.ReadAll(io.LimitReader(res.Body, maxReplyBytes))
+	body, _ := io.ReadAll(io.LimitReader(res.Body, limit))
 	if a.code/100 != 2 {
 		a.retryAfter = retryAfter(res.Header.Get("Retry-After"), time.Now())
 		a.err = fmt.Errorf("the receiver returned %d %s%s", a.code, http.StatusText(a.code), reasonIn(body))
 	}
-	return a
+	return body, a
 }
 
 // plainReason matches a short reason in words, such as "channel_not_found". Anything else might quote a credential.

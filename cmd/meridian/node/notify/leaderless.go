@@ -4,11 +4,13 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http/httptrace"
 	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -16,6 +18,9 @@ import (
 
 // leaderlessKey is the key under which every node says that it has no leader.
 const leaderlessKey = "no-leader"
+
+// rejoinTime is how long a node may take to find its leader once its network is back.
+const rejoinTime = 10 * time.Second
 
 // maxNamed limits each list in the text of that notice.
 const maxNamed = 10
@@ -69,9 +74,11 @@ type Leaderless struct {
 
 // told is what a receiver knows of the missing leader.
 type told struct {
-	id    string    // of the last notice that it accepted, or rejected for good
-	after time.Time // no request is repeated before this
-	pause time.Duration
+	id      string    // of the last notice that needs no further attempt
+	arrived bool      // it may have the problem
+	cutOff  bool      // the last attempt could not connect
+	heldAt  time.Time // when an attempt was last put off, because the network seemed to have returned
+	backoff
 
 	repeated map[string]bool // IDs of the alerts in the last request, if Alertmanager accepted it
 	ended    map[string]bool // IDs of those that another node has resolved there
@@ -82,13 +89,15 @@ func (n *Notifier) NewLeaderless(open []string) *Leaderless {
 	l := &Leaderless{n: n, told: map[string]*told{}}
 	l.notice = notification.Notice{Event: "leader", Severity: notification.Critical, Key: leaderlessKey, Cause: leaderlessKey, At: time.Now()}
 	for _, name := range open {
-		l.told[name] = &told{ended: map[string]bool{}}
+		l.told[name] = &told{arrived: true, ended: map[string]bool{}}
 	}
 	return l
 }
 
 // Open returns the receivers that have yet to hear that there is a leader again, sorted.
-func (l *Leaderless) Open() []string { return slices.Sorted(maps.Keys(l.told)) }
+func (l *Leaderless) Open() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(l.told)), func(name string) bool { return !l.told[name].arrived })
+}
 
 // Lost tells the receivers that this node has no leader, and what is wrong in its view. It also repeats the
 // open alerts to Alertmanager. Call it every few seconds for as long as that lasts.
@@ -119,6 +128,7 @@ func (l *Leaderless) Found(ctx context.Context, now time.Time) {
 		l.replace(recovery(s, l.notice, "back", l.n.cfg.Node+" has a leader again", now))
 	}
 
+	maps.DeleteFunc(l.told, func(_ string, t *told) bool { return !t.arrived })
 	l.deliver(ctx, s, now)
 	maps.DeleteFunc(l.told, func(name string, t *told) bool { return t.id == l.notice.ID || !s.Receivers.Has(name) })
 }
@@ -134,7 +144,7 @@ func (l *Leaderless) wantedBy(r *notification.Receiver) bool {
 func (l *Leaderless) replace(v notification.Notice) {
 	l.notice = v
 	for _, t := range l.told {
-		t.after = time.Time{}
+		t.until = time.Time{}
 	}
 }
 
@@ -145,31 +155,53 @@ func (l *Leaderless) deliver(ctx context.Context, s *policy.State, now time.Time
 
 	for name, t := range l.told {
 		o := s.Receivers.Ref(name)
-		if o == nil || now.Before(t.after) || (t.id == l.notice.ID && o.Spec.Alertmanager == nil) {
+		if o == nil || now.Before(t.until) || (t.id == l.notice.ID && o.Spec.Alertmanager == nil) {
 			continue
 		}
 		if l.notice.Resolves && readByPeople(&o.Spec) && now.Sub(l.notice.At) < pageTiming.Linger {
 			continue
 		}
 
-		all.Go(func() {
-			a := l.send(ctx, &o.Spec, t)
-			if a.err != nil {
-				t.repeated = nil // they may expire meanwhile
-				l.n.cfg.Log.Warn("could not deliver the notification about this node's leader", "receiver", name, "error", a.err)
-			}
-
-			if a.final(&o.Spec) {
-				t.id, t.after, t.pause = l.notice.ID, now.Add(resendEvery), 0
-				return
-			}
-			t.pause = min(max(2*t.pause, initialBackoff), maxBackoff)
-			t.after = now.Add(max(a.retryAfter, t.pause))
-		})
+		all.Go(func() { l.try(ctx, &o.Spec, t, now) })
 	}
 }
 
-// send sends the latest notice to a receiver, and returns the result of the first request that fails.
+// try makes one attempt. If a connection succeeds after a failed one, or only slowly, the node's network may just have
+// returned, and its leader with it. The problem then waits for rejoinTime.
+func (l *Leaderless) try(ctx context.Context, r *notification.Receiver, t *told, now time.Time) {
+	ctx, putOff := context.WithCancel(ctx)
+	defer putOff()
+
+	if began, cutOff := time.Now(), t.cutOff; !t.arrived && now.Sub(t.heldAt) > time.Minute {
+		ctx = httptrace.WithClientTrace(ctx, &httptrace.ClientTrace{ConnectDone: func(_, _ string, err error) {
+			if err == nil && (cutOff || time.Since(began) > time.Second) {
+				putOff()
+			}
+		}})
+	}
+
+	a := l.send(ctx, r, t)
+	t.cutOff = !a.connected
+	t.arrived = t.arrived || a.mayHaveArrived()
+	if a.err != nil && ctx.Err() == nil {
+		t.repeated = nil // they may expire meanwhile
+		l.n.cfg.Log.Warn("could not deliver the notification about this node's leader", "receiver", r.Name, "error", a.err)
+	}
+
+	switch {
+	case a.accepted(), a.refused && !readByPeople(r):
+		t.id = l.notice.ID
+		t.backoff = backoff{until: now.Add(resendEvery)}
+	case ctx.Err() != nil:
+		t.repeated = nil
+		t.heldAt = timing.Later(now, time.Now())
+		t.until = t.heldAt.Add(rejoinTime)
+	default:
+		t.fail(a, now)
+	}
+}
+
+// send sends the latest notice to a receiver.
 func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told) attempt {
 	list := []notification.Notice{l.notice}
 	if r.Alertmanager != nil {
@@ -182,12 +214,7 @@ func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told
 		list = append(list, l.alertsToRepeat(ctx, r, t)...)
 	}
 
-	messages, err := l.n.buildMessages(r, list)
-	a := attempt{err: err}
-	for i := 0; i < len(messages) && a.err == nil; i++ {
-		a = l.n.send(ctx, r, messages[i])
-	}
-	return a
+	return l.n.sendAll(ctx, r, list, l.n.send)
 }
 
 // alertsToRepeat returns the open alerts that an Alertmanager should keep. This node may only be cut off from a majority

@@ -18,11 +18,9 @@ const (
 // memberKey precedes a member's name in the key of its notices.
 const memberKey = "member/"
 
-// lostMember returns the problem of a member that has been silent for some time.
-func lostMember(node string, silent time.Duration, spare policy.FailureTolerance) *watched {
-	text := fmt.Sprintf("%s has not responded for %v. %s", node, silent.Round(time.Second), describeSpare(spare))
-	v := notification.Notice{Key: memberKey + node, Event: "member", What: memberLost, Severity: notification.Critical, Text: text}
-	return &watched{notice: v, witnesses: []string{node}}
+// describeLoss returns the text about a member that has been silent for some time.
+func describeLoss(node string, silent time.Duration, spare policy.FailureTolerance) string {
+	return fmt.Sprintf("%s has not responded for %v. %s", node, silent.Round(time.Second), describeSpare(spare))
 }
 
 // describeSpare says what the loss of members means for clients.

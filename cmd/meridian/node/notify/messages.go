@@ -24,11 +24,9 @@ const (
 
 // message is one request to a receiver, or one email, which has neither url nor header.
 type message struct {
-	id      string
-	url     string
-	header  http.Header
-	body    []byte
-	notices []notification.Notice
+	url    string
+	header http.Header
+	body   []byte
 }
 
 // buildMessages encodes notices in a receiver's format.
@@ -36,28 +34,21 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 	cluster := n.cfg.State().Cluster.ID
 	switch {
 	case r.Webhook != nil:
-		return n.webhookMessages(r, list, cluster)
+		return n.webhookMessages(r, list, cluster), nil
 	case r.Email != nil:
 		return n.emailMessages(r, list, cluster)
 	case r.Slack != nil:
-		return n.chatMessages(r, &r.Slack.URL, list, slackBody(list))
+		return n.chatMessages(r, &r.Slack.URL, slackBody(list))
 	case r.Teams != nil:
-		return n.chatMessages(r, &r.Teams.URL, list, teamsBody(list))
+		return n.chatMessages(r, &r.Teams.URL, teamsBody(list))
 	case r.Discord != nil:
-		return n.chatMessages(r, &r.Discord.URL, list, discordBody(list))
+		return n.chatMessages(r, &r.Discord.URL, discordBody(list))
 	case r.PagerDuty != nil:
 		key, err := n.secret(&r.PagerDuty.RoutingKey)
-		if err != nil {
-			return nil, err
-		}
-		return pagerDutyMessages(r, key, list, cluster)
+		return pagerDutyMessages(r, key, list, cluster), err
 	case r.Alertmanager != nil:
 		authorization, err := n.secret(r.Alertmanager.Authorization)
-		if err != nil {
-			return nil, err
-		}
-
-		messages, err := alertmanagerMessages(r, list, cluster, time.Now())
+		messages := alertmanagerMessages(r, list, cluster, time.Now())
 		if authorization != "" {
 			for _, m := range messages {
 				m.header.Set("Authorization", authorization)
@@ -93,9 +84,9 @@ func messageID(receiver string, list []notification.Notice) string {
 }
 
 // newMessage returns a message with body encoded as JSON.
-func newMessage(id, url string, body any, notices []notification.Notice) (message, error) {
-	b, err := json.Marshal(body)
-	return message{id: id, url: url, header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"meridian"}}, body: b, notices: notices}, err
+func newMessage(url string, body any) message {
+	b, _ := json.Marshal(body) // notices always encode
+	return message{url: url, header: http.Header{"Content-Type": {"application/json"}, "User-Agent": {"meridian"}}, body: b}
 }
 
 // eventPriority lists event types, most important first.
@@ -167,5 +158,5 @@ func listLines(list []notification.Notice, limit int, format func(notification.N
 	if more := len(list) - limit; more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
-	return lines
+	return slices.Compact(lines) // a warning that turned critical ends twice
 }

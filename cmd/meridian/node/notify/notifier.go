@@ -1,10 +1,12 @@
 package notify
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
 	"net/netip"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -32,11 +34,13 @@ type Config struct {
 	Check  func(netip.AddrPort) error                                   // returns nil if the address may be contacted
 	// Incidents replicates the records of a receiver's open pages.
 	Incidents func(ctx context.Context, receiver string, keys []string) error
-	Allow     []netip.Prefix // hosts to which plain HTTP may go
-	Proxy     *egress.Proxy  // for HTTP; may be nil
-	Log       *slog.Logger
-	Failed    func()                // called for each failed request; may be nil
-	Yield     func(context.Context) // waits until more urgent work is done; may be nil
+	// Failing replicates why the last delivery to a receiver failed, or "" if it did not. It may be nil.
+	Failing func(ctx context.Context, receiver, why string) error
+	Allow   []netip.Prefix // hosts to which plain HTTP may go
+	Proxy   *egress.Proxy  // for HTTP; may be nil
+	Log     *slog.Logger
+	Failed  func()                // called for each failed request; may be nil
+	Yield   func(context.Context) // waits until more urgent work is done; may be nil
 
 	// Compile returns the snapshot of a state without this node's own inputs. If it is nil, each is compiled afresh.
 	Compile func(*policy.State) (*snapshot.Snapshot, error)
@@ -49,11 +53,11 @@ type Notifier struct {
 	cfg           Config
 	deferredMails atomic.Int32 // running calls of retryDeferred
 	lastSave      atomic.Pointer[save]
+	resolutions   sync.Map // see settleFormerKeys
 
 	mu         sync.Mutex
 	notices    []notification.Notice // oldest first
 	first      int                   // sequence number of notices[0]
-	more       chan struct{}         // closed when notices are added
 	conds      conditions            // of the newest state; nil while there is no receiver
 	condsState *policy.State
 	observedAt time.Time               // when condsState arrived
@@ -70,9 +74,15 @@ type Notifier struct {
 
 // New returns a Notifier without notices.
 func New(cfg Config) *Notifier {
+	if cfg.Compile == nil {
+		cfg.Compile = (*snapshot.Snapshot)(nil).Replicated
+	}
+	if cfg.Failed == nil {
+		cfg.Failed = func() {}
+	}
+
 	return &Notifier{
-		cfg: cfg, more: make(chan struct{}),
-		watched: map[string]*watched{}, opened: map[string]firstLabels{},
+		cfg: cfg, watched: map[string]*watched{}, opened: map[string]firstLabels{},
 		delivered: map[string]uint64{}, receivers: map[string]notification.ReceiverStatus{},
 	}
 }
@@ -187,12 +197,7 @@ func (n *Notifier) evaluate(s *policy.State, last conditions) (conds conditions,
 		}
 	}()
 
-	compile := n.cfg.Compile
-	if compile == nil {
-		compile = (*snapshot.Snapshot)(nil).Replicated
-	}
-
-	snap, err := compile(s)
+	snap, err := n.cfg.Compile(s)
 	if err != nil {
 		return last, nil
 	}
@@ -212,14 +217,7 @@ func (n *Notifier) observed() uint64 {
 	return n.condsState.Index
 }
 
-// add queues one notice, taking the lock.
-func (n *Notifier) add(v notification.Notice) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	n.appendLocked([]notification.Notice{v})
-}
-
-// appendLocked adds notices, drops the oldest if there are too many, and wakes the workers. The lock must be held.
+// appendLocked adds notices, and drops the oldest if there are too many. The lock must be held.
 func (n *Notifier) appendLocked(list []notification.Notice) {
 	if len(list) == 0 {
 		return
@@ -231,9 +229,6 @@ func (n *Notifier) appendLocked(list []notification.Notice) {
 		n.notices = append(n.notices[:0:0], n.notices[over:]...)
 		n.first += over
 	}
-
-	close(n.more)
-	n.more = make(chan struct{})
 }
 
 // LeaderChanged adds a notice that this node has replaced before as the leader.
@@ -242,43 +237,35 @@ func (n *Notifier) LeaderChanged(before string, term uint64) {
 	if s.Receivers.Len() == 0 || before == "" || before == n.cfg.Node {
 		return
 	}
-	n.add(stampNotice(s, notification.Notice{Event: "leader", What: "changed", Severity: notification.Warning, Key: "leader",
-		Text: fmt.Sprintf("%s is the new leader (term %d), replacing %s", n.cfg.Node, term, before)}, 0))
-}
 
-// noticesSince returns the notices from sequence number seq on, the next sequence number, how many notices since seq
-// were dropped, and a channel that is closed when more are added.
-func (n *Notifier) noticesSince(seq int) (list []notification.Notice, next, forgotten int, more <-chan struct{}) {
+	l := noticeList{state: s}
+	l.add("leader", "changed", "leader", notification.Warning, fmt.Sprintf("%s is the new leader (term %d), replacing %s", n.cfg.Node, term, before), 0)
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	forgotten = max(0, n.first-seq)
-	at := max(seq, n.first) - n.first
-	return append([]notification.Notice(nil), n.notices[at:]...), n.first + len(n.notices), forgotten, n.more
+	n.appendLocked(l.notices)
 }
 
-// seqAfterIndex returns the sequence number of the first notice whose Raft index is above index.
-func (n *Notifier) seqAfterIndex(index uint64) int {
+// noticesSince returns those of the notices from a sequence number on that are still kept, and the next number.
+func (n *Notifier) noticesSince(seq int) (list []notification.Notice, next int) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	for i := range n.notices {
-		if n.notices[i].Index > index {
-			return n.first + i
-		}
-	}
-	return n.first + len(n.notices)
+	return slices.Clone(n.notices[max(0, seq-n.first):]), n.first + len(n.notices)
 }
 
 // firing returns a notice for every current problem.
 func (n *Notifier) firing() (list []notification.Notice) {
 	n.mu.Lock()
-	pic, of := n.conds, n.condsState
+	conds, s := n.conds, n.condsState
 	n.mu.Unlock()
 
+	for _, key := range conds.downKeys() {
+		list = append(list, conds[key].notice(s, key))
+	}
+
+	list = withSuspects(s, list)
 	for _, p := range n.OpenProblems() {
 		list = append(list, p.Notice)
-	}
-	if of != nil {
-		list = append(list, pic.firing(of)...)
 	}
 	return list
 }
@@ -290,32 +277,60 @@ func (n *Notifier) markDelivered(receiver string, index uint64) {
 	n.delivered[receiver] = max(n.delivered[receiver], index)
 }
 
+// newDelivery describes an attempt to deliver some notices, which may be repeated until a deadline.
+func newDelivery(r *notification.Receiver, list []notification.Notice, a attempt, deadline time.Time) notification.Delivery {
+	d := notification.Delivery{
+		ID: messageID(r.Name, list), Receiver: r.Name, At: time.Now(), Attempts: 1, Notices: len(list), Text: summary(list), Code: a.code,
+	}
+
+	switch {
+	case a.err == nil:
+		d.Status = notification.Delivered
+	case a.final(), d.At.After(deadline):
+		d.Status, d.Error = notification.Failed, a.err.Error()
+	default:
+		d.Status, d.Error = notification.Retrying, a.err.Error()
+	}
+	return d
+}
+
 // recordDelivery updates a receiver's status and the delivery log, where it replaces any earlier entry for the same
 // message.
-func (n *Notifier) recordDelivery(d notification.Delivery) {
+func (n *Notifier) recordDelivery(ctx context.Context, d notification.Delivery) {
+	if d.Status == notification.Failed && !d.Test {
+		n.cfg.Log.Warn("could not deliver a notification", "receiver", d.Receiver, "message", d.ID, "error", d.Error)
+	}
+	n.replicateFailure(ctx, d.Receiver, d.Error)
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
 	st := n.receivers[d.Receiver]
-	st.Name = d.Receiver
-	switch d.Status {
-	case notification.Delivered:
-		st.LastSuccess, st.Failing = d.At, ""
-	case notification.Failed, notification.Retrying:
-		st.LastFailure, st.Failing = d.At, d.Error
+	st.Failing = d.Error
+	if d.Error == "" {
+		st.LastSuccess = d.At
+	} else {
+		st.LastFailure = d.At
 	}
-
 	n.receivers[d.Receiver] = st
-	for i := len(n.deliveries) - 1; i >= 0; i-- {
-		if n.deliveries[i].ID == d.ID && n.deliveries[i].Receiver == d.Receiver { // a retry, or a resent alert
-			n.deliveries[i] = d
-			return
+
+	for i, old := range n.deliveries {
+		switch {
+		case old.ID == d.ID && old.Error != "":
+			d.Attempts += old.Attempts
+		case old.Receiver == d.Receiver && old.Status == notification.Retrying && !d.Test: // d has taken its place
+			n.deliveries[i].Status = notification.Failed
 		}
 	}
 
-	n.deliveries = append(n.deliveries, d)
-	if len(n.deliveries) > maxDeliveries {
-		n.deliveries = append(n.deliveries[:0:0], n.deliveries[1:]...)
+	others := slices.DeleteFunc(n.deliveries, func(old notification.Delivery) bool { return old.ID == d.ID })
+	n.deliveries = append(others[max(0, len(others)+1-maxDeliveries):], d)
+}
+
+// replicateFailure tells later leaders why a receiver fails, or with "" that it does not.
+func (n *Notifier) replicateFailure(ctx context.Context, receiver, why string) {
+	if was, _ := n.cfg.State().FailingReceivers.Get(receiver); was != why && n.cfg.Failing != nil {
+		_ = n.cfg.Failing(ctx, receiver, why) // the next delivery tries again
 	}
 }
 
@@ -329,28 +344,36 @@ func (n *Notifier) forgetDeliveries() {
 }
 
 // forgetStatus removes the status of a receiver that has been edited or deleted.
-func (n *Notifier) forgetStatus(receiver string) {
+func (n *Notifier) forgetStatus(ctx context.Context, receiver string) {
+	n.replicateFailure(ctx, receiver, "")
+
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	delete(n.receivers, receiver)
 }
 
-// Status returns the status of each receiver, and this node's deliveries, newest first.
-func (n *Notifier) Status() notification.Notifications {
-	s := n.cfg.State()
+// statusOf returns the status of a receiver. Until this node has tried it, that is what an earlier leader found.
+func (n *Notifier) statusOf(receiver string) notification.ReceiverStatus {
+	failing, _ := n.cfg.State().FailingReceivers.Get(receiver)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
+	return cmp.Or(n.receivers[receiver], notification.ReceiverStatus{Failing: failing})
+}
 
-	out := notification.Notifications{Node: n.cfg.Node, Receivers: []notification.ReceiverStatus{}, Deliveries: []notification.Delivery{}}
-	for name, o := range s.Receivers.All {
-		st := n.receivers[name]
+// Status returns the status of each receiver, and this node's deliveries, newest first.
+func (n *Notifier) Status() notification.Notifications {
+	out := notification.Notifications{Node: n.cfg.Node, Receivers: []notification.ReceiverStatus{}}
+	for name, o := range n.cfg.State().Receivers.All {
+		st := n.statusOf(name)
 		st.Name, st.Kind = name, o.Spec.Kind()
 		out.Receivers = append(out.Receivers, st)
 	}
 
-	for i := len(n.deliveries) - 1; i >= 0; i-- {
-		out.Deliveries = append(out.Deliveries, n.deliveries[i])
-	}
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	out.Deliveries = append([]notification.Delivery{}, n.deliveries...)
+	slices.Reverse(out.Deliveries)
 	return out
 }

@@ -185,6 +185,10 @@ func (w *testCluster) addNotifier() *Notifier {
 			w.apply(change.PutIncidents{Receiver: receiver, Keys: keys})
 			return nil
 		},
+		Failing: func(_ context.Context, receiver, why string) error {
+			w.apply(change.PutReceiverFailure{Receiver: receiver, Error: why})
+			return nil
+		},
 		Note: func(_ context.Context, upto map[string]uint64) error {
 			w.apply(change.PutNotified{Upto: upto})
 			return nil

@@ -71,19 +71,6 @@ func (ev *evaluation) addNames(outages []*assess.Outage) {
 	}
 }
 
-// spreads reports whether the outage of names under a key has reached further services, whose receivers must hear of it.
-func spreads(key string, before, after condition) bool {
-	code, _, _ := strings.Cut(key, "/")
-	if code != string(assess.ZoneExpired) && code != string(assess.NameHidden) {
-		return false
-	}
-
-	return slices.ContainsFunc(after.services, func(id string) bool {
-		_, known := slices.BinarySearch(before.services, id)
-		return !known
-	})
-}
-
 // addHolding adds a condition for each control that withholds a working endpoint from a service.
 func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
 	for _, control := range o.Holding {

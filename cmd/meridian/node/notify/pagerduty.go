@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
@@ -15,7 +16,7 @@ import (
 const maxDetailServices = 1000
 
 // pagerDutyMessages encodes notices as PagerDuty triggers and resolves. It leaves out those that are neither.
-func pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster string) (messages []message, err error) {
+func pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster string) (messages []message) {
 	_, url := r.URL()
 	add := func(action, page string, v notification.Notice) {
 		body := map[string]any{"routing_key": key, "event_action": action, "dedup_key": dedupKey(cluster, page), "client": "Meridian"}
@@ -27,15 +28,10 @@ func pagerDutyMessages(r *notification.Receiver, key string, list []notification
 			}
 		}
 
-		of := []notification.Notice{v}
-		m, e := newMessage(messageID(r.Name+" "+page+" "+action, of), url, body, of)
-		if e != nil {
-			err = e
-		}
-		messages = append(messages, m)
+		messages = append(messages, newMessage(url, body))
 	}
 
-	for _, v := range sortedByUrgency(list) {
+	for _, v := range list {
 		if v.What == memberRemoved { // it may have been switched off while it had no leader
 			add("resolve", leaderlessKey, v)
 		}
@@ -47,7 +43,28 @@ func pagerDutyMessages(r *notification.Receiver, key string, list []notification
 			add("resolve", v.Key, v)
 		}
 	}
-	return messages, err
+	return messages
+}
+
+// settleFormerKeys remembers where a page was triggered, and resolves it there if the routing key has changed since.
+// PagerDuty drops a resolution that has another key. A former key may have been revoked, so it is tried only once.
+func (w *worker) settleFormerKeys(ctx context.Context, v notification.Notice) {
+	type trigger struct{ receiver, page, destination string }
+	here := trigger{w.receiver.Name, v.Key, w.pager.Destination}
+
+	if v.Firing {
+		resolution, _ := w.n.buildMessages(w.receiver, []notification.Notice{{Key: v.Key, Resolves: true}}) // its key was just read
+		w.n.resolutions.Store(here, resolution[0])
+		return
+	}
+
+	w.n.resolutions.Delete(here)
+	for key, resolution := range w.n.resolutions.Range {
+		if there := key.(trigger); there.receiver == here.receiver && there.page == here.page {
+			w.n.resolutions.Delete(there)
+			w.n.send(ctx, w.receiver, resolution.(message))
+		}
+	}
 }
 
 // withRoutingKey returns an encoded PagerDuty event with another routing key.

@@ -115,7 +115,7 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 			list = append(list, notification.Notice{Event: "service", Key: "service/" + long + end + ".example.com", Firing: !resolves, Resolves: resolves, Severity: notification.Critical,
 				Text: strings.Repeat("é", 1024), Services: []string{long}, At: time.Unix(1, 0)})
 		}
-		if !n.deliver(t.Context(), &r.Spec, list) {
+		if !n.deliver(t.Context(), &r.Spec, list, time.Time{}).accepted() {
 			t.Fatal("not notified")
 		}
 	}

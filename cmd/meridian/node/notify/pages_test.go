@@ -1,6 +1,8 @@
 package notify
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -18,15 +20,16 @@ import (
 // to euN and then to apN.
 type shift struct {
 	*scenario
-	sender  *pageSender
-	seq     int
-	refuses bool              // the receiver accepts nothing
-	open    map[string]string // the texts of the pages, by key
+	sender *worker
+	reply  attempt           // of the receiver
+	got    []string          // what it has accepted during pass
+	open   map[string]string // the texts of the pages, by key
 }
 
 func newShift(t *testing.T, services int, route notification.Route) *shift {
 	s := &shift{scenario: newScenario(t), open: map[string]string{}}
 	s.n.cfg.State = func() *policy.State { return s.state }
+	s.n.cfg.Incidents = func(context.Context, string, []string) error { return nil }
 	s.change(func(state *policy.State) {
 		state.Feature, state.Clock = feature.Latest, time.Now().UnixNano()
 		state.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Region: "us"})
@@ -48,18 +51,32 @@ func newShift(t *testing.T, services int, route notification.Route) *shift {
 		}
 	})
 
-	s.sender = &pageSender{receiver: &notification.Receiver{Route: &route}}
+	s.sender = &worker{receiver: &notification.Receiver{Route: &route}}
 	s.elect(nil)
 	s.pass(1)
 	return s
 }
 
+// Replies of a receiver.
+var (
+	refusal = attempt{connected: true, refused: true, code: 400, err: errors.New("refused")}
+	silence = attempt{connected: true, err: errors.New("timed out")}
+)
+
 var onlyCritical = notification.Route{Severities: []string{notification.Critical}}
 
 // elect replaces the leader with one that knows only some records.
 func (s *shift) elect(records []string) {
-	s.sender = s.n.newPageSender(s.sender.receiver)
+	s.sender = s.n.newWorker(s.sender.receiver)
 	s.sender.pager = paging.New(paging.DefaultTiming, records)
+	s.sender.deliver = func(_ context.Context, _ *notification.Receiver, list []notification.Notice, _ time.Time) attempt {
+		for _, v := range list {
+			if s.reply.accepted() {
+				s.got = append(s.got, s.receive(v)+v.Key)
+			}
+		}
+		return s.reply
+	}
 }
 
 func (s *shift) now() time.Time { return time.Unix(0, s.state.Clock) }
@@ -93,23 +110,13 @@ func (s *shift) wait(seconds int, want ...string) {
 	}
 }
 
-func (s *shift) pass(seconds int) (got []string) {
+func (s *shift) pass(seconds int) []string {
+	s.got = nil
 	for range seconds {
 		s.change(func(state *policy.State) { state.Clock += int64(time.Second) })
-
-		var fresh []notification.Notice
-		fresh, s.seq, _ = s.n.nextBatch(s.sender.receiver, s.seq)
-		list := s.sender.step(fresh, s.now())
-		if s.refuses {
-			continue
-		}
-
-		s.sender.pager.Sent(list)
-		for _, v := range list {
-			got = append(got, s.receive(v)+v.Key)
-		}
+		s.sender.step(s.Context(), s.now())
 	}
-	return got
+	return s.got
 }
 
 func (s *shift) receive(v notification.Notice) (sign string) {
@@ -199,10 +206,9 @@ func TestRemainsOfAFailureKeepItsPage(t *testing.T) {
 	s.set(policy.Down, "us", 0, 12)
 	s.wait(9, "+region/us")
 	s.set(policy.Up, "us", 0, 11)
-	s.wait(100, "~region/us")
-	s.says("region/us", "pool us11 is down")
+	s.wait(100)
 
-	s.elect(s.sender.pager.Records(nil, true))
+	s.elect(s.sender.pager.Records(nil, s.state.Feature))
 	s.wait(100)
 
 	s.set(policy.Down, "us", 0, 11)
@@ -229,12 +235,12 @@ func TestElectionNeitherDelaysNorLosesAPage(t *testing.T) {
 	s := newShift(t, 2, onlyCritical)
 	s.set(policy.Down, "us", 0, 1)
 	s.wait(6)
-	s.elect(s.sender.pager.Records(nil, true))
+	s.elect(s.sender.pager.Records(nil, s.state.Feature))
 	s.wait(3, "+pool/us0")
 
 	s.set(policy.Down, "eu ap", 0, 1) // it is over before anybody can send it
 	s.set(policy.Up, "eu ap", 0, 1)
-	s.elect(s.sender.pager.Records(nil, true))
+	s.elect(s.sender.pager.Records(nil, s.state.Feature))
 	s.wait(70, "+service/app0.example.com", "-service/app0.example.com")
 }
 
@@ -278,7 +284,7 @@ func TestDrainKeepsAPageButOpensNone(t *testing.T) {
 	s.change(liftUS)
 	s.wait(9, "+region/us")
 	s.change(drainUS)
-	s.elect(s.sender.pager.Records(nil, true))
+	s.elect(s.sender.pager.Records(nil, s.state.Feature))
 	s.wait(100)
 	s.set(policy.Up, "us", 0, 2)
 	s.wait(61, "-region/us")
@@ -304,7 +310,7 @@ func TestSharedOutagePageFollowsItsServices(t *testing.T) {
 	s.says(key, "app1.example.com")
 
 	s.set(policy.Down, "us eu ap", 1, 2)
-	s.wait(100, "~"+key)
+	s.wait(100)
 	s.set(policy.Down, "us eu ap", 0, 1)
 	s.wait(1, "+"+key+"#2")
 	s.set(policy.Up, "us eu ap", 1, 2)
@@ -313,12 +319,12 @@ func TestSharedOutagePageFollowsItsServices(t *testing.T) {
 
 func TestRefusedPageIsSentAgainByTheNextWorker(t *testing.T) {
 	s := newShift(t, 2, onlyCritical)
-	s.refuses = true
+	s.reply = refusal
 	s.set(policy.Down, "us", 0, 2)
 	s.wait(20)
 
-	s.refuses = false
-	s.elect(s.sender.pager.Records(nil, true))
+	s.reply = attempt{}
+	s.elect(s.sender.pager.Records(nil, s.state.Feature))
 	s.wait(100, "+region/us")
 }
 
@@ -370,7 +376,7 @@ func TestUnreliablePoolHasOnePage(t *testing.T) {
 	s.says("pool/us0", "is down")
 
 	fail(0)
-	s.wait(100, "~pool/us0")
+	s.wait(100)
 	fail(s.state.Clock)
 	s.wait(61, "-pool/us0")
 }
@@ -484,7 +490,7 @@ func TestManyCausesShareAPage(t *testing.T) {
 		t.Errorf("want 20 pages and one for the rest, got %q", got)
 	}
 
-	s.elect(s.sender.pager.Records(nil, true))
+	s.elect(s.sender.pager.Records(nil, s.state.Feature))
 	s.wait(100)
 	dispute(false)
 	if s.pass(61); len(s.open) > 0 {
@@ -507,7 +513,7 @@ func TestRelapseAfterAnElectionHidesNoWorseNews(t *testing.T) {
 			s.set(policy.Up, c.regions, 0, 1)
 			s.wait(10)
 
-			s.elect(s.sender.pager.Records(nil, true))
+			s.elect(s.sender.pager.Records(nil, s.state.Feature))
 			s.wait(calm)
 			s.set(policy.Down, c.regions, 0, 12)
 			s.wait(c.delay, c.second)

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -15,6 +16,9 @@ import (
 
 // holdFor is how long an alarm must last to fire, and be gone to resolve.
 const holdFor = 30 * time.Second
+
+// maxQuoted limits the alarms whose texts one notice has.
+const maxQuoted = 3
 
 // Problems holds what the leader finds by looking, rather than by following the state.
 type Problems struct {
@@ -33,17 +37,26 @@ type Problems struct {
 
 // watched is a problem that fires, or may soon.
 type watched struct {
-	notice    notification.Notice // Firing is set once it has been announced
-	witnesses []string            // the members that report it, the checks that saw the certificate, or the endpoints that log it
-	since     time.Time           // when it appeared or, if it fires, when it went; otherwise zero
+	OpenProblem               // as it is now; Firing is set once it has been announced
+	announced   paging.Extent // in its last notice
+	since       time.Time     // when it appeared or, if it fires, when it went or became graver; otherwise zero
+}
+
+// extent returns how far a problem reaches. An alarm is a problem of each member that has it.
+func (p OpenProblem) extent() paging.Extent {
+	e := paging.Extent{Severity: p.Severity, Services: p.Services}
+	if p.What == "alarm" {
+		e.Parts = p.Witnesses
+	}
+	return e
 }
 
 // hold returns how long a problem must last to fire, and be gone to resolve. A lost member has been silent long enough.
 func (w *watched) hold() time.Duration {
-	if w.notice.What == memberLost {
+	if w.What == memberLost {
 		return 0
 	}
-	if k, ok := findingKind(w.notice); ok {
+	if k, ok := findingKind(w.Notice); ok {
 		return k.Delay
 	}
 	return holdFor
@@ -68,12 +81,21 @@ func (p Problems) notifiable() []assess.Finding {
 	})
 }
 
+// announce returns a notice about a problem as it has been since some time.
+func (w *watched) announce(s *policy.State, since time.Time) notification.Notice {
+	w.Firing = true
+	w.Notice = stampNotice(s, w.Notice, since.UnixNano())
+	w.announced = w.extent()
+	w.since = time.Time{}
+	return w.Notice
+}
+
 // recovery returns the notice that resolves a problem at a time.
 func (w *watched) recovery(s *policy.State, at time.Time) notification.Notice {
-	if w.notice.What == memberLost {
-		return recovery(s, w.notice, "back", strings.TrimPrefix(w.notice.Key, memberKey)+" is responding again", at)
+	if w.What == memberLost {
+		return recovery(s, w.Notice, "back", strings.TrimPrefix(w.Key, memberKey)+" is responding again", at)
 	}
-	return recovery(s, w.notice, "up", "resolved: "+w.notice.Text, at)
+	return recovery(s, w.Notice, "up", "resolved: "+w.Text, at)
 }
 
 // ownEvents lists the critical alarms that have an event of their own.
@@ -98,24 +120,28 @@ var holdsBack = []string{"not-participating", "not-following", "compile-failed",
 
 // byCause returns one problem for each cause, by key. conds holds what has been announced in other ways.
 func (p Problems) byCause(conds conditions) map[string]*watched {
-	found, more := map[string]*watched{}, map[string]int{}
+	found := map[string]*watched{}
+	texts := map[string][]string{}
 	add := func(key, event, what, severity, text string) *watched {
 		if found[key] == nil {
-			found[key] = &watched{notice: notification.Notice{Key: key, Event: event, What: what, Severity: severity, Text: text}}
-		} else {
-			more[key]++
+			found[key] = new(watched)
+			found[key].Notice = notification.Notice{Key: key, Event: event, What: what, Severity: severity}
 		}
+		texts[key] = append(texts[key], text)
 		return found[key]
 	}
 
 	for node, silent := range p.Lost {
-		found[memberKey+node] = lostMember(node, silent, p.Spare)
+		add(memberKey+node, "member", memberLost, notification.Critical, describeLoss(node, silent, p.Spare)).Witnesses = []string{node}
 	}
 
 	for _, alarm := range p.Alarms {
 		if p.isCause(alarm) && !conds[alarm.Code].down {
 			w := add("alarm/"+alarm.Code, "member", "alarm", notification.Critical, alarm.Text)
-			w.witnesses = append(w.witnesses, alarm.Members...)
+			w.Witnesses = append(w.Witnesses, alarm.Members...)
+			if alarm.Members == nil { // those of the cluster can only be counted
+				w.Witnesses = append(w.Witnesses, fmt.Sprint("#", len(texts[w.Key])))
+			}
 		}
 	}
 
@@ -130,11 +156,11 @@ func (p Problems) byCause(conds conditions) map[string]*watched {
 
 		event, name, _ := strings.Cut(target, "/")
 		w := add(k.NoticeKey+"/"+target, event, string(f.Code), string(cmp.Or(f.Severity, k.Severity)), f.Text)
-		w.witnesses = append(w.witnesses, witnesses...)
-		w.notice.Services = append(w.notice.Services, f.Services...)
-		w.notice.Regions = conds[target].regions
+		w.Witnesses = append(w.Witnesses, witnesses...)
+		w.Services = append(w.Services, f.Services...)
+		w.Regions = conds[target].regions
 		if event == "region" {
-			w.notice.Regions = []string{name}
+			w.Regions = []string{name}
 		}
 	}
 
@@ -142,23 +168,26 @@ func (p Problems) byCause(conds conditions) map[string]*watched {
 		expires := c.Expires.UTC().Format(time.RFC3339)
 		text := fmt.Sprintf("the certificate of %s is valid only until %s; renew it", strings.TrimPrefix(c.Endpoint, "endpoint/"), expires)
 		w := add("certificate/"+expires, "endpoint", "expiring", notification.Warning, text)
-		w.witnesses = append(w.witnesses, c.Check)
+		w.Witnesses = append(w.Witnesses, c.Check)
 		if c.SeenBy != "" {
-			w.witnesses = append(w.witnesses, c.SeenBy)
+			w.Witnesses = append(w.Witnesses, c.SeenBy)
 		}
-		w.notice.Regions = union(w.notice.Regions, conds[c.Endpoint].regions)
-		w.notice.Services = append(w.notice.Services, conds[c.Endpoint].services...)
+		w.Regions = union(w.Regions, conds[c.Endpoint].regions)
+		w.Services = append(w.Services, conds[c.Endpoint].services...)
 	}
 
-	for key, count := range more {
-		v := &found[key].notice
-		v.Text += fmt.Sprintf(" (and %d more)", count)
-		v.Services = slices.Compact(slices.Sorted(slices.Values(v.Services)))
+	for key, w := range found {
+		quoted := min(len(texts[key]), max(1, len(w.extent().Parts)), maxQuoted)
+		w.Text = strings.Join(texts[key][:quoted], ". Also, ")
+		if more := len(texts[key]) - quoted; more > 0 {
+			w.Text += fmt.Sprintf(" (and %d more)", more)
+		}
+		w.Services = paging.Union(w.Services)
 	}
 	return found
 }
 
-// ObserveProblems adds notices for the problems that have lasted, and for those that have stayed away. The leader calls
+// ObserveProblems adds notices for the problems that have lasted or spread, and for those that have stayed away. The leader calls
 // it every few seconds.
 func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 	s := n.cfg.State()
@@ -168,16 +197,13 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 
 	found := p.byCause(n.conds)
 	for key, w := range found {
-		if n.watched[key] == nil {
-			n.watched[key] = w
-		}
-		n.watched[key].witnesses = w.witnesses
+		n.watched[key] = cmp.Or(n.watched[key], w)
 	}
 
 	var list []notification.Notice
 	for _, key := range slices.Sorted(maps.Keys(n.watched)) {
 		w, present := n.watched[key], found[key] != nil
-		unknown := slices.ContainsFunc(w.witnesses, func(witness string) bool {
+		unknown := slices.ContainsFunc(w.Witnesses, func(witness string) bool {
 			v, _ := s.Verdicts.Get(witness)
 			return v.Status == policy.Down || slices.Contains(p.Silent, witness)
 		})
@@ -188,20 +214,28 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 			unknown = slices.Contains(p.Unheard, node)
 		}
 
+		graver := present && found[key].Severity == notification.Critical && w.Severity != notification.Critical
+		if present {
+			w.Text, w.Witnesses = found[key].Text, found[key].Witnesses
+			w.Regions, w.Services = found[key].Regions, found[key].Services
+		}
+
 		w.since = cmp.Or(w.since, now)
 		switch {
-		case !w.notice.Firing && !present:
+		case !w.Firing && !present:
 			delete(n.watched, key)
-		case w.notice.What == memberLost && memberOf(s, key) == nil: // the notice of its removal resolves it
+		case w.What == memberLost && memberOf(s, key) == nil: // the notice of its removal resolves it
 			delete(n.watched, key)
-		case w.notice.Firing && (present || unknown):
+		case w.Firing && !graver && (present || unknown):
+			if w.extent().Exceeds(w.announced) {
+				list = append(list, w.announce(s, now))
+			}
 			w.since = time.Time{}
 		case now.Sub(w.since) < w.hold():
 		case present:
-			w.notice = stampNotice(s, found[key].notice, w.since.UnixNano())
-			w.notice.Firing, w.since = true, time.Time{}
-			w.notice.Cause = cmp.Or(n.conds.failedRegionOf(s, key), key)
-			list = append(list, w.notice)
+			w.Severity = found[key].Severity
+			w.Cause = cmp.Or(n.conds.failedRegionOf(s, key), key)
+			list = append(list, w.announce(s, w.since))
 		default:
 			delete(n.watched, key)
 			list = append(list, w.recovery(s, w.since))
@@ -244,8 +278,8 @@ func (n *Notifier) OpenProblems() (list []OpenProblem) {
 	defer n.mu.Unlock()
 
 	for _, w := range n.watched {
-		if w.notice.Firing {
-			list = append(list, OpenProblem{w.notice, w.witnesses})
+		if w.Firing {
+			list = append(list, w.OpenProblem)
 		}
 	}
 
@@ -266,14 +300,14 @@ func (n *Notifier) AdoptProblems(open []OpenProblem, now time.Time) {
 
 	var fresh []notification.Notice
 	for _, v := range open {
-		n.watched[v.Key] = &watched{notice: v.Notice, witnesses: v.Witnesses}
-		if w := before[v.Key]; w == nil || w.notice.ID != v.ID {
+		n.watched[v.Key] = &watched{OpenProblem: v, announced: v.extent()}
+		if w := before[v.Key]; w == nil || w.ID != v.ID {
 			fresh = append(fresh, v.Notice)
 		}
 	}
 
 	for key, w := range before {
-		if n.watched[key] == nil && w.notice.Firing {
+		if n.watched[key] == nil && w.Firing {
 			fresh = append(fresh, w.recovery(s, now))
 		}
 	}

@@ -21,7 +21,7 @@ import (
 
 // noticesOf returns all notices that a notifier has derived for a key.
 func noticesOf(n *Notifier, key string) []notification.Notice {
-	list, _, _, _ := n.noticesSince(0)
+	list, _ := n.noticesSince(0)
 	return slices.DeleteFunc(list, func(v notification.Notice) bool { return v.Key != key })
 }
 
@@ -231,7 +231,7 @@ func TestProgressDoesNotSkipARecovery(t *testing.T) {
 		stop()
 
 		progress, _ := w.State().Notified.Get("ops")
-		left, _, _, _ := successor.noticesSince(successor.seqAfterIndex(progress))
+		left := successor.newWorker(&notification.Receiver{Name: "ops"}).read()
 		if !slices.ContainsFunc(left, func(v notification.Notice) bool { return v.Resolves }) {
 			t.Errorf("the next leader starts after index %d, and skips the recovery", progress)
 		}

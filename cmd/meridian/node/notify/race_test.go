@@ -3,4 +3,7 @@
 package notify
 
 // The worlds only compute, and the race detector makes that over ten times slower.
-func init() { defaultWorlds = worlds / 10 }
+func init() {
+	defaultWorlds = worlds / 10
+	*pageSeeds = 1
+}

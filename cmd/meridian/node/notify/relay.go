@@ -43,7 +43,7 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 		return a
 	}
 
-	a = attempt{connected: true, code: reply.Code, retryAfter: reply.RetryAfter}
+	a = attempt{connected: true, refused: isRefusal(r, reply.Code), code: reply.Code, retryAfter: reply.RetryAfter}
 	if reply.Error != "" {
 		a.err = errors.New(reply.Error)
 	}
@@ -53,7 +53,7 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 // relayRequest returns the request that relays a message. It has no routing key, unless an older node may need that: calls
 // are compressed, so their size would reveal how much of the key the users' text repeats.
 func (n *Notifier) relayRequest(r *notification.Receiver, m message) (req RelayRequest, err error) {
-	req = RelayRequest{Receiver: r.Name, ID: m.id, Body: m.body}
+	req = RelayRequest{Receiver: r.Name, ID: m.header.Get("X-Meridian-Id"), Body: m.body}
 	if r.PagerDuty != nil && n.cfg.State().Feature >= feature.RelayedKeys {
 		req.Body, err = withRoutingKey(m.body, "")
 	}

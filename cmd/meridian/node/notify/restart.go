@@ -3,7 +3,6 @@ package notify
 import (
 	"encoding/json"
 	"maps"
-	"reflect"
 	"slices"
 	"time"
 )
@@ -25,10 +24,11 @@ type save struct {
 // modify it.
 func (n *Notifier) Save() []byte {
 	saved := savedAlerts{Problems: n.OpenProblems(), Labels: map[string]firstLabels{}}
+	same := func(a, b OpenProblem) bool { return a.ID == b.ID && slices.Equal(a.Witnesses, b.Witnesses) } // texts change often
 
 	n.mu.Lock()
 	edits := n.labelEdits
-	if last := n.lastSave.Load(); last != nil && last.edits == edits && reflect.DeepEqual(last.problems, saved.Problems) {
+	if last := n.lastSave.Load(); last != nil && last.edits == edits && slices.EqualFunc(last.problems, saved.Problems, same) {
 		n.mu.Unlock()
 		return last.data // a lost region has thousands of labels
 	}

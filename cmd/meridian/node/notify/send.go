@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
@@ -25,110 +26,114 @@ const (
 // An attempt is the result of sending a message once.
 type attempt struct {
 	connected  bool
-	code       int // the HTTP status or SMTP reply code, or 0
+	refused    bool // the same message would be refused again
+	code       int  // the HTTP status or SMTP reply code, or 0
 	retryAfter time.Duration
 	deferred   []string // the recipients for whom a mail server asked to try later
 	err        error    // contains neither a URL nor a credential
 }
 
-// final reports whether the receiver has accepted the message, or rejected it for good.
-func (a attempt) final(r *notification.Receiver) bool {
-	switch {
-	case a.err == nil:
-		return true
-	case r.Email != nil:
-		return a.code == mailAccepted || a.code >= 500
-	}
-	return a.code >= 300 && a.code < 500 && a.code != http.StatusTooManyRequests && a.code != http.StatusRequestTimeout
+// accepted reports whether the receiver has the message. One recipient of an email is enough.
+func (a attempt) accepted() bool { return a.err == nil || a.code == mailAccepted }
+
+// final reports whether the receiver has accepted or refused the message.
+func (a attempt) final() bool { return a.accepted() || a.refused }
+
+// mayHaveArrived is like accepted, but also true if there was no reply, or one that leaves it open.
+func (a attempt) mayHaveArrived() bool {
+	unclear := []int{0, http.StatusInternalServerError, http.StatusBadGateway, http.StatusGatewayTimeout}
+	return a.accepted() || (a.connected && !a.refused && slices.Contains(unclear, a.code))
 }
 
-// sendWithRetry sends a message until it is accepted, permanently rejected or too old, and reports whether it was
-// accepted. It backs off exponentially with jitter, so as not to overload a recovering receiver (I-19).
-func (n *Notifier) sendWithRetry(ctx context.Context, r *notification.Receiver, m message) bool {
-	d := notification.Delivery{ID: m.id, Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
-	began, longest := time.Now(), initialBackoff
-	for {
-		a := n.sendOrRelay(ctx, r, m)
-		if ctx.Err() != nil {
-			return false
-		}
-
-		d.At = time.Now()
-		d.Code = a.code
-		d.Error = ""
-		d.Attempts++
-		switch {
-		case a.err == nil:
-			d.Status = notification.Delivered
-		case a.final(r), time.Since(began) > retryFor:
-			d.Status, d.Error = notification.Failed, a.err.Error()
-		default:
-			d.Status, d.Error = notification.Retrying, a.err.Error()
-		}
-
-		n.recordDelivery(d)
-		if a.code == mailAccepted && len(a.deferred) > 0 {
-			go func(r notification.Receiver) {
-				if err := n.retryDeferred(ctx, r, m, a.deferred); err != nil {
-					n.cfg.Log.Warn("gave up delivering an email to some recipients", "receiver", r.Name, "message", m.id, "error", err)
-				}
-			}(*r)
-			return true
-		}
-		if d.Status != notification.Retrying {
-			if d.Status == notification.Failed {
-				n.cfg.Log.Warn("gave up delivering a notification", "receiver", r.Name, "message", m.id, "attempts", d.Attempts, "error", d.Error)
-			}
-			return d.Status == notification.Delivered
-		}
-
-		if !timing.Sleep(ctx, max(a.retryAfter, time.Duration(rand.Int64N(int64(longest))))) {
-			return false
-		}
-		longest = min(2*longest, maxBackoff)
+// isRefusal reports whether a receiver's status or reply code says that it will not take a message.
+func isRefusal(r *notification.Receiver, code int) bool {
+	if r.Email != nil {
+		return code >= 500
 	}
+	return code >= 300 && code < 500 && code != http.StatusTooManyRequests && code != http.StatusRequestTimeout
+}
+
+// A backoff spaces attempts exponentially and with jitter, so as not to overload a recovering receiver (I-19).
+type backoff struct {
+	longest time.Duration
+	until   time.Time // no attempt is due before this
+}
+
+// fail puts off the attempt after one that failed.
+func (b *backoff) fail(a attempt, now time.Time) {
+	b.longest = min(max(2*b.longest, initialBackoff), maxBackoff)
+	b.until = now.Add(max(a.retryAfter, rand.N(b.longest)))
+	if a.refused {
+		b.until = now.Add(max(a.retryAfter, maxBackoff))
+	}
+}
+
+// retry calls try until its result is final, a deadline has passed or ctx ends, and returns the last result.
+func retry(ctx context.Context, deadline time.Time, try func() attempt) attempt {
+	var b backoff
+	for {
+		a := try()
+		b.fail(a, time.Now())
+		if a.final() || time.Now().After(deadline) || !timing.Sleep(ctx, time.Until(b.until)) {
+			return a
+		}
+	}
+}
+
+// deliver makes and records one attempt. The caller may try again until a deadline.
+func (n *Notifier) deliver(ctx context.Context, r *notification.Receiver, list []notification.Notice, deadline time.Time) attempt {
+	a := n.sendAll(ctx, r, list, n.sendOrRelay)
+	if ctx.Err() == nil {
+		n.recordDelivery(ctx, newDelivery(r, list, a, deadline))
+	}
+	if a.accepted() && len(a.deferred) > 0 {
+		go n.retryDeferred(ctx, *r, list, a.deferred)
+	}
+	return a
 }
 
 // retryDeferred sends an email to the recipients that the server deferred while it took others, as with greylisting. It
 // runs beside later deliveries, so that one full mailbox does not hold up everybody's alerts.
-func (n *Notifier) retryDeferred(ctx context.Context, r notification.Receiver, m message, to []string) error {
+func (n *Notifier) retryDeferred(ctx context.Context, r notification.Receiver, list []notification.Notice, to []string) {
+	waiting := n.deferredMails.Add(1)
 	defer n.deferredMails.Add(-1)
-	if n.deferredMails.Add(1) > maxDeferredMails {
-		return fmt.Errorf("%d emails are already waiting for a retry", maxDeferredMails)
-	}
 
 	r.Email = new(*r.Email)
-	d := notification.Delivery{ID: m.id + "-deferred", Receiver: r.Name, Notices: len(m.notices), Text: summary(m.notices)}
-	for began := time.Now(); timing.Sleep(ctx, maxBackoff); {
+	deadline := time.Now().Add(retryFor)
+	for waiting <= maxDeferredMails && len(to) > 0 && time.Now().Before(deadline) && timing.Sleep(ctx, maxBackoff) {
 		r.Email.To = to
-		d.Attempts++
-		a := n.send(ctx, &r, m)
-		if a.err == nil {
-			d.At, d.Status, d.Code = time.Now(), notification.Delivered, a.code
-			n.recordDelivery(d)
-			return nil
-		}
-
-		if a.final(&r) {
+		switch a := n.sendAll(ctx, &r, list, n.send); {
+		case a.err == nil:
+			d := newDelivery(&r, list, a, deadline)
+			d.ID += "-deferred"
+			n.recordDelivery(ctx, d)
+			return
+		case a.final():
 			to = a.deferred
 		}
-		if len(to) == 0 || time.Since(began) > retryFor {
-			return a.err
+	}
+	n.cfg.Log.Warn("gave up delivering an email to some recipients", "receiver", r.Name, "message", messageID(r.Name, list))
+}
+
+// sendAll encodes notices, and passes each message to send until one must be retried. It returns the last failure, if any.
+func (n *Notifier) sendAll(ctx context.Context, r *notification.Receiver, list []notification.Notice,
+	send func(context.Context, *notification.Receiver, message) attempt) (result attempt) {
+	messages, err := n.buildMessages(r, list)
+	if err != nil {
+		n.cfg.Failed()
+		return attempt{refused: true, err: err}
+	}
+
+	for i := 0; i < len(messages) && result.final(); i++ {
+		if a := send(ctx, r, messages[i]); a.err != nil || result.err == nil {
+			result = a
 		}
 	}
-	return ctx.Err()
+	return result
 }
 
 // send makes one attempt.
 func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message) (a attempt) {
-	timeout := attemptTimeout
-	if r.Email != nil {
-		timeout = mailTimeout
-	}
-
-	ctx, cancel := context.WithTimeout(ctx, timeout)
-	defer cancel()
-
 	if r.Email != nil {
 		a = n.sendMail(ctx, r.Email, m.body)
 	} else {
@@ -141,9 +146,8 @@ func (n *Notifier) send(ctx context.Context, r *notification.Receiver, m message
 	if len(a.err.Error()) > maxErrorLength { // it may quote the reply, and is kept with the delivery
 		a.err = fmt.Errorf("%.*v…", maxErrorLength, a.err)
 	}
-	if n.cfg.Failed != nil {
-		n.cfg.Failed()
-	}
+	a.refused = isRefusal(r, a.code)
+	n.cfg.Failed()
 	return a
 }
 
@@ -161,37 +165,18 @@ func (n *Notifier) Test(ctx context.Context, name string) (notification.Delivery
 	}
 
 	v := stampNotice(s, notification.Notice{Event: "config", What: "test", Firing: true, Severity: notification.Info, Key: "test", Text: "this is a test of Meridian's notifications; nothing is wrong"}, time.Now().UnixNano())
-	d := notification.Delivery{Receiver: name, At: time.Now(), Status: notification.Delivered, Attempts: 1, Notices: 1, Text: v.Text, Test: true, ID: messageID(name, []notification.Notice{v})}
-	fail := func(err error) (notification.Delivery, error) {
-		d.Status, d.Error = notification.Failed, err.Error()
-		n.recordDelivery(d)
-		return d, nil
+	list := []notification.Notice{v}
+	a := n.sendAll(ctx, &o.Spec, list, n.send)
+	if a.err == nil && (o.Spec.PagerDuty != nil || o.Spec.Alertmanager != nil) { // resolve the test's incident at once
+		v.Firing, v.Resolves = false, true
+		a = n.sendAll(ctx, &o.Spec, []notification.Notice{v}, n.send)
+	}
+	if a.err != nil && o.Spec.Email == nil {
+		a.err = fmt.Errorf("%w%s", a.err, n.cfg.Proxy.Hint())
 	}
 
-	end := v
-	end.Firing, end.Resolves = false, true // resolve the test's incident at once
-	for _, one := range []notification.Notice{v, end} {
-		if one.Resolves && o.Spec.PagerDuty == nil && o.Spec.Alertmanager == nil {
-			break
-		}
-
-		messages, err := n.buildMessages(&o.Spec, []notification.Notice{one})
-		if err != nil {
-			return fail(err)
-		}
-
-		for _, m := range messages {
-			a := n.send(ctx, &o.Spec, m)
-			d.Code = a.code
-			if a.err != nil && o.Spec.Email == nil {
-				return fail(fmt.Errorf("%w%s", a.err, n.cfg.Proxy.Hint()))
-			}
-			if a.err != nil {
-				return fail(a.err)
-			}
-		}
-	}
-
-	n.recordDelivery(d)
+	d := newDelivery(&o.Spec, list, a, time.Time{})
+	d.Test = true
+	n.recordDelivery(ctx, d)
 	return d, nil
 }

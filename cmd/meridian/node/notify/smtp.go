@@ -25,6 +25,9 @@ const mailAccepted = 250
 
 // sendMail hands an email to a receiver's SMTP server.
 func (n *Notifier) sendMail(ctx context.Context, e *notification.EmailReceiver, body []byte) attempt {
+	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
+	defer cancel()
+
 	s, err := n.newMailSession(e)
 	if err != nil {
 		return attempt{err: err}

@@ -21,12 +21,12 @@ type webhookBody struct {
 }
 
 // webhookMessages encodes the notices as one webhook request, truncated to the maxWebhookNotices of highest priority.
-func (n *Notifier) webhookMessages(r *notification.Receiver, list []notification.Notice, cluster string) ([]message, error) {
+func (n *Notifier) webhookMessages(r *notification.Receiver, list []notification.Notice, cluster string) []message {
 	all := sortedByPriority(list)
 	body := webhookBody{ID: messageID(r.Name, list), Cluster: cluster, Node: n.cfg.Node, Text: summary(list), Notices: all[:min(len(all), maxWebhookNotices)], More: max(0, len(all)-maxWebhookNotices)}
-	m, err := newMessage(body.ID, r.Webhook.URL, body, list)
-	m.header.Set("X-Meridian-Id", m.id)
-	return []message{m}, err
+	m := newMessage(r.Webhook.URL, body)
+	m.header.Set("X-Meridian-Id", body.ID)
+	return []message{m}
 }
 
 // Sign returns the value of X-Meridian-Signature: the time, and an HMAC-SHA256 of the time, a full stop and the body.

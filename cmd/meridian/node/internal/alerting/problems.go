@@ -77,6 +77,12 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 
 	fresh := w.Vantage.FreshMembers()
 	p.Lost, p.Spare = w.lostMembers(), *c.Spare
+	for _, open := range w.Notifier.OpenProblems() { // this process may have started after the loss
+		if node, ok := strings.CutPrefix(open.Key, "member/"); ok && p.Lost[node] > 0 {
+			p.Lost[node] = max(p.Lost[node], time.Since(open.At)+alarms.MemberLostAfter)
+		}
+	}
+
 	for _, m := range c.Members {
 		if m.ID != w.Peers.Self() && !fresh(m.ID) {
 			p.Unheard = append(p.Unheard, m.Node)

@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 const (
@@ -24,13 +25,22 @@ func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (reply not
 	}
 
 	err = errors.New("no other node can be reached")
+	silent := ""
 	fresh := w.Vantage.FreshMembers()
 	for _, m := range find.Nodes(w.State(), w.Peers.Self()) {
 		if err != nil && fresh(m.ID) {
 			ctx, cancel := context.WithTimeout(ctx, timeout)
 			err = w.Peers.Call(ctx, m.Cluster, "relay-notice", req, &reply)
 			cancel()
+
+			if _, ok := errors.AsType[*peer.CallError](err); ok {
+				silent = m.Node
+			}
 		}
+	}
+
+	if err != nil && silent != "" { // the message may have arrived
+		return notify.RelayReply{Error: "the leader cannot connect to the receiver, and " + silent + " did not say whether it could"}, nil
 	}
 	return reply, err
 }

@@ -1,6 +1,7 @@
 package paging
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -22,20 +23,20 @@ type batch []*tracked
 // over by then.
 func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice) {
 	waiting, paged := p.byCause()
-	limit := min(len(p.pages)+maxNewPages, notification.MaxIncidents-1)
+	limit := min(len(p.pages)+maxNewPages, notification.MaxIncidents-2) // the shared page may need two keys
 	for _, all := range waiting {
 		active := all.filter((*tracked).isActive)
-		untold := all.filter(func(t *tracked) bool { return !t.fires() && !t.news.IsZero() && t.Severity == notification.Critical })
+		untold := all.filter(func(t *tracked) bool { return !t.fires() && !t.told && t.Severity == notification.Critical })
 
 		switch {
 		case p.isExplained(all):
-			all.markTold()
+			all.moveTo(nil)
 		case len(active) > 0:
 			if p.isDue(active, facts, now) {
 				active.moveTo(p.pageFor(active, paged[active[0].Group], limit))
 			}
 		case len(untold) > 0 && untold.waited(now) >= p.timing.Gather:
-			untold.markTold()
+			untold.moveTo(nil)
 			if !untold.isIdle(facts) {
 				brief = append(brief, untold.mention(now))
 			}
@@ -50,7 +51,7 @@ func (p *Pager) byCause() (waiting []batch, paged map[string][]*page) {
 	for _, t := range p.problems {
 		if t.page == nil {
 			groups[t.Group] = append(groups[t.Group], t)
-		} else if t.page.key != overflowKey && !slices.Contains(paged[t.Group], t.page) {
+		} else if t.page.topic() != overflowKey && !slices.Contains(paged[t.Group], t.page) {
 			paged[t.Group] = append(paged[t.Group], t.page)
 		}
 	}
@@ -102,26 +103,40 @@ func (p *Pager) pageFor(b batch, candidates []*page, limit int) *page {
 	slices.SortFunc(candidates, func(x, y *page) int { return Compare(x.header(), y.header()) })
 	for _, pg := range candidates {
 		if p.takes(pg, b) {
+			pg.differs = cmp.Or(pg.differs, slices.MinFunc(b, byStart).began) // it has waited for more already
 			return pg
 		}
 	}
 
-	// What is left of an earlier failure may still hold the key open, and a second notice there would wake nobody.
-	key, severity := b[0].Key, b[0].Severity
-	for n := 2; p.pages[key] != nil && gravity(p.pages[key].severity) >= gravity(severity); n++ {
-		key = fmt.Sprint(b[0].Key, repeatMark, n)
-	}
-
+	severity := b[0].Severity
+	key := p.freeKey(b[0].Key, severity)
 	if severity != notification.Critical || !b[0].width.isUrgent() {
 		limit = min(limit, notification.MaxIncidents-reservedPages)
 	}
 	if p.pages[key] == nil && len(p.pages) >= limit {
-		key = overflowKey
+		key = p.freeKey(overflowKey, severity)
 	}
 
 	pg := p.open(key, severity)
-	pg.subject = nil
+	pg.Accepted = Extent{}
 	return pg
+}
+
+// freeKey returns the key for a new page. A notice under a key that is open at the receiver would wake nobody.
+func (p *Pager) freeKey(topic, severity string) string {
+	for n, key := 2, topic; ; n++ {
+		switch pg := p.pages[key]; {
+		case pg == nil:
+			return key
+		case gravity(severity) > gravity(pg.severity):
+			if !pg.arrived {
+				return key
+			}
+		case topic == overflowKey, pg.isOver() && severity == pg.severity: // a resolution that is still due would now be false
+			return key
+		}
+		key = fmt.Sprint(topic, repeatMark, n)
+	}
 }
 
 // open returns the page with a key, which it creates or makes graver if necessary.
@@ -142,11 +157,11 @@ func (p *Pager) takes(pg *page, b batch) bool {
 	known := pg.sorted()
 	gap := slices.MinFunc(b, byStart).began.Sub(slices.MaxFunc(known, byStart).began)
 
-	addsServices := len(slices.Concat(known, b).services()) > len(known.services())
+	addsServices := adds(b.extent().Services, known.extent().Services)
 	addsFailures := slices.ContainsFunc(b, func(t *tracked) bool { return t.width == pool || t.width == member })
 
 	switch {
-	case gravity(b[0].Severity) > gravity(known[0].Severity): // a warning cannot stand for an outage
+	case gravity(b[0].Severity) > min(gravity(known[0].Severity), gravity(pg.severity)): // a warning cannot stand for an outage
 		return false
 	case widthOf(pg.key) == member: // nor a node for its region
 		return false
@@ -177,22 +192,5 @@ func (b batch) isIdle(facts Facts) bool {
 func (b batch) moveTo(pg *page) {
 	for _, t := range b {
 		t.moveTo(pg)
-		t.news = t.began
 	}
-}
-
-func (b batch) markTold() {
-	for _, t := range b {
-		t.news = time.Time{}
-	}
-}
-
-// services returns the services of all problems, sorted.
-func (b batch) services() (list []string) {
-	for _, t := range b {
-		list = append(list, t.Services...)
-	}
-
-	slices.Sort(list)
-	return slices.Compact(list)
 }

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -18,6 +19,7 @@ func (noFacts) Suspect([]notification.Notice) string      { return "" }
 // Whatever records a leader inherits, it resolves each of their pages once nothing fires.
 func FuzzPageRecords(f *testing.F) {
 	f.Add("pool/a\ncritical\npool/a\nendpoint/a/x|service/www\n\nservice/www", "pool/a")
+	f.Add("pool/a\nwarning\n"+`{"accepted":{"severity":"warning","parts":["pool/b"]},"destination":"x"}`, "pool/b")
 	f.Add("pool/a|pool/a#2|member/ns1", "endpoint/a/x")
 	f.Add(overflowKey+"|region/eu\nwarning\npool/a|pool/a\nwarning\npool/a", "service/www")
 
@@ -32,8 +34,11 @@ func FuzzPageRecords(f *testing.F) {
 				firing = nil
 			}
 
-			for _, v := range p.Step(firing, noFacts{}, now) {
-				if v.What == whatResolved {
+			due, _ := p.Step(firing, noFacts{}, now)
+			for _, key := range due {
+				v := p.Notice(key, noFacts{}, now)
+				p.Sent(v, true)
+				if v.Resolves {
 					resolved = append(resolved, v.Key)
 				}
 			}
@@ -41,11 +46,11 @@ func FuzzPageRecords(f *testing.F) {
 		}
 
 		for _, record := range records {
-			if !slices.Contains(resolved, keyOf(record)) {
-				t.Errorf("resolved %q, want %q too", resolved, keyOf(record))
+			if key, _, _ := strings.Cut(record, "\n"); !slices.Contains(resolved, key) {
+				t.Errorf("resolved %q, want %q too", resolved, key)
 			}
 		}
-		if open := p.Records(nil, true); len(open) > 0 {
+		if open := p.Records(nil, feature.Latest); len(open) > 0 {
 			t.Errorf("got the open pages %q, want none", open)
 		}
 	})

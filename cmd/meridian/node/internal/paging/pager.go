@@ -1,8 +1,9 @@
 package paging
 
 import (
-	"maps"
+	"cmp"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -10,6 +11,9 @@ import (
 
 // A Pager keeps the pages of one receiver. It is not safe for concurrent use.
 type Pager struct {
+	// Destination identifies where the pages go. Those that were accepted elsewhere are sent again.
+	Destination string
+
 	timing   Timing
 	problems map[string]*tracked // by key
 	pages    map[string]*page    // by key
@@ -20,37 +24,63 @@ type Pager struct {
 type page struct {
 	key, severity string
 	problems      map[string]*tracked // by key
-	subject       *tracked            // the problem that its last notice was about; nil before the first
-	services      []string            // the services in that notice
-	unsent        bool                // that notice may not have arrived
-	recovery      string              // the text with which that problem ended
+
+	receipt
+	arrived bool      // the receiver may have it
+	differs time.Time // since when the receiver lacks news of it; zero if it lacks none
+
+	offered  Extent // in its last notice
+	subject  string // the key of the problem that that notice was about
+	recovery string // the text with which that problem ended
 }
+
+// topic returns a page's key without its number.
+func (pg *page) topic() string {
+	topic, _, _ := strings.Cut(pg.key, repeatMark)
+	return topic
+}
+
+// isOver reports whether a page only waits for the receiver to accept its resolution.
+func (pg *page) isOver() bool { return len(pg.problems) == 0 && !pg.differs.IsZero() }
+
+// isKnown reports whether the receiver has accepted a page.
+func (pg *page) isKnown() bool { return pg.Accepted.Severity != "" }
 
 // repeatMark separates a problem's key from the number of a further page about it.
 const repeatMark = "#"
 
-// Step returns the notices to send, given all problems that fire and that the receiver wants. Call it every second.
-func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (list []notification.Notice) {
+// Step compares the pages with all problems that fire and that the receiver wants. It returns the keys of the pages that
+// are due, sorted, and notices about failures that were too short for one. Call it every second.
+func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string, brief []notification.Notice) {
 	if !p.started {
-		p.started = true
 		p.completeRecords(firing)
 	}
 
 	p.track(firing, now)
-	list = p.assign(facts, now)
-	for _, key := range slices.Sorted(maps.Keys(p.pages)) {
-		if pg := p.pages[key]; p.hasNews(pg, now) {
-			list = append(list, pg.announce(facts, now))
+	p.started = true
+	brief = p.assign(facts, now)
+
+	for key, pg := range p.pages {
+		switch {
+		case len(pg.problems) > 0:
+			pg.compare(p.Destination, now)
+		case !pg.arrived:
+			delete(p.pages, key)
+			continue
+		case p.hasEscalated(pg):
+			pg.differs = time.Time{}
+		default:
+			pg.Accepted = Extent{}
+			pg.differs = cmp.Or(pg.differs, now)
+		}
+
+		if !pg.differs.IsZero() && (!pg.isKnown() || now.Sub(pg.differs) >= p.timing.Update) {
+			due = append(due, key)
 		}
 	}
 
-	for _, key := range slices.Sorted(maps.Keys(p.pages)) {
-		if pg := p.pages[key]; len(pg.problems) == 0 && !p.isEscalating(pg) {
-			delete(p.pages, key)
-			list = append(list, pg.resolve(now))
-		}
-	}
-	return list
+	slices.Sort(due)
+	return due, brief
 }
 
 // track notes which problems fire, and forgets those that have stayed away.
@@ -63,7 +93,7 @@ func (p *Pager) track(firing []Problem, now time.Time) {
 
 	for _, v := range firing {
 		if p.problems[v.Key] == nil {
-			p.problems[v.Key] = &tracked{width: widthOf(v.Key), news: now}
+			p.problems[v.Key] = &tracked{width: widthOf(v.Key)}
 		}
 
 		v.Age = p.ageOf(v)
@@ -89,57 +119,66 @@ func (pg *page) releaseRemains() {
 	}
 
 	for _, t := range pg.problems {
-		if t.width >= pool {
+		if t.width >= pool && (t.isActive() || pg.isKnown()) {
 			return
 		}
 	}
 	pg.sorted().filter((*tracked).isActive).moveTo(nil)
 }
 
-// hasNews reports whether the receiver must be sent a page, or an update of it.
-func (p *Pager) hasNews(pg *page, now time.Time) bool {
-	stale := pg.subject == nil || p.problems[pg.subject.Key] == nil
-	for _, t := range pg.problems {
-		due := !t.news.IsZero() && now.Sub(t.news) >= p.timing.Update
-		if (t.isActive() && (stale || due)) || (due && t.width == service && !t.Quiet) { // an outage is news even if it is over
-			return true
-		}
+// compare notes whether a page's problems exceed what the receiver has accepted. An outage of a service is news for an
+// accepted page even if it is over, but the lost member of a region that has recovered is not.
+func (pg *page) compare(destination string, now time.Time) {
+	all := pg.sorted()
+	pg.inherit(all)
+	if pg.Destination != "" && pg.Destination != destination {
+		pg.Accepted = Extent{}
 	}
-	return false
-}
+	pg.Destination = destination
 
-// isEscalating reports whether a page is empty only because its own problem has become graver. That problem then waits to
-// be sent again, or is on a wider page.
-func (p *Pager) isEscalating(pg *page) bool {
-	t := p.problems[pg.key]
-	return t != nil && gravity(t.Severity) > gravity(pg.severity)
-}
+	current := all.filter(func(t *tracked) bool { return t.isActive() || (pg.isKnown() && t.width == service && !t.Quiet) })
+	remains := widthOf(pg.key).isPlace() && !slices.ContainsFunc(all, func(t *tracked) bool { return t.width.isPlace() && t.fires() })
 
-// Sent records that the receiver has accepted the notices of a step.
-func (p *Pager) Sent(list []notification.Notice) {
-	for _, v := range list {
-		if pg := p.pages[v.Key]; pg != nil {
-			pg.unsent = false
-		}
+	switch {
+	case !current.extent().Exceeds(pg.Accepted), remains && pg.isKnown():
+		pg.differs = time.Time{}
+	case pg.differs.IsZero():
+		pg.differs = now
 	}
 }
 
-// Recovered passes on the notice that ended a problem, for the text of its page's resolution.
-func (p *Pager) Recovered(v notification.Notice) {
-	if t := p.problems[v.Key]; t != nil && t.page != nil && t.page.subject == t {
-		t.page.recovery = v.Text
-	}
+// hasEscalated reports whether one of a page's former problems has become graver. The page then ends with that problem.
+func (p *Pager) hasEscalated(pg *page) bool {
+	return pg.severity != notification.Critical && slices.ContainsFunc(append(pg.offered.Parts, pg.topic()), func(key string) bool {
+		t := p.problems[key]
+		return t != nil && (t.Severity == notification.Critical || (t.page != nil && t.page.severity == notification.Critical))
+	})
 }
 
-// Drop forgets a problem, and the page with its key, because the receiver has been told of their end in another way.
-func (p *Pager) Drop(key string) {
-	if t := p.problems[key]; t != nil {
-		t.moveTo(nil)
-		delete(p.problems, key)
-	}
-
-	if pg := p.pages[key]; pg != nil {
+// Sent records that a notice may have reached the receiver, and whether that has accepted it. An event that resolves a
+// page's key, such as the removal of a member, ends the page too.
+func (p *Pager) Sent(v notification.Notice, accepted bool) {
+	switch pg := p.pages[v.Key]; {
+	case pg == nil:
+	case v.Resolves && accepted:
 		pg.sorted().moveTo(nil)
-		delete(p.pages, key)
+		delete(p.pages, v.Key)
+	case v.Firing && accepted:
+		pg.arrived = true
+		pg.Accepted = pg.offered
+		pg.differs = time.Time{}
+	case v.Firing:
+		pg.arrived = true
+	}
+}
+
+// Recovered passes on the latest notices. One that ends a problem has the text for its page's resolution.
+func (p *Pager) Recovered(list []notification.Notice) {
+	for _, pg := range p.pages {
+		for i := range list {
+			if list[i].Resolves && list[i].Key == pg.subject {
+				pg.recovery = list[i].Text
+			}
+		}
 	}
 }

@@ -32,10 +32,10 @@ var DefaultTiming = Timing{
 // A Problem is a firing notice, with what it takes to group it.
 type Problem struct {
 	notification.Notice
-	Group      string        // the same for problems with one cause
-	Age        time.Duration // how long it has lasted, if the Pager could not see it begin
-	Quiet      bool          // it keeps its page open, but opens none
-	Unreliable bool          // the place fails only some probes
+	Group string        // the same for problems with one cause
+	Age   time.Duration // how long it has lasted, if the Pager could not see it begin
+	Quiet bool          // it keeps its page open, but opens none
+	Parts []string      // as in Extent
 }
 
 // Facts answers the questions that cost too much to ask about every problem.
@@ -89,13 +89,12 @@ func compare(a, b *notification.Notice, widthA, widthB width) int {
 // A tracked is a problem that fires, or did so within Timing.Linger.
 type tracked struct {
 	Problem
-	width width
-	began time.Time // relapses keep it
-	gone  time.Time // zero while it fires
-	page  *page     // nil until it has one
-
-	news    time.Time // since when the receiver lacks news of it; zero if it has been told
-	wasDown bool      // it has been more than unreliable
+	width     width
+	began     time.Time // relapses keep it
+	gone      time.Time // zero while it fires
+	page      *page     // nil until it has one
+	told      bool      // it has had a page or a mention
+	inherited bool      // an earlier leader sent it, and did not record to what extent
 }
 
 func (t *tracked) fires() bool { return t.gone.IsZero() }
@@ -103,34 +102,30 @@ func (t *tracked) fires() bool { return t.gone.IsZero() }
 // isActive reports whether a problem may open a page now.
 func (t *tracked) isActive() bool { return t.fires() && !t.Quiet }
 
-// update records that the problem fires.
+// update records that the problem fires. If it has become graver than its page, it waits for another.
 func (t *tracked) update(v Problem, now time.Time) {
-	graver := gravity(v.Severity) > gravity(t.Severity)
 	switch {
-	case t.began.IsZero():
-		t.began = now.Add(-v.Age)
-	case graver && t.page == nil:
-		t.began = now
-	case len(v.Services) > len(t.Services), !v.Unreliable && !t.wasDown:
-		t.news = cmp.Or(t.news, now)
-	}
-
-	if t.page != nil && gravity(v.Severity) > gravity(t.page.severity) {
+	case t.page != nil && gravity(v.Severity) > gravity(t.page.severity):
 		t.began = now
 		t.moveTo(nil)
+	case t.began.IsZero():
+		t.began = now.Add(-v.Age)
+	case t.page == nil && gravity(v.Severity) > gravity(t.Severity):
+		t.began = now
 	}
 
 	t.Problem, t.gone = v, time.Time{}
-	t.wasDown = t.wasDown || !v.Unreliable
 }
 
-// moveTo takes a problem from its page, and adds it to another unless that is nil.
+// moveTo takes a problem from its page, and adds it to another unless that is nil. Either way, it needs no mention.
 func (t *tracked) moveTo(to *page) {
 	if t.page != nil {
 		delete(t.page.problems, t.Key)
 	}
 
 	t.page = to
+	t.told = true
+	t.inherited = false
 	if to != nil {
 		to.problems[t.Key] = t
 	}

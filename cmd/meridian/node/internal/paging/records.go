@@ -1,16 +1,24 @@
 package paging
 
 import (
+	"encoding/json"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
-// A record is how the next leader learns of an open page. Its lines are the page's key, its severity, and the keys of
-// its problems. Without a severity, the receiver may not have the page, so the next leader sends it again. Below feature
-// level 15, a record has only the key.
+// A record is how the next leader learns of a page that the receiver may have. Its lines are the page's key, its
+// severity, the keys of its problems, and a receipt in JSON. Below feature.Receipts there is no receipt, and the severity
+// is empty if the page must be sent again. Below feature.Pages, a record has only the key.
+
+// A receipt says what a receiver has of a page.
+type receipt struct {
+	Accepted    Extent `json:"accepted"` // in a record, it has only its severity if the rest is too long
+	Destination string `json:"destination,omitempty"`
+}
 
 // maxRecorded limits the problems in all records of a receiver. The next leader groups the others anew.
 const maxRecorded = 1000
@@ -18,30 +26,32 @@ const maxRecorded = 1000
 // New returns a Pager that continues the pages in some records.
 func New(timing Timing, records []string) *Pager {
 	p := &Pager{timing: timing, problems: map[string]*tracked{}, pages: map[string]*page{}}
+	var bare []*page
 	for _, record := range records {
-		if lines := strings.Split(record, "\n"); len(lines) > 2 {
-			pg := p.open(lines[0], lines[1])
-			for _, key := range lines[2:] {
-				p.restore(pg, key)
-			}
-			if pg.severity != "" {
-				pg.subject = p.problems[lines[2]]
-			}
+		record, encoded, _ := strings.Cut(record, "\n{")
+		key, rest, _ := strings.Cut(record, "\n")
+		severity, problems, _ := strings.Cut(rest, "\n")
+
+		pg := p.open(key, severity)
+		if json.Unmarshal([]byte("{"+encoded), &pg.receipt) != nil {
+			pg.Accepted.Severity = pg.severity
+		}
+		pg.arrived = true
+		pg.offered = pg.Accepted
+		pg.subject, _, _ = strings.Cut(problems, "\n")
+
+		for key := range strings.Lines(problems) {
+			p.restore(pg, strings.TrimSuffix(key, "\n"))
+		}
+		if rest == "" {
+			bare = append(bare, pg)
 		}
 	}
 
-	for _, record := range slices.Backward(records) { // a problem belongs to the latest page with its key
-		if key := keyOf(record); p.pages[key] == nil {
-			problem, _, _ := strings.Cut(key, repeatMark)
-			p.restore(p.open(key, ""), problem)
-		}
+	for _, pg := range slices.Backward(bare) { // a problem belongs to the latest page with its key
+		p.restore(pg, pg.topic())
 	}
 	return p
-}
-
-func keyOf(record string) string {
-	key, _, _ := strings.Cut(record, "\n")
-	return key
 }
 
 // restore adds a problem to a page. If it does not fire, it counts as gone from the first step.
@@ -49,6 +59,21 @@ func (p *Pager) restore(pg *page, key string) {
 	if p.problems[key] == nil {
 		p.problems[key] = &tracked{Problem: Problem{Notice: notification.Notice{Key: key}}, width: widthOf(key)}
 		p.problems[key].moveTo(pg)
+		p.problems[key].inherited = pg.isKnown() && pg.Accepted.Parts == nil
+	}
+}
+
+// inherit counts the inherited problems of a page as accepted, to the extent that they have when they first fire.
+func (pg *page) inherit(all batch) {
+	if b := all.filter(func(t *tracked) bool { return t.inherited && pg.isKnown() }); len(b) > 0 {
+		e := b.extent()
+		pg.Accepted.Parts = Union(pg.Accepted.Parts, e.Parts)
+		pg.Accepted.Services = Union(pg.Accepted.Services, e.Services)
+		pg.offered = pg.Accepted
+
+		for _, t := range b {
+			t.inherited = !t.fires()
+		}
 	}
 }
 
@@ -56,11 +81,8 @@ func (p *Pager) restore(pg *page, key string) {
 // that an earlier leader sent may be a relapse. Such a problem is backdated. Otherwise it would seem to have begun
 // together with any new failure, which would then only update the old page.
 func (p *Pager) ageOf(v Problem) time.Duration {
-	t := p.problems[v.Key]
-	inherited := t.began.IsZero() && t.page != nil && t.page.subject != nil
 	recent := 2 * p.timing.Together // doubled to allow for the election
-
-	if inherited && v.Age < recent {
+	if t := p.problems[v.Key]; t.began.IsZero() && t.page != nil && t.page.isKnown() && v.Age < recent {
 		return v.Age + recent
 	}
 	return v.Age
@@ -91,19 +113,12 @@ func (p *Pager) completeRecords(firing []Problem) {
 	}
 }
 
-// Records returns the records of the open pages, and of those that some unsent notices resolve, sorted. If full is false,
-// they have only keys.
-func (p *Pager) Records(unsent []notification.Notice, full bool) (records []string) {
+// Records returns the sorted records for a feature level: of the pages that the receiver may have, and of those that are
+// about to be sent.
+func (p *Pager) Records(sending []notification.Notice, level int) (records []string) {
 	for key, pg := range p.pages {
-		if full {
-			key = pg.record(maxRecorded / len(p.pages))
-		}
-		records = append(records, key)
-	}
-
-	for _, v := range unsent {
-		if v.What == whatResolved && len(records) < notification.MaxIncidents {
-			records = append(records, v.Key)
+		if pg.arrived || slices.ContainsFunc(sending, func(v notification.Notice) bool { return v.Key == key }) {
+			records = append(records, pg.record(level, maxRecorded/len(p.pages)))
 		}
 	}
 
@@ -112,18 +127,33 @@ func (p *Pager) Records(unsent []notification.Notice, full bool) (records []stri
 }
 
 // record returns a page's record with its subject, and up to limit other problems.
-func (pg *page) record(limit int) string {
+func (pg *page) record(level, limit int) string {
 	lines := []string{pg.key, pg.severity}
-	if pg.subject == nil || pg.unsent {
-		lines[1] = ""
-	}
-	if pg.subject != nil && pg.subject.page == pg {
-		lines = append(lines, pg.subject.Key)
+	if pg.problems[pg.subject] != nil {
+		lines = append(lines, pg.subject)
 	}
 
-	others := pg.sorted().filter(func(t *tracked) bool { return t != pg.subject })
+	others := pg.sorted().filter(func(t *tracked) bool { return t.Key != pg.subject })
 	for _, t := range others[:min(len(others), limit)] {
 		lines = append(lines, t.Key)
+	}
+
+	r := pg.receipt
+	if level < feature.Receipts || len(r.Accepted.Parts)+len(r.Accepted.Services) > limit {
+		r.Accepted = Extent{}
+		if pg.differs.IsZero() {
+			r.Accepted.Severity = pg.Accepted.Severity
+		}
+	}
+
+	switch {
+	case level < feature.Pages:
+		return pg.key
+	case level < feature.Receipts:
+		lines[1] = r.Accepted.Severity
+	default:
+		encoded, _ := json.Marshal(r) // strings always encode
+		lines = append(lines, string(encoded))
 	}
 	return strings.Join(lines, "\n")
 }

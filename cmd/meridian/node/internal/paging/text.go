@@ -20,9 +20,6 @@ const (
 	maxRemarks      = 2   // further problems that are quoted
 )
 
-// whatResolved is the kind of notice that closes a page.
-const whatResolved = "up"
-
 // sorted returns a page's problems, the most important first.
 func (pg *page) sorted() batch { return slices.SortedFunc(maps.Values(pg.problems), byImportance) }
 
@@ -31,49 +28,59 @@ func (pg *page) header() *notification.Notice {
 	return &notification.Notice{Key: pg.key, Severity: pg.severity}
 }
 
-// announce returns the notice that opens or updates a page. It must have a problem.
-func (pg *page) announce(facts Facts, now time.Time) notification.Notice {
-	all := pg.sorted()
-	all.markTold()
-
-	active := all.filter((*tracked).isActive)
-	if len(active) == 0 {
-		active = all
+// Notice returns the notice that opens, updates or resolves a page that is due. Pass it to [Pager.Sent] before the next step.
+func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Notice {
+	pg := p.pages[key]
+	if pg.isOver() {
+		return pg.resolve(now)
 	}
-	pg.subject, pg.services, pg.recovery, pg.unsent = active[0], all.services(), "", true
 
-	v := pg.subject.Notice
-	v.Key, v.Severity, v.Services = pg.key, pg.severity, pg.services
+	all := pg.sorted()
+	active := all.filter((*tracked).isActive)
+	switch {
+	case len(active) == 0:
+		active = all
+	case !pg.arrived: // the receiver need not hear of what has ended or eased
+		all = active
+		pg.severity = active[0].Severity
+	}
+
+	pg.offered = all.extent()
+	pg.offered.Severity = pg.severity
+	pg.subject, pg.recovery = active[0].Key, ""
+
+	v := active[0].Notice
+	v.Key, v.Severity, v.Services = pg.key, pg.severity, pg.offered.Services
 	v.Text = active.describe(v.Services, facts)
-	return withID(v, now)
+	return withID(v, pg.differs, pg.offered)
 }
 
 // resolve returns the notice that closes a page.
 func (pg *page) resolve(now time.Time) notification.Notice {
 	v := *pg.header()
 	v.Event, _, _ = strings.Cut(pg.key, "/")
-	v.What, v.Resolves, v.At = whatResolved, true, now.UTC()
-	v.Text = cmp.Or(pg.recovery, "the trouble with "+strings.Replace(pg.key, "/", " ", 1)+" is over")
+	v.What, v.Resolves, v.At = "up", true, now.UTC()
+	v.Text = cmp.Or(pg.recovery, "the trouble with "+strings.Replace(pg.topic(), "/", " ", 1)+" is over")
 
-	if pg.key == overflowKey {
+	if pg.topic() == overflowKey {
 		v.Text = "the problems that shared one page are over"
 	}
-	if len(pg.services) > 1 {
-		v.Text += ". This ends the page for " + describeServices(pg.services)
+	if len(pg.offered.Services) > 1 {
+		v.Text += ". That affected " + describeServices(pg.offered.Services)
 	}
-	return withID(v, now)
+	return withID(v, pg.differs, Extent{})
 }
 
 // mention returns a notice about a failure that was too short for a page. It neither fires nor resolves.
 func (b batch) mention(now time.Time) notification.Notice {
 	v := b[0].Notice
-	v.What, v.Firing, v.Severity, v.Services = "was-down", false, notification.Warning, b.services()
+	v.What, v.Firing, v.Severity, v.Services = "was-down", false, notification.Warning, b.extent().Services
 	v.Text = strings.Replace(v.Key, "/", " ", 1) + " had a short failure, which is over"
 
 	if len(v.Services) > 0 {
 		v.Text += ". That affected " + describeServices(v.Services)
 	}
-	return withID(v, now)
+	return withID(v, now, Extent{})
 }
 
 // describe returns the text of the first problem, followed by what the others add to it.
@@ -141,9 +148,9 @@ func abridge(names []string, room int) string {
 	return text
 }
 
-// withID gives a notice an ID of its own, because mail servers drop a second message with the same.
-func withID(v notification.Notice, now time.Time) notification.Notice {
-	sum := sha256.Sum256(fmt.Appendf(nil, "%s %s %d", v.Key, v.What, now.UnixNano()))
+// withID gives a notice an ID that only its retries share, because mail servers drop a second message with the same.
+func withID(v notification.Notice, since time.Time, e Extent) notification.Notice {
+	sum := sha256.Sum256(fmt.Appendln(nil, v.Key, v.What, since.UnixNano(), e))
 	v.ID = hex.EncodeToString(sum[:12])
 	return v
 }

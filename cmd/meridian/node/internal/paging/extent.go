@@ -1,0 +1,57 @@
+package paging
+
+import "slices"
+
+// An Extent says how far some trouble reaches. A receiver is told whenever that exceeds what it last accepted.
+type Extent struct {
+	Severity string   `json:"severity,omitempty"`
+	Parts    []string `json:"parts,omitempty"` // what is wrong
+	Services []string `json:"services,omitempty"`
+}
+
+// Exceeds reports whether e has a higher severity than known, or a part or service that known lacks.
+func (e Extent) Exceeds(known Extent) bool {
+	return gravity(e.Severity) > gravity(known.Severity) || adds(e.Parts, known.Parts) || adds(e.Services, known.Services)
+}
+
+// adds reports whether a list has a name that is not known.
+func adds(list, known []string) bool {
+	if slices.Equal(list, known) {
+		return false
+	}
+
+	set := make(map[string]bool, len(known))
+	for _, name := range known {
+		set[name] = true
+	}
+	return slices.ContainsFunc(list, func(name string) bool { return !set[name] })
+}
+
+// Union returns the names in any of some lists, sorted. It reads a list that many problems share only once.
+func Union(lists ...[]string) (names []string) {
+	read := map[*string]int{}
+	for _, list := range lists {
+		if len(list) > 0 && read[&list[0]] < len(list) {
+			read[&list[0]] = len(list)
+			names = append(names, list...)
+		}
+	}
+
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// extent returns the extent of some problems together. Its parts are their keys, and their own parts.
+func (b batch) extent() (e Extent) {
+	var services [][]string
+	for _, t := range b {
+		services = append(services, t.Services)
+		e.Parts = append(e.Parts, t.Key)
+		for _, part := range t.Parts {
+			e.Parts = append(e.Parts, t.Key+" "+part)
+		}
+	}
+
+	e.Services = Union(services...)
+	return e
+}
