@@ -6228,6 +6228,7 @@ components:
       required: [endpoint, condition, began, failures]
       properties:
         endpoint: {type: string, description: Its ID. It may have been deleted since.}
+        address: {type: string, description: 'The address that failed, if the endpoint had others that worked.'}
         region: {type: string, description: Its region.}
         condition: {type: string, description: 'How it first failed: down, unreliable or failing-requests.'}
         error: {type: string, description: What the probes reported. The text may come from the server.}

@@ -9,10 +9,9 @@ import (
 // An EndpointHost is an address or hostname in the answers of an endpoint, as [dnszone.RRset.Hosts] writes it.
 type EndpointHost struct{ Endpoint, Host string }
 
-// HostsWithdrawnSince returns the hosts that a service of prev answered with, and in s does not, or only with a lower
-// TTL. The values are their largest TTLs in prev.
-func (s *Snapshot) HostsWithdrawnSince(prev *Snapshot) map[EndpointHost]uint32 {
-	withdrawn := map[EndpointHost]uint32{}
+// EachWithdrawnHost calls visit for each host that a group of services answered with in prev, and in s does not, or only
+// with a lower TTL.
+func (s *Snapshot) EachWithdrawnHost(prev *Snapshot, visit func(EndpointHost, Departure)) {
 	was, is := map[EndpointHost]uint32{}, map[EndpointHost]uint32{}
 	for _, c := range s.changedSince(prev) {
 		clear(was)
@@ -25,11 +24,10 @@ func (s *Snapshot) HostsWithdrawnSince(prev *Snapshot) map[EndpointHost]uint32 {
 
 		for h, ttl := range was {
 			if left, stays := is[h]; !stays || left < ttl {
-				withdrawn[h] = max(withdrawn[h], ttl)
+				visit(h, Departure{Services: c.services, Endpoint: h.Endpoint, TTL: ttl, Stays: stays})
 			}
 		}
 	}
-	return withdrawn
 }
 
 // HostsServedWith returns the hosts that the services of a pool answer with, and their largest TTLs. The result is not nil.

@@ -4819,6 +4819,9 @@ type IncidentMove struct {
 //
 // Examples: {"began":"2026-01-02T03:04:05Z","condition":"down","endpoint":"endpoint/web-sa/a","error":"connection refused","failures":1,"region":"sa-east"}
 type IncidentServer struct {
+	// Address The address that failed, if the endpoint had others that worked.
+	Address string `json:"address,omitempty,omitzero"`
+
 	// Began When it was first found to have failed.
 	Began time.Time `json:"began"`
 

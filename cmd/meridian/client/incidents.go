@@ -123,7 +123,8 @@ func printTimeline(out io.Writer, v api.Incident) {
 
 	var rows [][]string
 	for _, s := range v.Servers[:min(len(v.Servers), 20)] {
-		rows = append(rows, []string{strings.TrimPrefix(s.Endpoint, "endpoint/"), orDash(s.Region), fmt.Sprint(s.Failures), orDash(s.Error)})
+		name := strings.TrimSpace(strings.TrimPrefix(s.Endpoint, "endpoint/") + " " + s.Address)
+		rows = append(rows, []string{name, orDash(s.Region), fmt.Sprint(s.Failures), orDash(s.Error)})
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(out)

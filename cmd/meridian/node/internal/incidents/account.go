@@ -144,7 +144,7 @@ func (in *incident) changes() (list []revision) {
 // placesOf returns what has failed, sorted, with whole pools in place of their endpoints.
 func placesOf(failures []*failure) (list []string) {
 	for _, f := range failures {
-		list = append(list, f.place(f.target))
+		list = append(list, withoutAddress(f.place(f.target)))
 	}
 	return sortedSet(list)
 }

@@ -123,7 +123,7 @@ func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 			fresh = append(fresh, e)
 		}
 		if s.Onset && len(fresh) <= maxNamed {
-			e.change = o.changeBefore(e.Since, e.place(target), union(s.services))
+			e.change = o.changeBefore(e.Since, withoutAddress(e.place(target)), union(s.services))
 		}
 	}
 
@@ -166,7 +166,7 @@ func dateFailures(o *observation, fresh []*entry, onset onsetFunc) {
 			first, why := onset(group[0].target, group[0].Since)
 			for _, e := range group {
 				e.First = min(first, e.Since)
-				if local[e.target] {
+				if local[withoutAddress(e.target)] {
 					e.Why = why
 				}
 			}

@@ -23,7 +23,10 @@ type Query struct {
 // matches reports whether the query selects an incident, whatever its ID.
 func (q *Query) matches(in *incident) bool {
 	failed := func(p *period) bool {
-		return slices.ContainsFunc(q.Endpoints, func(id string) bool { return has(p.Targets, id) || has(p.Targets, poolOf(id)) })
+		return slices.ContainsFunc(q.Endpoints, func(id string) bool {
+			i, _ := slices.BinarySearch(p.Targets, id) // its addresses come right after it
+			return (i < len(p.Targets) && withoutAddress(p.Targets[i]) == id) || has(p.Targets, poolOf(id))
+		})
 	}
 
 	switch {

@@ -148,7 +148,7 @@ func (a *account) summary(v *api.Incident) (list []string) {
 		list = append(list, fmt.Sprintf("Milder or shorter periods are left out (%d)", omitted))
 	}
 	if stayed := a.stayedUp(); len(stayed) > 0 {
-		list = append(list, stayedText(stayed))
+		list = append(list, a.stayedText(stayed))
 	}
 
 	list = append(list, a.durationText(v.Partial))
@@ -215,7 +215,10 @@ func causeText(c []*failure, when string) string {
 	return text + when + ": " + c[0].Why
 }
 
-func stayedText(services []string) string {
+func (a *account) stayedText(services []string) string {
+	if slices.ContainsFunc(a.causes, func(f *failure) bool { return withoutAddress(f.target) != f.target }) {
+		return stateText(services, assess.StateUp) + ": other addresses worked"
+	}
 	return stateText(services, assess.StateUp) + ": clients went to other servers of the same pool"
 }
 

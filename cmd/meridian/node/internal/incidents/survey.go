@@ -59,6 +59,7 @@ func (t *tracker) survey(o *observation) *survey {
 			} else {
 				v.addMissed(o, p, i, removals[m.ID])
 			}
+			t.surveyAddresses(v, o, p, i, removals)
 			working = working || (v.failed[m.ID] == nil && m.Drained == "" && !m.Pending)
 		}
 
@@ -93,7 +94,7 @@ func (t *tracker) isBooting(o *observation, p *steer.Pool, m *steer.Member) bool
 // addEndpoint adds member i of a pool, which has failed.
 func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Failure, removals []*window.Removal) {
 	m := &p.Members[i]
-	s := &sighting{cause: cause{Code: f.Code, Why: f.Why, Region: m.Region, Since: f.Since}, removals: removals}
+	s := &sighting{cause: cause{Code: f.Code, Why: f.Why, Region: m.Region, Since: f.Since}}
 	if f.Code == assess.Unreliable {
 		pool := &o.snap.State.Pools.Ref(p.Name).Spec
 		if rate := o.snap.State.IncidentOf(pool, &pool.Endpoints[i]); rate.FailureVerdict != nil {
@@ -101,6 +102,14 @@ func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Fail
 		}
 	}
 
+	s.addRemovals(o, removals)
+	v.failed[m.ID] = s
+	v.inPool["pool/"+p.Name] = append(v.inPool["pool/"+p.Name], m.ID)
+}
+
+// addRemovals adds the answers that the target has just left.
+func (s *sighting) addRemovals(o *observation, removals []*window.Removal) {
+	s.removals = removals
 	for _, r := range removals {
 		if isFailover(r.Cause) {
 			s.removed = true
@@ -108,9 +117,6 @@ func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Fail
 			s.services = append(s.services, o.servicesOf(r))
 		}
 	}
-
-	v.failed[m.ID] = s
-	v.inPool["pool/"+p.Name] = append(v.inPool["pool/"+p.Name], m.ID)
 }
 
 // addMissed adds member i of a pool if it went down and came up again between two observations.

@@ -81,7 +81,7 @@ func (a *account) effectEvents() (list []api.IncidentEvent) {
 		add(p.From, p.State, a.effectText(p), p.Services)
 	}
 	if stayed := a.stayedUp(); len(stayed) > 0 {
-		add(a.From, assess.StateUp, stayedText(stayed), stayed)
+		add(a.From, assess.StateUp, a.stayedText(stayed), stayed)
 	}
 	return list
 }
@@ -138,10 +138,13 @@ func (a *account) servers() (list []api.IncidentServer) {
 		}
 		if _, ok := position[f.target]; !ok {
 			position[f.target] = len(list)
-			list = append(list, api.IncidentServer{Endpoint: f.target, Region: f.Region, Condition: string(f.Code), Began: clockTime(f.Since)})
+			list = append(list, api.IncidentServer{Endpoint: withoutAddress(f.target), Region: f.Region, Condition: string(f.Code), Began: clockTime(f.Since)})
 		}
 
 		s := &list[position[f.target]]
+		if _, address := policy.SplitCheckID(f.target); address.IsValid() {
+			s.Address = address.String()
+		}
 		s.Failures++
 		s.Error, s.Recovered = cmp.Or(s.Error, f.Why), time.Time{}
 		if f.Recovered {

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -50,13 +51,18 @@ func subject(causes []*failure) string {
 
 	byKind := map[string][]string{}
 	for _, target := range targets {
-		if kind, name, _ := strings.Cut(target, "/"); kind != "endpoint" || !has(targets, poolOf(target)) {
+		kind, name, _ := strings.Cut(target, "/")
+		switch endpoint, address := policy.SplitCheckID(name); {
+		case kind == "endpoint" && has(targets, poolOf(target)):
+		case !address.IsValid():
 			byKind[kind] = append(byKind[kind], name)
+		case !has(targets, withoutAddress(target)):
+			byKind["server"] = append(byKind["server"], address.String()+" of "+endpoint)
 		}
 	}
 
 	var parts []string
-	for _, kind := range []string{"region", "pool", "endpoint"} {
+	for _, kind := range []string{"region", "pool", "endpoint", "server"} {
 		if names := byKind[kind]; len(names) == 1 {
 			parts = append(parts, kind+" "+names[0])
 		} else if len(names) > 1 {

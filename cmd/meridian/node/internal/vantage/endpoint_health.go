@@ -195,7 +195,16 @@ func opinionsOn(opinions []health.VantageReport, check int) []policy.VantageOpin
 
 // Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
 // a second, and the recent verdict changes that this node has seen.
+// If id ends with an address, as in policy.AddressCheckID, the samples are those of that address.
 func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+	id, address := policy.SplitCheckID(id)
+	sampled := func(check string) string {
+		if address.IsValid() {
+			return policy.AddressCheckID(check, address)
+		}
+		return check
+	}
+
 	v := svc.view()
 	pool, e, err := find.Endpoint(v.state, id)
 	if err != nil {
@@ -207,7 +216,7 @@ func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointH
 	var req EvidenceRequest
 	for _, at := range v.checks.ByEndpoint[h.Endpoint] {
 		if c := &v.checks.Checks[at]; c.Monitor.Signal == nil { // signals have no samples
-			req.Checks = append(req.Checks, c.ID)
+			req.Checks = append(req.Checks, sampled(c.ID))
 		}
 	}
 
@@ -219,12 +228,12 @@ func (svc *Inspector) Evidence(ctx context.Context, id string) (policy.EndpointH
 	for i := range h.Checks {
 		c := &h.Checks[i]
 		c.History = svc.RecentChanges(c.Check)
-		if !slices.Contains(req.Checks, c.Check) {
+		if !slices.Contains(req.Checks, sampled(c.Check)) {
 			continue
 		}
 
 		for _, r := range answers {
-			seen := policy.VantageSamples{Vantage: r.Node, Samples: r.Value[c.Check]}
+			seen := policy.VantageSamples{Vantage: r.Node, Samples: r.Value[sampled(c.Check)]}
 			if r.Err != nil {
 				seen.Error = unreachableText(r.Err)
 			}

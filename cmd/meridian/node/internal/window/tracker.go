@@ -112,7 +112,7 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	defer func() { t.OnRemovals(l.Next, removals) }()
 
 	t.recordReturns(l.Next, left)
-	t.recordHosts(l, records, missed, left)
+	removals = t.recordHosts(l, records, missed, left)
 	if l.Old == nil {
 		return nil
 	}
@@ -196,21 +196,26 @@ func (t *tracker) formerRecords(l publish.Swap) recordChanges {
 }
 
 // recordHosts records the addresses that a swap withdraws. The old snapshot went out of use at left.
-func (t *tracker) recordHosts(l publish.Swap, records recordChanges, missed missedVersions, left time.Time) {
+// It returns the removals of dead addresses.
+func (t *tracker) recordHosts(l publish.Swap, records recordChanges, missed missedVersions, left time.Time) (removals []Removal) {
 	if l.Source != nil {
 		t.noteVersions(missed, l.Source)
 	}
 
 	if l.Old != nil {
 		t.noteRecords(records, l.Next.State, left)
-		for h, ttl := range l.Next.HostsWithdrawnSince(l.Old) {
-			t.hosts.stop(origin{host: h.Host, endpoint: h.Endpoint}, expiryFrom(left, ttl))
-		}
+		l.Next.EachWithdrawnHost(l.Old, func(h snapshot.EndpointHost, d snapshot.Departure) {
+			t.hosts.stop(origin{host: h.Host, endpoint: h.Endpoint}, expiryFrom(left, d.TTL))
+			if r, ok := addressRemoval(l, h.Host, d, left); ok {
+				removals = append(removals, r)
+			}
+		})
 	}
 
 	for zone := range t.hosts.waiting { // a secondary may have been quicker than this
 		t.confirmSecondaries(zone)
 	}
+	return removals
 }
 
 // windowsOfLeaving returns, by endpoint, this node's part of the windows of the addresses that leave in a swap.

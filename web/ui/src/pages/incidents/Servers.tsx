@@ -24,7 +24,7 @@ const columns = (addresses: Map<string, string[]>, unrecovered: string): Column<
     title: 'Server',
     width: 'minmax(150px, 1.2fr)',
     wrap: true,
-    cell: (s) => <EndpointLink id={s.endpoint} addresses={addresses.get(s.endpoint)} />,
+    cell: (s) => <EndpointLink id={s.endpoint} addresses={s.address ? [s.address] : addresses.get(s.endpoint)} />,
   },
   {
     key: 'error',
@@ -62,7 +62,7 @@ export function Servers({ servers, total, ongoing }: { servers: readonly Server[
                 label="Failed servers"
                 rows={shown}
                 columns={columns(addresses, ongoing ? 'not yet' : 'not seen')}
-                id={(s) => s.endpoint}
+                id={(s) => s.endpoint + (s.address ?? '')}
               />
             )}
           </Folded>

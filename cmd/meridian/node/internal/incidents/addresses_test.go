@@ -1,0 +1,69 @@
+package incidents
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// simulateAddresses is like simulate, but the endpoint a/x and the standby b/x have further addresses.
+func simulateAddresses(t *testing.T, test func(*world)) {
+	more := strings.NewReplacer(
+		"address: 192.0.2.11", `addresses: [192.0.2.11, 192.0.2.13, "2001:db8::1"]`, "address: 192.0.2.21", "addresses: [192.0.2.21, 192.0.2.22]")
+
+	simulate(t, stateOf(t, more.Replace(document)), func(w *world) {
+		for _, c := range w.snap.State.AllChecks() {
+			w.judge(policy.Up, c.ID)
+		}
+		w.pass(100)
+		test(w)
+	})
+}
+
+// judge gives a verdict to a check that has passed before.
+func (w *world) judge(status policy.Status, check string) {
+	w.edit(func(s *policy.State) {
+		s.Verdicts.Set(check, policy.Verdict{Check: check, Status: status, Since: s.Clock, Ramp: 100, PassedIPv4: true, PassedIPv6: true})
+	})
+}
+
+func TestDeadAddressIsAFailedServer(t *testing.T) {
+	for _, c := range []struct {
+		endpoint, address  string
+		incidents, reports int
+		cost               float64
+	}{
+		{"a/x", "192.0.2.13", 1, 1, detection + 11},
+		{"a/x", "2001:db8::1", 1, 0, detection + 45}, // it stays in the answers
+		{"b/x", "192.0.2.22", 0, 0, 0},
+	} {
+		simulateAddresses(t, func(w *world) {
+			w.judge(policy.Down, c.endpoint+"@m#"+c.address)
+			w.pass(45)
+			w.judge(policy.Up, c.endpoint+"@m#"+c.address)
+			w.pass(20)
+
+			w.wantIncidents(unfiltered, c.incidents, "Server "+c.address+" of a/x went down", "lasted 45s")
+			w.wantCost(0, c.cost)
+			w.wantReports(c.reports)
+			w.wantReports(0)
+		})
+	}
+}
+
+func TestDeadAddressOnAnIsland(t *testing.T) {
+	simulateAddresses(t, func(w *world) {
+		w.cutOff["ns1"] = true
+		w.pass(20)
+		w.island = map[string]bool{"a/x@m#192.0.2.13": true}
+		w.publish(w.snap.State)
+		w.pass(30)
+
+		w.wantIncidents(unfiltered, 1)
+		w.wantCost(0, detection+11)
+		if got := w.newest().Servers; len(got) != 1 || got[0].Endpoint != "endpoint/a/x" || got[0].Address != "192.0.2.13" {
+			w.Errorf("got the servers %+v, want 192.0.2.13 of endpoint/a/x", got)
+		}
+	})
+}
