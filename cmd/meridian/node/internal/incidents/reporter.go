@@ -16,6 +16,7 @@ type reporter struct {
 	*account
 	nodes      []string  // of the cluster
 	unreported []*period // the outages that no report has
+	later      *account  // the part of the incident that follows its earlier reports, if it has any
 }
 
 // report returns the report of the part of the incident that has none, and the index for its ID. If that is nil,
@@ -39,7 +40,12 @@ func (a *reporter) report(s *policy.State, d *policy.Departures) (v *policy.Evac
 		}
 	}
 
-	waves := a.waves(slices.DeleteFunc(slices.Clone(a.causes), func(f *failure) bool { return f.Since <= failovers }))
+	causes := slices.DeleteFunc(slices.Clone(a.causes), func(f *failure) bool { return f.Since <= failovers })
+	if failovers != 0 && len(causes) > 0 {
+		a.later = a.partWith(causes)
+	}
+
+	waves := a.waves(causes)
 	switch {
 	case len(waves) > 0:
 		v, index = a.failoverReport(s, waves, d)
@@ -53,6 +59,18 @@ func (a *reporter) report(s *policy.State, d *policy.Departures) (v *policy.Evac
 		return nil, 0, true
 	}
 	return v, index, true
+}
+
+// partWith returns the account of some of the incident's failures, with the effects that began while they lasted and the
+// outages that have no report.
+func (a *reporter) partWith(causes []*failure) *account {
+	part := *a.account
+	part.causes = causes
+	part.effects = slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool {
+		during := func(f *failure) bool { return p.From >= f.Since-skew && p.From < f.To }
+		return !slices.ContainsFunc(causes, during) && !slices.Contains(a.unreported, p)
+	})
+	return &part
 }
 
 // awaitsPromotion reports whether the report of a promotion may yet cover an outage that ended at a time.
@@ -183,10 +201,10 @@ func (a *reporter) addNodes(f *drill.Failover, w *wave, d *policy.Departures) {
 	}
 }
 
-// explain returns a report with the incident's title, sentences and outages.
+// explain returns a report with its title, and the incident's sentences and outages.
 func (a *reporter) explain(s *policy.State, v policy.EvacuationReport) policy.EvacuationReport {
 	told := a.render()
-	add := drill.Account{Title: told.Title}
+	add := drill.Account{Title: cmp.Or(a.later, a.account).title()}
 	if s.Feature >= feature.Incidents {
 		add.Incidents, add.Summary = []string{a.id}, told.Summary
 	}

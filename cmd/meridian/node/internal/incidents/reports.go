@@ -16,6 +16,7 @@ const (
 	// endWait is how long after a failover its report waits for the incident to end, and for nodes that may be restarting.
 	endWait = 15 * second
 	// reportWithin is for how long a leader looks for an incident's report, from its last verdict or recovery on.
+	// The longest TTL is added to it, because a report waits for the caches.
 	reportWithin = 120 * minute
 )
 
@@ -52,13 +53,18 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 		nodes = append(nodes, m.Node)
 	}
 
+	within := reportWithin
+	for _, p := range st.recorded {
+		within = max(within, reportWithin+int64(p.TTL)*second)
+	}
+
 	horizon, taken := reportHorizon(s), map[string]bool{}
 	for i, in := range st.incidents {
 		if st.reported[i].Load() {
 			continue
 		}
 
-		if change := in.lastChange(); change == 0 || now-max(change, st.electedAfter(change)) > reportWithin {
+		if change := in.lastChange(); change == 0 || now-max(change, st.electedAfter(change)) > within {
 			st.reported[i].Store(true)
 			continue
 		}

@@ -186,3 +186,30 @@ func TestReturningNodeDoesNotDateTheFailover(t *testing.T) {
 		}
 	})
 }
+
+func TestLastingFailureWithALongTTLAndALaterFailure(t *testing.T) {
+	simulate(t, stateOf(t, strings.Replace(document, "ttl: 10", "ttl: 7200", 1)), func(w *world) {
+		skip := func(seconds int) { // with as few observations as leave no gap
+			for range seconds / 25 {
+				w.observe(w.Context())
+				time.Sleep(25 * time.Second)
+			}
+			w.pass(1)
+		}
+
+		w.set(policy.Down, "a/x", "a/z")
+		skip(7300)
+		w.wantReports(0)
+		skip(1800)
+		w.wantText(w.wantReports(1).Title, "Pool a went down")
+
+		w.pass(10)
+		w.set(policy.Down, "b/x")
+		w.pass(120)
+		w.set(policy.Up, "b/x")
+		skip(7200)
+		if got, want := w.wantReports(1).Title, "Pool b went down; clients of www.example.com went to pool c"; got != want {
+			w.Errorf("got the title %q, want %q", got, want)
+		}
+	})
+}
