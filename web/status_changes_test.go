@@ -37,6 +37,9 @@ func TestStatusNamesTheChangeBeforeAnOutage(t *testing.T) {
 		if p.Command != fmt.Sprint("meridian undo ", state.Revision) || !strings.Contains(p.Next, "changed monitor web") {
 			t.Errorf("want revision %d to be named, got %+v", state.Revision, p)
 		}
+		if !strings.HasPrefix(p.Next, "Repair") && !strings.HasPrefix(p.Next, "Bring") {
+			t.Errorf("got the advice %q, want the ordinary remedy first", p.Next)
+		}
 	}
 }
 

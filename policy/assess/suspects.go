@@ -1,13 +1,15 @@
 package assess
 
 import (
+	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Suspects chooses the revision that an operator should consider undoing. It is not safe for concurrent use.
@@ -15,79 +17,45 @@ type Suspects struct {
 	state     *policy.State
 	revisions map[uint64]*revision // those read from the audit log so far
 	pools     map[poolRevision]*poolEdit
-	writes    map[string]*poolWrites // by pool; nil until they are needed
+	writes    map[string]*poolWrites   // by pool; nil until they are needed
+	models    map[uint64]*whatif.Model // by the revision that they leave out
+	spreads   map[spreadKey]*spread
 }
 
 // SuspectsIn returns the Suspects of a state.
 func SuspectsIn(s *policy.State) *Suspects {
-	return &Suspects{state: s, revisions: map[uint64]*revision{}, pools: map[poolRevision]*poolEdit{}}
+	return &Suspects{
+		state: s, revisions: map[uint64]*revision{}, pools: map[poolRevision]*poolEdit{},
+		models: map[uint64]*whatif.Model{}, spreads: map[spreadKey]*spread{},
+	}
 }
 
-// Before returns the latest revision that changed a target shortly before its trouble began, and a sentence that names
-// it. The target is a region, pool, endpoint or service, or "" for the services, where a change to what has failed goes
-// first. The revision is 0 if there is none, or if undoing it could not help: it only created things, changed
-// only settings that cannot cause a failure, or was a repair.
+// Before returns the latest revision that came shortly before the trouble of a target, and a sentence that names it. The
+// target is a region, pool, endpoint or service, or "" for the services. The revision is 0 unless undoing it could help:
+// it must have changed what has failed or its monitor, sent clients there, hidden the name, or removed a working
+// destination or capacity. A repair is never named.
 func (x *Suspects) Before(began time.Time, target string, services []string) (revision uint64, text string) {
-	if target == "" || strings.HasPrefix(target, "service/") {
+	q := search{x, began, services, map[uint64]string{}}
+	switch kind, name, _ := strings.Cut(target, "/"); kind {
+	case "pool", "endpoint":
+		pool, endpoint, _ := strings.Cut(name, "/")
+		q.addPool(pool, endpoint)
+	case "region":
+		q.addRegion(name)
+	case "service", "":
 		for _, id := range services {
-			for _, pool := range x.reachedPools(id) {
-				if r, t := x.beforeFailure(began, pool, services); x.compareSuspects(r, revision) > 0 && !x.isRepair(r) {
-					revision, text = r, t
-				}
-			}
+			q.addService(id)
 		}
 	}
 
-	if revision == 0 || x.find(revision).routine {
-		if r, t := x.latest(began, target, services); revision == 0 || (r != 0 && !x.find(r).routine) {
-			revision, text = r, t
-		}
-	}
-	if revision == 0 || x.isRepair(revision) {
-		return 0, ""
-	}
-	return revision, text
-}
-
-// reachedPools returns the pools of a service, or none if its trouble is a hidden name.
-func (x *Suspects) reachedPools(service string) []string {
-	isHidden := func(name dnszone.Name) bool {
-		_, hidden := impact.Hiding(x.state, service, name)
-		return hidden
-	}
-
-	o := x.state.Services.Ref(service)
-	if o == nil || slices.ContainsFunc(o.Spec.Owners(), isHidden) {
-		return nil
-	}
-	return slices.Collect(x.state.PoolsOf(&o.Spec))
-}
-
-// beforeFailure returns the change to the endpoint of a pool that failed last, if it came shortly before both that
-// failure and the trouble.
-func (x *Suspects) beforeFailure(began time.Time, pool string, services []string) (revision uint64, text string) {
-	o := x.state.Pools.Ref(pool)
-	if o == nil {
+	maps.DeleteFunc(q.found, func(number uint64, _ string) bool { return x.isRepair(number) })
+	if len(q.found) == 0 {
 		return 0, ""
 	}
 
-	var endpoint string
-	var failed int64
-	for i := range o.Spec.Endpoints {
-		e := &o.Spec.Endpoints[i]
-		if v, _ := x.state.DecisiveVerdict(&o.Spec, e, nil); v.Status == policy.Down && v.Since > failed {
-			endpoint, failed = policy.EndpointID(pool, e.Name), v.Since
-		}
-	}
-	if endpoint == "" {
-		return 0, ""
-	}
-
-	revision, text = x.latest(time.Unix(0, failed), endpoint, services)
-	if recent, _ := x.latest(began, endpoint, services); recent != revision {
-		return 0, ""
-	}
-	return revision, text
+	revision = slices.MaxFunc(slices.Collect(maps.Keys(q.found)), x.compareSuspects)
+	actor := wording.Actor(x.state, x.find(revision).Actor)
+	return revision, fmt.Sprintf("It began soon after %s changed %s in revision %d", actor, q.found[revision], revision)
 }
 
 // isRepair reports whether a revision is an undo, a rollback or the removal of a dead endpoint. The audit log marks an

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // This file decides which settings can cause a failure. It clears the harmless ones, so that a new setting counts
@@ -37,17 +39,32 @@ func timedOut(v *policy.Verdict) bool {
 	return v.Failures.InIncident() || slices.ContainsFunc(v.Ballots, func(b policy.Ballot) bool { return b.Error == timeout })
 }
 
-// serverOf returns the settings of an endpoint that decide what is probed, and how much load it gets.
-func serverOf(pool *policy.Pool, e policy.Endpoint) any {
+// serverOf returns the settings of an endpoint that decide what is probed, and whether it can have clients.
+func serverOf(pool *policy.Pool, e policy.Endpoint) string {
+	standby := e.WeightOr1() == 0
 	e.Owner, e.Labels, e.RemoveAfter = nil, nil, 0
-	return []any{e, e.RegionOr(pool), pool.MonitorsOf(&e)}
+	e.Name, e.AZ, e.Weight = "", "", nil
+	return encode([]any{e, standby, e.RegionOr(pool), pool.MonitorsOf(&e)})
 }
 
 // limitsOf returns the settings by which a pool can be in trouble although some of its endpoints work.
 func limitsOf(pool policy.Pool) any {
 	pool.Owner, pool.Endpoints = nil, nil
+	pool.Region, pool.Capacity = "", nil
+	pool.Monitor, pool.Monitors = "", nil
 	pool.OnDrain, pool.Switchover, pool.Unconfirmed = "", nil, ""
 	return pool
+}
+
+// lostCapacity reports whether a pool is overloaded at a lower load than before.
+func lostCapacity(old, now *policy.Capacity) bool {
+	highest := func(c *policy.Capacity) float64 { return c.Limit * float64(c.WithDefaults().High) }
+	return now != nil && (old == nil || highest(now) < highest(old))
+}
+
+// isFailing reports whether the probes find an endpoint down or unreliable.
+func (x *Suspects) isFailing(pool *policy.Pool, e *policy.Endpoint) bool {
+	return x.state.Health(pool, e, nil).Status == policy.Down || x.state.IncidentOf(pool, e).Unreliable()
 }
 
 func encode(v any) string {
@@ -57,8 +74,8 @@ func encode(v any) string {
 
 // A poolEdit tells what a change did to a pool.
 type poolEdit struct {
-	whole     bool            // it changed the pool's limits, or at least half of its endpoints
-	endpoints map[string]bool // those that are new or changed
+	whole     bool            // undoing it could help the pool
+	endpoints map[string]bool // those that it added, changed or gave more clients
 }
 
 // editOf returns what a revision did to a pool, or nil if it created it. before holds the revision's earlier values.
@@ -74,23 +91,60 @@ func (x *Suspects) editOf(pool *policy.Pool, number uint64, before map[string]js
 		return nil
 	}
 
-	had := map[string]bool{}
-	for _, e := range old.Endpoints {
-		had[encode(serverOf(old, e))] = true
-	}
+	x.pools[key] = x.compare(old, pool, x.find(number))
+	return x.pools[key]
+}
 
-	someWork := false
+// compare returns what a revision did to turn old into pool.
+func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
+	weights := map[string]int{}
+	lost := map[string]bool{} // the servers that worked, and are gone or changed
+	for _, e := range old.Endpoints {
+		server := serverOf(old, e)
+		weights[server] = e.WeightOr1()
+
+		h := x.state.Health(old, &e, nil)
+		wasDown := slices.Contains(r.Down, policy.EndpointID(pool.Name, e.Name)) || (h.Status == policy.Down && h.Since < r.Clock)
+		if !wasDown {
+			lost[server] = true
+		}
+	}
+	worked := len(lost)
+
+	var failing, changedAndFailing int
 	edit := &poolEdit{endpoints: map[string]bool{}}
 	for _, e := range pool.Endpoints {
-		someWork = someWork || x.state.Health(pool, &e, nil).Status != policy.Down
-		if !had[encode(serverOf(pool, e))] {
+		server := serverOf(pool, e)
+		delete(lost, server)
+
+		if weight, had := weights[server]; !had || e.WeightOr1() > weight {
 			edit.endpoints[e.Name] = true
+		}
+		if x.isFailing(pool, &e) {
+			failing++
+			if edit.endpoints[e.Name] {
+				changedAndFailing++
+			}
 		}
 	}
 
-	kept := len(pool.Endpoints) - len(edit.endpoints)
-	newLimits := encode(limitsOf(*old)) != encode(limitsOf(*pool))
-	edit.whole = (newLimits && someWork) || 2*kept <= max(len(had), len(pool.Endpoints))
-	x.pools[key] = edit
+	if x.state.Feature < feature.RemovedFailures && len(edit.endpoints) == 0 { // nobody knows whether they worked
+		clear(lost)
+	}
+
+	fewer := len(lost) > len(edit.endpoints) && (failing > 0 || pool.Capacity != nil || pool.MinAvailable != units.Amount{})
+	switch {
+	case failing == len(pool.Endpoints): // only other servers could help, and a few would fail like the rest
+		edit.whole = len(lost) > 0 && 2*len(lost) >= worked
+		if len(lost) == 0 {
+			clear(edit.endpoints)
+		}
+	case fewer, encode(limitsOf(*old)) != encode(limitsOf(*pool)):
+		edit.whole = true
+	case failing > 0:
+		edit.whole = 2*changedAndFailing >= failing
+	default: // it is overloaded, or fails requests that the probes do not make
+		edit.whole = lostCapacity(old.Capacity, pool.Capacity) || (len(lost) > 0 && 2*len(lost) >= worked)
+	}
 	return edit
 }

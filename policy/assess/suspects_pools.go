@@ -144,10 +144,10 @@ func (x *Suspects) poolWithout(pool *policy.Pool, number uint64, before map[stri
 	return &old
 }
 
-// compareSuspects orders two revisions, or 0 for none, by how likely they are to have caused a failure. The later one is
+// compareSuspects orders two revisions by how likely they are to have caused a failure. The later one is
 // more likely, but a server that came or went is less likely than any other change.
 func (x *Suspects) compareSuspects(a, b uint64) int {
-	weak := func(number uint64) bool { return number == 0 || x.find(number).routine }
+	weak := func(number uint64) bool { return x.find(number).routine }
 	switch {
 	case weak(a) == weak(b):
 		return cmp.Compare(a, b)

@@ -5,15 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/internal/auditscan"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // suspectWindow is how long after a change trouble may begin and still be attributed to it.
@@ -25,28 +24,6 @@ type search struct {
 	began    time.Time
 	services []string
 	found    map[uint64]string // what each revision changed
-}
-
-// latest returns the latest revision that changed a target shortly before its trouble began, as Before describes it.
-func (x *Suspects) latest(began time.Time, target string, services []string) (number uint64, text string) {
-	q := search{x, began, services, map[uint64]string{}}
-	switch kind, name, _ := strings.Cut(target, "/"); kind {
-	case "pool", "endpoint":
-		pool, endpoint, _ := strings.Cut(name, "/")
-		q.addPool(pool, endpoint)
-	case "region":
-		q.addRegion(name)
-	case "service", "":
-		for _, id := range services {
-			q.addService(id)
-		}
-	}
-
-	if len(q.found) == 0 {
-		return 0, ""
-	}
-	number = slices.MaxFunc(slices.Collect(maps.Keys(q.found)), x.compareSuspects)
-	return number, fmt.Sprintf("It began soon after %s changed %s in revision %d", wording.Actor(x.state, x.find(number).Actor), q.found[number], number)
 }
 
 // edits returns the earlier values of a revision's objects, or nil unless it came shortly before the trouble.
@@ -103,12 +80,30 @@ func (q search) addPool(name, endpoint string) {
 		if e := &o.Spec.Endpoints[i]; endpoint == "" || e.Name == endpoint {
 			monitors, _ := o.Spec.MonitorsOf(e).Names()
 			for _, name := range monitors {
-				if m := q.state.Monitors.Ref(name); m != nil {
+				if m := q.state.Monitors.Ref(name); m != nil && q.edits(m.Rev) != nil && q.failsSince(&o.Spec, e, name, m.Rev) {
 					q.addMonitor(m, timedOut(q.state.Verdicts.Ref(policy.CheckID(&o.Spec, e, name))))
 				}
 			}
 		}
 	}
+}
+
+// failsSince reports whether an endpoint or one of its addresses does not pass a monitor, and was not down before a revision.
+func (q search) failsSince(pool *policy.Pool, e *policy.Endpoint, monitor string, number uint64) bool {
+	checks := []string{policy.CheckID(pool, e, monitor)}
+	for _, a := range q.state.AddressHealth(pool, e, nil) {
+		if a.Status == policy.Down {
+			checks = append(checks, policy.AddressCheckID(checks[0], a.Address))
+		}
+	}
+
+	return slices.ContainsFunc(checks, func(check string) bool {
+		v, _ := q.state.Verdicts.Get(check)
+		if v.Status == policy.Down {
+			return v.Since >= q.find(number).Clock
+		}
+		return v.Status != policy.Up || v.Failures.InIncident()
+	})
 }
 
 // addMonitor adds the revision of a monitor, if that changed how it probes. Its timeout counts only if slow is true.
@@ -139,21 +134,33 @@ func (q search) addRegion(name string) {
 	maps.DeleteFunc(q.found, func(number uint64, _ string) bool { return 2*concerned[number] < pools })
 }
 
-// addService adds the revisions of a service, of its template and pools, and of the records that hide its names.
+// addService adds the revisions that hid a name of a service, or else those of its steering and of its pools.
 func (q search) addService(id string) {
 	o := q.state.Services.Ref(id)
-	if o == nil {
+	if o == nil || q.addHiding(id, o) {
 		return
 	}
 
-	addObject(q, "service", id, o, steeringOf)
-	if t := q.state.Templates.Ref(o.Spec.Steer.Template); t != nil {
-		addObject(q, "template", t.Spec.Name, t, func(t policy.Template) any { return t.Steer })
-	}
+	q.addSteering(o)
 	for pool := range q.state.PoolsOf(&o.Spec) {
-		q.addPool(pool, "")
+		one := search{q.Suspects, q.began, nil, map[uint64]string{}}
+		one.addPool(pool, "")
+		if len(one.found) > 0 && q.matters(pool, q.spreadOf(&o.Spec, 0)) {
+			maps.Copy(q.found, one.found)
+		}
 	}
+}
 
+// matters reports whether a pool can have a part in a service's trouble. One that works has none if it takes clients while
+// others are stranded, or is not needed.
+func (q search) matters(name string, now *spread) bool {
+	pool := &q.state.Pools.Ref(name).Spec
+	works := slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool { return !q.isFailing(pool, &e) })
+	return !works || now.strands() != (now.shares[name] > 0)
+}
+
+// addHiding adds the revisions that hid the names of a service, and reports whether any is hidden.
+func (q search) addHiding(id string, o *policy.Object[policy.Service]) (found bool) {
 	for _, name := range o.Spec.Owners() {
 		z := q.state.ZoneFor(name)
 		if z == nil {
@@ -161,6 +168,8 @@ func (q search) addService(id string) {
 		}
 
 		if owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name); hidden {
+			_, cut := impact.Hiding(q.state, id, name)
+			found = found || cut
 			addObject(q, "service", id, o, func(svc policy.Service) any { return svc.Owners() })
 			for _, set := range owner.RRsets {
 				if _, ok := q.edits(z.Rev)[fmt.Sprintf("rrset/%s/%d", at, set.Type)]; ok {
@@ -169,4 +178,5 @@ func (q search) addService(id string) {
 			}
 		}
 	}
+	return found
 }

@@ -48,6 +48,7 @@ func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[str
 	switch {
 	case refused == nil:
 		e.Edits, e.Omitted = auditEdits(was, is, byEndpoint)
+		e.Down = failedEndpoints(was, is, e.Edits)
 	case was.Feature < feature.Codes:
 		e.Refused = refused.Error()
 	default:

@@ -89,6 +89,7 @@ const (
 	DistantTimeouts = 16 // the verdict on a failure rate says if only distant vantages time out
 	DivergedRivals  = 16 // a rival that lacks the primary's writes does not take over when the primary fails
 	Receipts        = 16 // the state records what each receiver has accepted, and which are failing
+	RemovedFailures = 16 // an audit entry lists the endpoints that were down when its change removed them
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

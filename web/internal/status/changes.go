@@ -51,7 +51,7 @@ func keepNamesAdvice(s *policy.State) []problem {
 	}}}
 }
 
-// addSuspects makes an undo the next step of each failure that began soon after a change to its objects.
+// addSuspects adds an undo after the ordinary remedy of each failure that began soon after a change to its objects.
 func addSuspects(problems []problem, s *policy.State) {
 	suspects := assess.SuspectsIn(s)
 	for i := range problems {
@@ -64,10 +64,10 @@ func addSuspects(problems []problem, s *policy.State) {
 		target := cmp.Or(p.Target, p.sample)
 		if revision, text := suspects.Before(began, target, p.Services); revision != 0 {
 			if p.Command != "" {
-				text += " (see " + p.Command + ")"
+				p.Next += ": " + p.Command
 			}
 			p.Revision = revision
-			p.Next = text + ". If that is the cause, undo it"
+			p.Next += ". " + text + ". If that is the cause, undo it"
 			p.Command = fmt.Sprint("meridian undo ", revision)
 		}
 	}

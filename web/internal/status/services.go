@@ -5,7 +5,9 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
 // serviceProblems returns a line for each way in which services fail.
@@ -45,12 +47,29 @@ func (v *survey) serviceProblems() (list []problem) {
 		case len(o.Detail.Holding) > 0:
 			p.Next, p.Command = o.Detail.Holding[0].Target+" works, but is held back. To use it", liftCommand(o.Detail.Holding[0])
 		default:
+			if why := v.probeError(first); why != "" {
+				p.Cause += ": " + why
+			}
 			p.began = clockTime(o.Since)
 		}
 		list = append(list, p)
 	}
 
 	return list
+}
+
+// probeError returns what the probes say of the endpoint of a service that went down last, or "".
+func (v *survey) probeError(service string) string {
+	var last policy.Verdict
+	for name := range v.snap.State.PoolsOf(&v.snap.State.Services.Ref(service).Spec) {
+		pool := &v.snap.State.Pools.Ref(name).Spec
+		for i := range pool.Endpoints {
+			if verdict, _ := v.snap.State.DecisiveVerdict(pool, &pool.Endpoints[i], nil); verdict.Status == policy.Down && verdict.Since >= last.Since {
+				last = verdict
+			}
+		}
+	}
+	return snapshot.BallotError(last.Ballots)
 }
 
 // commonStart returns the start of an outage if all of its kind have the same, and otherwise the zero time.

@@ -75,16 +75,19 @@ func withSuspects(s *policy.State, list []notification.Notice) []notification.No
 	return list
 }
 
-// describeSuspect returns the sentences about the change that came shortly before a problem, or "".
+// describeSuspect returns a problem's ordinary remedy and the change that came shortly before it, or "" if none did.
 func describeSuspect(suspects *assess.Suspects, v notification.Notice) string {
-	target := v.Key
+	target, remedy := v.Key, "Repair it"
 	if v.Event == "service" { // one key may stand for several services
-		target = ""
+		target, remedy = "", "Bring an endpoint back"
+	}
+	if strings.HasPrefix(v.Key, string(assess.NameHidden)) {
+		remedy = "Delete those records, or the service"
 	}
 
 	revision, text := suspects.Before(v.At, target, v.Services[:min(len(v.Services), maxSuspectServices)])
 	if revision == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%s. If that is the cause: meridian undo %d", text, revision)
+	return fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", remedy, text, revision)
 }

@@ -57,7 +57,7 @@ func TestOnlyAChangeThatCanFailIsSuspected(t *testing.T) {
 		"label":        {func(c *policy.Config) { c.Pools[0].Endpoints[0].Labels = map[string]string{"team": "a"} }, false},
 		"minAvailable": {func(c *policy.Config) { c.Pools[0].MinAvailable.Count = 1 }, false},
 		"port":         {func(c *policy.Config) { c.Monitors[0].TCP = &monitor.TCPCheck{Port: 81} }, true},
-		"tree":         {func(c *policy.Config) { c.Services[0].Steer = policy.Steering{Pool: "eu"} }, true},
+		"tree":         {func(c *policy.Config) { c.Services[0].Steer = policy.Steering{Pool: "eu"} }, false},
 	} {
 		w := newTestCluster(t, 1, webhookTo(newFakeReceiver(t)))
 		n, s := w.addNotifier(), w.State()
@@ -116,5 +116,66 @@ func TestRemovingAMonitorIsNoRecovery(t *testing.T) {
 	}, "pool/eu up", "region/eu up", "service/"+www+" up")
 	if strings.Count(text, "is no longer monitored") != 4 {
 		t.Errorf("want the endpoint, pool, region and service to be no longer monitored, got %q", text)
+	}
+}
+
+func TestUndoIsAdvisedOnlyIfItCouldHelp(t *testing.T) {
+	const all = "eu/a us0/e0 us0/e1"
+	other := policy.Endpoint{Name: "new", Address: netip.MustParseAddr("192.0.2.9")}
+
+	remove := func(c *policy.Config) { c.Pools[0].Endpoints = c.Pools[0].Endpoints[:1] }
+	replace := func(c *policy.Config) { c.Pools[0].Endpoints[1] = other }
+	add := func(c *policy.Config) { c.Pools[0].Endpoints = append(c.Pools[0].Endpoints, other) }
+	reweigh := func(c *policy.Config) { c.Pools[0].Endpoints[0].Weight = new(5) }
+	dropStandby := func(c *policy.Config) { c.Services[0].Steer = policy.Steering{Pool: "us0"} }
+	deleteStandby := func(c *policy.Config) {
+		dropStandby(c)
+		c.Pools = c.Pools[:1]
+	}
+
+	for name, c := range map[string]struct {
+		before string // what is down
+		edit   func(*policy.Config)
+		after  string
+		want   bool
+	}{
+		"dead server removed":     {"us0/e1", remove, "us0/e0 eu/a", false},
+		"working server removed":  {"", remove, "us0/e0 eu/a", true},
+		"dead server replaced":    {"us0/e1", replace, "us0/e0 us0/new eu/a", false},
+		"working server replaced": {"", replace, "us0/e0 us0/new eu/a", true},
+		"server added":            {"", add, all + " us0/new", false},
+		"weight changed":          {"", reweigh, all, false},
+		"working standby dropped": {"", dropStandby, "us0/e0 us0/e1", true},
+		"dropped standby fails":   {"", dropStandby, all, false},
+		"working standby deleted": {"", deleteStandby, "us0/e0 us0/e1", true},
+		"dead standby deleted":    {"eu/a", deleteStandby, "us0/e0 us0/e1", false},
+	} {
+		w := newTestCluster(t, 2, webhookTo(newFakeReceiver(t)))
+		n, s := w.addNotifier(), w.State()
+		judge := func(status policy.Status, endpoints string) {
+			for e := range strings.FieldsSeq(endpoints) {
+				w.setVerdicts(status, e+"@web")
+			}
+		}
+
+		config := policy.Config{
+			Regions:       []policy.Region{{Name: "us"}, {Name: "eu"}},
+			Services:      []policy.Service{s.Services.Ref(www).Spec},
+			Monitors:      []monitor.Monitor{s.Monitors.Ref("web").Spec},
+			Pools:         []policy.Pool{s.Pools.Ref("us0").Spec, s.Pools.Ref("eu").Spec},
+			Notifications: []notification.Receiver{s.Receivers.Ref("ops").Spec},
+		}
+		config.Pools[0].Endpoints = slices.Clone(config.Pools[0].Endpoints)
+		c.edit(&config)
+
+		judge(policy.Up, all)
+		judge(policy.Down, c.before)
+		w.apply(change.PutConfig{Config: config})
+		judge(policy.Down, c.after)
+
+		got := noticesOf(n, "service/"+www)
+		if len(got) != 1 || strings.Contains(got[0].Text, "Bring an endpoint back. It began soon after") != c.want {
+			t.Errorf("%s: got %+v, want an undo after the remedy: %v", name, got, c.want)
+		}
 	}
 }

@@ -163,7 +163,8 @@ func (w *testCluster) apply(b change.Body) {
 func (w *testCluster) setVerdicts(status policy.Status, checks ...string) {
 	var edges []policy.VerdictChange
 	for _, c := range checks {
-		edges = append(edges, policy.VerdictChange{Verdict: policy.Verdict{Check: c, Status: status, Since: w.State().Clock + 1, Ramp: 100,
+		old, _ := w.State().Verdicts.Get(c)
+		edges = append(edges, policy.VerdictChange{Host: old.NewHost, Verdict: policy.Verdict{Check: c, Status: status, Since: w.State().Clock + 1, Ramp: 100,
 			Ballots: []policy.Ballot{{Vantage: "ns1", Status: status, Error: "connection refused"}}}})
 	}
 	w.apply(change.RecordVerdicts{Edges: edges})

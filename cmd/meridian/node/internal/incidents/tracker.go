@@ -142,7 +142,7 @@ func (t *tracker) updateEffects(o *observation) {
 				if old := t.effects[service]; old != nil && old.From >= e.From { // the verdict explains the earlier effect
 					e.From = o.now
 				}
-				if searches++; searches <= maxNamed {
+				if searches++; searches <= maxNamed && (x.Outage != nil || fails(x.State)) { // a failover has only the suspects of its failures
 					e.change = o.changeBefore(e.From, "", e.services[0])
 				}
 			}
