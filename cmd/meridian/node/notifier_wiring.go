@@ -2,6 +2,7 @@ package node
 
 import (
 	"context"
+	"crypto/x509"
 	"encoding/json"
 	"slices"
 	"time"
@@ -27,7 +28,7 @@ func (n *Node) newNotifier() *notify.Notifier {
 	n.registry.MustRegister(failures)
 
 	return notify.New(notify.Config{
-		Failed: failures.Inc, Yield: n.yield, Proxy: n.cfg.Proxy,
+		Failed: failures.Inc, Yield: n.yield, Proxy: n.cfg.Proxy, Link: n.pageLink,
 		Compile: func(s *policy.State) (*snapshot.Snapshot, error) { return n.alerting.Compile(s) },
 		Relay: func(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
 			return n.alerting.Relay(ctx, req)
@@ -43,6 +44,15 @@ func (n *Node) newNotifier() *notify.Notifier {
 			return n.replicateDelivery(ctx, change.PutReceiverFailure{Receiver: receiver, Error: why})
 		},
 	})
+}
+
+// pageLink returns the link from a page to this node's UI, or "".
+func (n *Node) pageLink(page notification.Notice) string {
+	var cert *x509.Certificate
+	if n.apiCert != nil && n.apiCert.Current() != nil {
+		cert = n.apiCert.Current().Leaf
+	}
+	return alerting.Link(nodeconfig.UIOrigin(&n.cfg, cert), page)
 }
 
 // replicateTimeout limits how long a page waits for its record to be replicated.

@@ -24,6 +24,10 @@ export default {
       manual = await users.getByRole('link', { name: 'More in the manual' }).getAttribute('href')
       await s.look(page, 'dead region')
     })
+    await s.step('the link in a page leads to the incident of its time and service', async () => {
+      const time = new Date().toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-')
+      await s.go(page, `/incidents/i${time}?service=www.example.com`, /us-east.* went down/)
+    })
     await s.step('search finds the endpoint by its address', async () => {
       await page.keyboard.press('Control+k')
       await page.keyboard.type('127.0.1.1\n')

@@ -10,6 +10,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
+const linkText = "Open in Meridian"
+
 // oldDiscordAPI matches the paths of the versions of Discord's API that give Retry-After in milliseconds. The URL in a
 // channel's settings has no version, and so gets version 6.
 var oldDiscordAPI = regexp.MustCompile(`^/api(/v[1-7])?/webhooks/`)
@@ -44,15 +46,18 @@ var slackSigns = map[string]string{
 }
 
 // slackBody returns a Slack message.
-func slackBody(list []notification.Notice) any {
+func slackBody(list []notification.Notice, link string) any {
 	const room = 3000 // characters of a section
+	if link != "" {
+		link = "\n<" + link + "|" + linkText + ">"
+	}
 
 	lines := listLines(list, maxChatLines, func(v notification.Notice) string { return slackSigns[label(v)] + " " + v.Text })
-	lines = fit(lines, room, slackMarkup.Replace)
+	lines = fit(lines, room-len(link), slackMarkup.Replace)
 	preview := slackMarkup.Replace(shorten(sortedByUrgency(list)[0].Text, 300)) + countOthers(list)
 
 	// Without verbatim, Slack turns a plain @channel or @name in a block into a mention.
-	text := map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n")}
+	text := map[string]any{"type": "mrkdwn", "verbatim": true, "text": strings.Join(lines, "\n") + link}
 	return map[string]any{"text": preview, "blocks": []any{map[string]any{"type": "section", "text": text}}}
 }
 
@@ -60,7 +65,7 @@ func slackBody(list []notification.Notice) any {
 var slackMarkup = strings.NewReplacer("&", "&amp;", "<", "&lt;", ">", "&gt;")
 
 // teamsBody returns a message with an Adaptive Card. A TextRun, unlike a TextBlock, is not read as Markdown.
-func teamsBody(list []notification.Notice) any {
+func teamsBody(list []notification.Notice, link string) any {
 	const room = 4000 // a message may have 28 KB, and JSON takes up to six bytes for one
 
 	var blocks []any
@@ -72,17 +77,21 @@ func teamsBody(list []notification.Notice) any {
 	card := map[string]any{
 		"$schema": "http://adaptivecards.io/schemas/adaptive-card.json", "type": "AdaptiveCard", "version": "1.2", "body": blocks,
 	}
+	if link != "" {
+		card["actions"] = []any{map[string]string{"type": "Action.OpenUrl", "title": linkText, "url": link}}
+	}
+
 	attachment := map[string]any{"contentType": "application/vnd.microsoft.card.adaptive", "contentUrl": nil, "content": card}
 	return map[string]any{"type": "message", "attachments": []any{attachment}}
 }
 
 // discordBody returns a Discord message that mentions nobody. Its text is a code block, where Markdown has no effect.
-func discordBody(list []notification.Notice) any {
+func discordBody(list []notification.Notice, link string) any {
 	const room = 1990 // of 2000 characters; the rest is for the fences
 
-	lines := fit(listLines(list, maxChatLines, plainLine), room, strings.NewReplacer("`", "'").Replace)
+	lines := fit(listLines(list, maxChatLines, plainLine), room-len(link), strings.NewReplacer("`", "'").Replace)
 	return map[string]any{
-		"content":          "```\n" + strings.Join(lines, "\n") + "\n```",
+		"content":          "```\n" + strings.Join(lines, "\n") + "\n```" + link,
 		"allowed_mentions": map[string]any{"parse": []string{}},
 	}
 }

@@ -112,3 +112,22 @@ func FuzzShorten(f *testing.F) {
 		}
 	})
 }
+
+func TestPagesHaveTheirLinkWhole(t *testing.T) {
+	const link = "https://gtm.example.com/incidents/i1"
+	w := newTestCluster(t, 1)
+	w.secrets["url"] = "https://chat.example.com/hook"
+	n := w.addNotifier()
+	n.cfg.Link = func(notification.Notice) string { return link }
+
+	ref := secrets.Ref{Secret: "url"}
+	for _, r := range []notification.Receiver{
+		mailReceiver(25), {Slack: &notification.SlackReceiver{URL: ref}}, {PagerDuty: &notification.PagerDutyReceiver{RoutingKey: ref}},
+		{Teams: &notification.ChatReceiver{URL: ref}}, {Discord: &notification.ChatReceiver{URL: ref}},
+	} {
+		got, err := n.buildMessages(&r, []notification.Notice{{Firing: true, Text: strings.Repeat("long ", 1000)}})
+		if err != nil || !strings.Contains(string(got[0].body), link) {
+			t.Errorf("%s: got the error %v or no link, want %s", r.Kind(), err, link)
+		}
+	}
+}

@@ -16,7 +16,7 @@ import (
 const maxSubject = 150
 
 // emailMessages encodes notices as one email in plain text. Its Message-ID is the same in every attempt.
-func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.Notice, cluster string) ([]message, error) {
+func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.Notice, cluster, link string) ([]message, error) {
 	email := mail.NewMsg(mail.WithNoDefaultUserAgent())
 	if err := errors.Join(email.FromFormat("Meridian", r.Email.From), email.To(r.Email.To...)); err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.N
 	lines := listLines(list, maxEmailLines, func(v notification.Notice) string {
 		return v.At.UTC().Format(time.DateTime+"Z ") + plainLine(v)
 	})
-	lines = append(lines, fmt.Sprintf("Sent by %s of the Meridian cluster %s to the receiver %s.\n", n.cfg.Node, cluster, r.Name))
+	lines = append(lines, fmt.Sprintf("Sent by %s of the Meridian cluster %s to the receiver %s.\n%s\n", n.cfg.Node, cluster, r.Name, link))
 	email.SetBodyString(mail.TypeTextPlain, strings.Join(lines, "\n\n"))
 
 	var body bytes.Buffer

@@ -31,21 +31,26 @@ type message struct {
 
 // buildMessages encodes notices in a receiver's format.
 func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice) ([]message, error) {
+	link := "" // of the most urgent page
+	if n.cfg.Link != nil && readByPeople(r) {
+		link = n.cfg.Link(sortedByUrgency(list)[0])
+	}
+
 	cluster := n.cfg.State().Cluster.ID
 	switch {
 	case r.Webhook != nil:
 		return n.webhookMessages(r, list, cluster), nil
 	case r.Email != nil:
-		return n.emailMessages(r, list, cluster)
+		return n.emailMessages(r, list, cluster, link)
 	case r.Slack != nil:
-		return n.chatMessages(r, &r.Slack.URL, slackBody(list))
+		return n.chatMessages(r, &r.Slack.URL, slackBody(list, link))
 	case r.Teams != nil:
-		return n.chatMessages(r, &r.Teams.URL, teamsBody(list))
+		return n.chatMessages(r, &r.Teams.URL, teamsBody(list, link))
 	case r.Discord != nil:
-		return n.chatMessages(r, &r.Discord.URL, discordBody(list))
+		return n.chatMessages(r, &r.Discord.URL, discordBody(list, link))
 	case r.PagerDuty != nil:
 		key, err := n.secret(&r.PagerDuty.RoutingKey)
-		return pagerDutyMessages(r, key, list, cluster), err
+		return pagerDutyMessages(r, key, list, cluster, link), err
 	case r.Alertmanager != nil:
 		authorization, err := n.secret(r.Alertmanager.Authorization)
 		messages := alertmanagerMessages(r, list, cluster, time.Now())

@@ -16,7 +16,7 @@ func TestSlackTextLimit(t *testing.T) {
 		list = append(list, notification.Notice{Event: "control", Text: strings.Repeat("<&>é"[i%3:], 300)})
 	}
 
-	body, err := json.Marshal(slackBody(list))
+	body, err := json.Marshal(slackBody(list, ""))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,6 +44,8 @@ type Config struct {
 
 	// Compile returns the snapshot of a state without this node's own inputs. If it is nil, each is compiled afresh.
 	Compile func(*policy.State) (*snapshot.Snapshot, error)
+	// Link returns the link from a page to the UI, or "". It may be nil.
+	Link func(notification.Notice) string
 	// Relay has another node make a request for which this one could not connect, and returns its result. It may be nil.
 	Relay func(context.Context, RelayRequest) (RelayReply, error)
 }

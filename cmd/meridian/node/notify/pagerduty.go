@@ -16,10 +16,13 @@ import (
 const maxDetailServices = 1000
 
 // pagerDutyMessages encodes notices as PagerDuty triggers and resolves. It leaves out those that are neither.
-func pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster string) (messages []message) {
+func pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster, link string) (messages []message) {
 	_, url := r.URL()
 	add := func(action, page string, v notification.Notice) {
 		body := map[string]any{"routing_key": key, "event_action": action, "dedup_key": dedupKey(cluster, page), "client": "Meridian"}
+		if link != "" {
+			body["links"] = []any{map[string]string{"href": link, "text": linkText}}
+		}
 		if v.Firing {
 			body["payload"] = map[string]any{
 				"summary": shorten(v.Text, 1000), "source": "meridian/" + cluster, "severity": v.Severity, "timestamp": v.At.Format(time.RFC3339Nano),

@@ -185,7 +185,7 @@ var allowedImports = map[string][]string{
 
 	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
 	component + "alarms":     {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
-	component + "alerting":   {"raftstore/peer", "policy", "policy/assess", "policy/snapshot", "cmd/meridian/node/notify", component + "alarms", component + "datadir", component + "find", component + "membership", component + "publish", component + "rpc", component + "timing", component + "vantage"},
+	component + "alerting":   {component + "incidents", "raftstore/peer", "policy", "policy/assess", "policy/snapshot", "cmd/meridian/node/notify", component + "alarms", component + "datadir", component + "find", component + "membership", component + "publish", component + "rpc", component + "timing", component + "vantage"},
 	component + "breakglass": {"policy", "policy/safety", "policy/snapshot", component + "datadir"},
 	component + "datadir":    {"cmd/meridian/internal/localadmin", "policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
 	component + "delegation": {"cmd/meridian/internal/dnsaddr", "policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},

@@ -109,6 +109,9 @@ func movesOf(all []api.IncidentMove, country string) (list []api.IncidentMove) {
 	return list
 }
 
+// IDAt returns an ID that finds the incident in which something failed at a time.
+func IDAt(at time.Time) string { return at.UTC().Format(idLayout) }
+
 // withID returns a list with the incident that has an ID, or had it when other periods were known.
 func (st *story) withID(id string) []*incident {
 	if i := slices.IndexFunc(st.incidents, func(in *incident) bool { return in.id == id }); i >= 0 {

@@ -76,6 +76,9 @@ type API struct {
 	// without a token. Default `127.0.0.1:8080`.
 	Listen string `json:"listen"`
 	TLS    *TLS   `json:"tls,omitempty"` // serve HTTPS
+	// URL is where people reach the web UI, such as `https://gtm.example.com`, for the links in pages. Without it, the node
+	// uses its own address, or a name in its certificate, unless it listens on loopback or has `api.trustedProxies`.
+	URL string `json:"url,omitempty"`
 	// Insecure allows plain HTTP on an address other than loopback, for example behind a proxy that terminates TLS.
 	Insecure bool `json:"insecure,omitempty"`
 	// Loopback is a second address, on loopback, that serves plain HTTP even if `api.listen` has TLS.
@@ -320,6 +323,7 @@ func (c *Config) Validate() error {
 
 	c.Backup.validate(&p)
 	c.Proxy.Validate(&p)
+	c.API.validateURL(&p)
 	c.validateTelemetry(&p)
 	c.validateACME(&p)
 	return p.Err("the node's configuration is not valid")
@@ -357,6 +361,9 @@ func (c *Config) validateAgent(p *apierr.Problems) {
 	}
 	if c.API.TLS != nil {
 		p.Add("/api/tls", "an agent serves /healthz, /readyz and /metrics over plain HTTP; remove api.tls")
+	}
+	if c.API.URL != "" {
+		p.Add("/api/url", "an agent has no UI; remove api.url")
 	}
 	if c.API.Loopback != "" {
 		p.Add("/api/loopback", "an agent has no API; remove api.loopback")

@@ -17,6 +17,7 @@ import ReportPage from '../drills/Report'
 import { Folded } from './Folded'
 import css from './Incident.module.css'
 import { Moves } from './Moves'
+import { Paged } from './Paged'
 import { Servers } from './Servers'
 import { badgeOf } from './states'
 import { Sentences, Summary } from './Summary'
@@ -28,6 +29,8 @@ const route = getRouteApi('/app/incidents/$id')
 /** An incident, or the report of one of its failovers. */
 export default function IncidentPage() {
   const { id } = route.useParams()
+  const { service } = route.useSearch()
+  if (service) return <Paged id={id} service={service} />
   return id.startsWith('i') ? <Incident key={id} id={id} /> : <ReportPage />
 }
 

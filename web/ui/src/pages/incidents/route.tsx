@@ -22,6 +22,7 @@ const index = createRoute({
 const report = createRoute({
   getParentRoute: () => appRoute,
   path: '/incidents/$id',
+  validateSearch: (s: Record<string, unknown>): Pick<Search, 'service'> => ({ service: text(s.service) }),
   component: lazyRouteComponent(() => import('./Incident')),
 })
 
