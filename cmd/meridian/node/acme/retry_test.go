@@ -10,23 +10,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
-
-func TestParseRetryAfter(t *testing.T) {
-	now := time.Date(2026, 1, 2, 3, 0, 0, 0, time.UTC)
-	for text, want := range map[string]time.Duration{
-		"": 0, "soon": 0, "-5": 0, "3600": time.Hour, strings.Repeat("9", 30): change.MaxRetryAfter,
-		"Fri, 02 Jan 2026 05:00:00 GMT": 2 * time.Hour, "Fri, 02 Jan 2026 01:00:00 GMT": 0,
-	} {
-		if got := parseRetryAfter(http.Header{"Retry-After": {text}}, now); got != want {
-			t.Errorf("%q: got %v, want %v", text, got, want)
-		}
-	}
-}
 
 func TestOrdersWaitForRetryAfter(t *testing.T) {
 	for _, c := range []struct {
@@ -81,4 +70,15 @@ func TestOrdersWaitForRetryAfter(t *testing.T) {
 			t.Errorf("%+v: %q does not give the time of the next attempt", c, problem)
 		}
 	}
+}
+
+func TestNamedProxyIsUsed(t *testing.T) {
+	proxy := httptest.NewServer(http.NotFoundHandler())
+	defer proxy.Close()
+
+	res, err := NewDeferred(&Config{}, Node{Proxy: &egress.Proxy{URL: proxy.URL}}).http.Get("http://127.0.0.1:9/directory")
+	if err != nil {
+		t.Fatalf("got %v, want the proxy's reply", err)
+	}
+	res.Body.Close()
 }

@@ -6,7 +6,6 @@ import (
 	"net/netip"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -60,17 +59,5 @@ func TestFailureLastsUntilAnEditOrSuccess(t *testing.T) {
 
 	if _, err := n.Test(t.Context(), "ops"); err != nil || w.State().FailingReceivers.Len() > 0 {
 		t.Errorf("got the error %v and %d failing receivers after a success, want none", err, w.State().FailingReceivers.Len())
-	}
-}
-
-func TestRetryAfter(t *testing.T) {
-	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
-	for text, want := range map[string]time.Duration{
-		"": 0, "0": 0, "30": 30 * time.Second, "1800": 30 * time.Minute, "86400": time.Hour, "-5": 0, "soon": 0,
-		"Fri, 02 Jan 2026 03:14:05 GMT": 10 * time.Minute, "Fri, 02 Jan 2026 03:00:00 GMT": 0, "Sat, 03 Jan 2026 03:00:00 GMT": time.Hour,
-	} {
-		if got := retryAfter(text, now); got != want {
-			t.Errorf("%q: %v, want %v", text, got, want)
-		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 	"net/http"
 	"net/http/httptrace"
 	"regexp"
-	"strconv"
 	"sync/atomic"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -54,7 +54,7 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 	a := attempt{connected: true, code: res.StatusCode}
 	body, _ := io.ReadAll(io.LimitReader(res.Body, limit))
 	if a.code/100 != 2 {
-		a.retryAfter = retryAfter(res.Header.Get("Retry-After"), time.Now())
+		a.retryAfter = egress.RetryAfter(res.Header, time.Now(), time.Hour)
 		a.err = fmt.Errorf("the receiver returned %d %s%s", a.code, http.StatusText(a.code), reasonIn(body))
 	}
 	return body, a
@@ -74,16 +74,4 @@ func reasonIn(body []byte) string {
 		return ""
 	}
 	return ": " + reply.Message
-}
-
-// retryAfter parses a Retry-After header, in seconds or as a date (RFC 9110 section 10.2.3). It returns at most an
-// hour.
-func retryAfter(text string, now time.Time) time.Duration {
-	if s, err := strconv.ParseUint(text, 10, 32); err == nil {
-		return min(time.Duration(s)*time.Second, time.Hour)
-	}
-	if at, err := http.ParseTime(text); err == nil {
-		return min(max(0, at.Sub(now)), time.Hour)
-	}
-	return 0
 }
