@@ -64,6 +64,11 @@ Exits with 2 if the receiver was added but the test failed.`,
 			if err != nil {
 				return err
 			}
+
+			if !slices.Contains(r.Route.Severities, notification.Critical) {
+				fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s gets no critical events, such as a failed pool. To include them, use --severity critical,%s\n",
+					r.Name, strings.Join(r.Route.Severities, ","))
+			}
 			if dryRun {
 				return r.printDocument(cmd.OutOrStdout(), g)
 			}

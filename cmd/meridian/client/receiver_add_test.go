@@ -44,6 +44,7 @@ func TestNotifyAddStoresWhatItsDryRunPrints(t *testing.T) {
 
 	expectLine(t, addr, "secret bind email-password --to other.example.com", "", 1, "smtp.example.com:465")
 	expectLine(t, addr, "notify add slack second --stored-secret slack-url --no-test", "", 0, "Added")
+	expectLine(t, addr, "notify add slack third --stored-secret slack-url --no-test --severity warning", "", 0, "gets no critical events")
 }
 
 func TestRefusedNotifyAddLeavesNothing(t *testing.T) {
