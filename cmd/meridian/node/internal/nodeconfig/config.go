@@ -1,6 +1,8 @@
 package nodeconfig
 
 import (
+	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -8,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -19,6 +22,7 @@ import (
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/textfile"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -178,13 +182,25 @@ func Load(file string) (*Config, error) {
 func Parse(data []byte, file string) (*Config, error) {
 	var c Config
 	if err := document.DecodeInto(data, file, &c); err != nil {
-		return nil, err
+		return nil, cmp.Or(document.DecodeInto(withoutPasswords(data), file, new(Config)), err) // the error may quote a value
 	}
 	c.setDefaults()
 	if err := c.Validate(); err != nil {
 		return nil, document.Locate(data, file, err)
 	}
 	return &c, nil
+}
+
+// urlPassword matches the password in a URL, after its user.
+var urlPassword = regexp.MustCompile(`(?:\w+://)?[^\s:"']+:([^\s"']+)@`)
+
+// withoutPasswords returns a file with the passwords in its URLs overwritten. Lines and columns stay the same.
+func withoutPasswords(data []byte) []byte {
+	data = bytes.Clone(textfile.Normalize(data))
+	for _, at := range urlPassword.FindAllSubmatchIndex(data, -1) {
+		copy(data[at[2]:], strings.Repeat("x", at[3]-at[2]))
+	}
+	return data
 }
 
 func (c *Config) setDefaults() {
