@@ -55,7 +55,7 @@ type Notifier struct {
 	cfg           Config
 	deferredMails atomic.Int32 // running calls of retryDeferred
 	lastSave      atomic.Pointer[save]
-	resolutions   sync.Map // see settleFormerKeys
+	resolutions   sync.Map // a message for each trigger
 
 	mu         sync.Mutex
 	notices    []notification.Notice // oldest first

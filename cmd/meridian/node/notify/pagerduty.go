@@ -49,23 +49,27 @@ func pagerDutyMessages(r *notification.Receiver, key string, list []notification
 	return messages
 }
 
-// settleFormerKeys remembers where a page was triggered, and resolves it there if the routing key has changed since.
-// PagerDuty drops a resolution that has another key. A former key may have been revoked, so it is tried only once.
-func (w *worker) settleFormerKeys(ctx context.Context, v notification.Notice) {
-	type trigger struct{ receiver, page, destination string }
-	here := trigger{w.receiver.Name, v.Key, w.pager.Destination}
+// A trigger is a page under one routing key. PagerDuty drops a resolution that has another.
+type trigger struct{ receiver, page, destination string }
 
-	if v.Firing {
-		resolution, _ := w.n.buildMessages(w.receiver, []notification.Notice{{Key: v.Key, Resolves: true}}) // its key was just read
-		w.n.resolutions.Store(here, resolution[0])
-		return
+// keepResolutions prepares the resolutions of the pages in some records, in case the routing key changes.
+func (w *worker) keepResolutions(records []string) {
+	for _, record := range records {
+		page, _, _ := strings.Cut(record, "\n")
+		if messages, err := w.n.buildMessages(w.receiver, []notification.Notice{{Key: page, Resolves: true}}); err == nil {
+			w.n.resolutions.LoadOrStore(trigger{w.receiver.Name, page, w.pager.Destination}, messages[0])
+		}
 	}
+}
 
-	w.n.resolutions.Delete(here)
+// resolveFormer resolves a page under its former routing keys. They may have been revoked, so each is tried only once.
+func (w *worker) resolveFormer(ctx context.Context, page string) {
 	for key, resolution := range w.n.resolutions.Range {
-		if there := key.(trigger); there.receiver == here.receiver && there.page == here.page {
-			w.n.resolutions.Delete(there)
-			w.n.send(ctx, w.receiver, resolution.(message))
+		if t := key.(trigger); t.receiver == w.receiver.Name && t.page == page {
+			w.n.resolutions.Delete(t)
+			if t.destination != w.pager.Destination {
+				w.n.send(ctx, w.receiver, resolution.(message))
+			}
 		}
 	}
 }

@@ -114,6 +114,9 @@ func (w *worker) record(ctx context.Context, sending []notification.Notice) {
 	s := w.n.cfg.State()
 	recorded, _ := s.Incidents.Get(w.receiver.Name)
 	records := w.pager.Records(sending, s.Feature)
+	if w.receiver.PagerDuty != nil && len(sending) == 0 {
+		w.keepResolutions(records)
+	}
 
 	expected := w.receiver.PagerDuty != nil || s.Feature >= feature.Pages
 	if expected && ctx.Err() == nil && !slices.Equal(records, recorded) {

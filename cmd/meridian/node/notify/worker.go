@@ -178,8 +178,8 @@ func (w *worker) send(ctx context.Context, list []notification.Notice, now time.
 			if a.mayHaveArrived() {
 				w.pager.Sent(v, a.accepted())
 			}
-			if w.receiver.PagerDuty != nil && (v.Resolves || a.mayHaveArrived()) {
-				w.settleFormerKeys(ctx, v)
+			if w.receiver.PagerDuty != nil && v.Resolves {
+				w.resolveFormer(ctx, v.Key)
 			}
 			if !a.accepted() && (v.Firing || v.Resolves) {
 				w.failed[v.Key] = now

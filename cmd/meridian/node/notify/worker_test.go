@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -168,6 +169,8 @@ func TestNewRoutingKeyGetsTheOpenPage(t *testing.T) {
 
 	w.setVerdicts(policy.Down, "eu/a@web")
 	step("old")
+	n = w.addNotifier() // the next leader
+	w.apply(change.ExpireControls{})
 	step("old")
 	step("new")
 	w.setVerdicts(policy.Up, "eu/a@web")
