@@ -520,3 +520,26 @@ func TestRelapseAfterAnElectionHidesNoWorseNews(t *testing.T) {
 		}
 	}
 }
+
+func TestPoolOfAnOutageBackdatesNoFailure(t *testing.T) {
+	s := newShift(t, 7, onlyCritical)
+	s.set(policy.Down, "us", 0, 4) // so many pools of a region are one cause
+	s.wait(20, "+pool/us0")
+	s.set(policy.Down, "us eu ap", 5, 6)
+	s.wait(200, "+service/app5.example.com")
+
+	s.set(policy.Down, "us", 4, 5)
+	s.wait(8)
+	s.wait(1, "+pool/us4")
+	s.wait(100)
+}
+
+func TestWarningDoesNotRepeatTheOutageOfAService(t *testing.T) {
+	s := newShift(t, 6, notification.Route{})
+	s.change(func(state *policy.State) { state.Services.Delete(app(4)) })
+	s.set(policy.Down, "us eu ap", 0, 4)
+	s.wait(20, "+service/app0.example.com")
+
+	s.set(policy.Down, "us", 4, 5)
+	s.wait(100, "+pool/us4")
+}

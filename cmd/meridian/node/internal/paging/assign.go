@@ -25,17 +25,20 @@ func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice)
 	waiting, paged := p.byCause()
 	limit := min(len(p.pages)+maxNewPages, notification.MaxIncidents-2) // the shared page may need two keys
 	for _, all := range waiting {
-		active := all.filter((*tracked).isActive)
+		explained := all.filter(p.isExplained)
+		explained.moveTo(nil)
+
+		active := all.filter(func(t *tracked) bool { return t.isActive() && !p.isExplained(t) })
 		untold := all.filter(func(t *tracked) bool { return !t.fires() && !t.told && t.Severity == notification.Critical })
 
 		switch {
-		case p.isExplained(all):
-			all.moveTo(nil)
-		case len(active) > 0:
-			if p.isDue(active, facts, now) {
-				active.moveTo(p.pageFor(active, paged[active[0].Group], limit))
+		case len(active) > 0 && p.isDue(active, facts, now):
+			pg := p.pageFor(active, paged[active[0].Group], limit)
+			active.moveTo(pg)
+			if pg.severity == notification.Critical { // they then need no page when their services recover
+				explained.filter((*tracked).isActive).moveTo(pg)
 			}
-		case len(untold) > 0 && untold.waited(now) >= p.timing.Gather:
+		case len(active) == 0 && len(untold) > 0 && untold.waited(now) >= p.timing.Gather:
 			untold.moveTo(nil)
 			if !untold.isIdle(facts) {
 				brief = append(brief, untold.mention(now))
@@ -73,16 +76,15 @@ func byUrgency(a, b batch) int {
 	return 1
 }
 
-// isExplained reports whether a batch has only places whose services are all paged as down. Those pages say more.
-func (p *Pager) isExplained(b batch) bool {
-	return !slices.ContainsFunc(b, func(t *tracked) bool {
-		lacksPage := func(id string) bool {
-			outage := p.problems["service/"+id]
-			return outage == nil || outage.page == nil || outage.Severity != notification.Critical ||
-				(!outage.fires() && t.began.After(outage.gone))
-		}
-		return !t.width.isPlace() || len(t.Services) == 0 || slices.ContainsFunc(t.Services, lacksPage)
-	})
+// isExplained reports whether a problem is a place whose services are all paged as down. Those pages say more, so it
+// neither opens a page nor dates the other failures of its cause.
+func (p *Pager) isExplained(t *tracked) bool {
+	lacksPage := func(id string) bool {
+		outage := p.problems["service/"+id]
+		return outage == nil || outage.page == nil || outage.Severity != notification.Critical ||
+			(!outage.fires() && t.began.After(outage.gone))
+	}
+	return t.width.isPlace() && len(t.Services) > 0 && !slices.ContainsFunc(t.Services, lacksPage)
 }
 
 // isDue reports whether a batch has waited long enough.
