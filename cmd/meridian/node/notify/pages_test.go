@@ -543,3 +543,22 @@ func TestWarningDoesNotRepeatTheOutageOfAService(t *testing.T) {
 	s.set(policy.Down, "us", 4, 5)
 	s.wait(100, "+pool/us4")
 }
+
+func TestWarningDoesNotTakeOverACriticalPage(t *testing.T) {
+	for _, overlap := range []int{0, 10} { // in seconds; the warnings join the page after 8
+		s := newShift(t, 9, notification.Route{})
+		for i := 4; i < 8; i++ {
+			s.change(func(state *policy.State) { state.Services.Delete(app(i)) })
+		}
+		s.set(policy.Down, "us", 0, 4)
+		s.wait(20, "+pool/us0")
+
+		s.reply = refusal
+		s.set(policy.Down, "us", 4, 8)
+		s.wait(overlap)
+
+		s.reply = attempt{}
+		s.set(policy.Up, "us", 0, 4)
+		s.wait(61, "+pool/us4", "-pool/us0")
+	}
+}

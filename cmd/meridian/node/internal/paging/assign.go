@@ -165,6 +165,8 @@ func (p *Pager) takes(pg *page, b batch) bool {
 	switch {
 	case gravity(b[0].Severity) > min(gravity(known[0].Severity), gravity(pg.severity)): // a warning cannot stand for an outage
 		return false
+	case !pg.suits(slices.Concat(b, known).filter((*tracked).isActive)):
+		return false
 	case widthOf(pg.key) == member: // nor a node for its region
 		return false
 	case gap <= p.timing.Together:

@@ -142,9 +142,19 @@ func (pg *page) compare(destination string, now time.Time) {
 	switch {
 	case !current.extent().Exceeds(pg.Accepted), remains && pg.isKnown():
 		pg.differs = time.Time{}
+	case !pg.suits(current):
+		current.moveTo(nil)
+		pg.differs = time.Time{}
 	case pg.differs.IsZero():
 		pg.differs = now
 	}
+}
+
+// suits reports whether a page may be sent for some problems. Once its critical ones have ended, a warning would look
+// critical on it, and needs its own. Its subject may have become a warning through a drain.
+func (pg *page) suits(b batch) bool {
+	fits := func(t *tracked) bool { return t.Severity == pg.severity || t.Key == pg.subject }
+	return !pg.arrived || pg.topic() == overflowKey || slices.ContainsFunc(b, fits)
 }
 
 // hasEscalated reports whether one of a page's former problems has become graver. The page then ends with that problem.
