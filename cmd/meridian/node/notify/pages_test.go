@@ -562,3 +562,14 @@ func TestWarningDoesNotTakeOverACriticalPage(t *testing.T) {
 		s.wait(61, "+pool/us4", "-pool/us0")
 	}
 }
+
+func TestUpdateSetsRecoveredServicesApart(t *testing.T) {
+	s := newShift(t, 9, onlyCritical)
+	s.set(policy.Down, "us", 0, 4)
+	s.wait(20, "+pool/us0")
+
+	s.set(policy.Up, "us", 0, 1)
+	s.set(policy.Down, "us", 4, 5)
+	s.wait(20, "~pool/us0")
+	s.says("pool/us0", "This affects 4 services: app1", "Earlier, it also affected app0.example.com")
+}

@@ -16,15 +16,16 @@ func (e Extent) Exceeds(known Extent) bool {
 
 // adds reports whether a list has a name that is not known.
 func adds(list, known []string) bool {
-	if slices.Equal(list, known) {
-		return false
-	}
+	return !slices.Equal(list, known) && len(without(list, known)) > 0
+}
 
+// without returns the names in a list that are not known.
+func without(list, known []string) []string {
 	set := make(map[string]bool, len(known))
 	for _, name := range known {
 		set[name] = true
 	}
-	return slices.ContainsFunc(list, func(name string) bool { return !set[name] })
+	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return set[name] })
 }
 
 // Union returns the names in any of some lists, sorted. It reads a list that many problems share only once.

@@ -83,8 +83,9 @@ func (b batch) mention(now time.Time) notification.Notice {
 	return withID(v, now, Extent{})
 }
 
-// describe returns the text of the first problem, followed by what the others add to it.
-func (b batch) describe(services []string, facts Facts) string {
+// describe returns the text of the first problem, followed by what the others add to it. affected lists the services of
+// the whole page, of which some may have recovered.
+func (b batch) describe(affected []string, facts Facts) string {
 	first := b[0]
 	sentences := []string{strings.TrimSuffix(first.Text, ".")}
 
@@ -110,8 +111,13 @@ func (b batch) describe(services []string, facts Facts) string {
 			sentences = append(sentences, "It is a standby, so no clients moved")
 		}
 	}
+
+	services := b.extent().Services
 	if len(services) > 1 || (len(services) == 1 && first.width != service) {
 		sentences = append(sentences, "This affects "+describeServices(services))
+	}
+	if recovered := without(affected, services); len(recovered) > 0 {
+		sentences = append(sentences, "Earlier, it also affected "+describeServices(recovered))
 	}
 
 	sentences = append(sentences, remarks...)
