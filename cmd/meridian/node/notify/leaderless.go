@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -32,8 +33,8 @@ type View struct {
 	Findings   []assess.Finding // from [assess.Assessment.Detected]
 }
 
-// sentences returns the further sentences that list the services that are down, and the critical findings.
-func (v View) sentences() string {
+// describe returns further sentences that list the services that are down and the critical findings, and their extent.
+func (v View) describe() (string, paging.Extent) {
 	targets := map[assess.Code][]string{assess.Overloaded: slices.Clone(v.Overloaded)}
 	for _, f := range v.Findings {
 		if f.Severity == policy.SeverityCritical && !f.Planned {
@@ -41,15 +42,20 @@ func (v View) sentences() string {
 		}
 	}
 
+	extent := paging.Extent{Severity: notification.Critical, Services: v.Down}
 	text := listSentence("Services that are down in its view", v.Down)
 	for _, k := range assess.Kinds() {
 		title := "These " + k.Plural
 		if k.Code == assess.Overloaded { // loads cannot be reported without a leader
 			title = "Overloaded at the last load report"
 		}
+
 		text += listSentence(title, targets[k.Code])
+		for _, target := range targets[k.Code] {
+			extent.Parts = append(extent.Parts, string(k.Code)+" "+target)
+		}
 	}
-	return text
+	return text, extent
 }
 
 // listSentence returns a further sentence that lists some names, or "" if there are none.
@@ -69,15 +75,17 @@ func listSentence(title string, names []string) string {
 type Leaderless struct {
 	n      *Notifier
 	notice notification.Notice // the latest
+	extent paging.Extent       // of that notice, if it fires
 	told   map[string]*told    // by receiver that has been sent the problem, and not yet its end
 }
 
 // told is what a receiver knows of the missing leader.
 type told struct {
-	id      string    // of the last notice that needs no further attempt
-	arrived bool      // it may have the problem
-	cutOff  bool      // the last attempt could not connect
-	heldAt  time.Time // when an attempt was last put off, because the network seemed to have returned
+	id       string        // of the last notice that needs no further attempt
+	accepted paging.Extent // of the last attempt, if that needs no other
+	arrived  bool          // it may have the problem
+	cutOff   bool          // the last attempt could not connect
+	heldAt   time.Time     // when an attempt was last put off, because the network seemed to have returned
 	backoff
 
 	repeated map[string]bool // IDs of the alerts in the last request, if Alertmanager accepted it
@@ -103,14 +111,14 @@ func (l *Leaderless) Open() []string {
 // open alerts to Alertmanager. Call it every few seconds for as long as that lasts.
 func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 	s := l.n.cfg.State()
-	text := l.n.cfg.Node + " has no leader, so it takes no changes and sends no other notifications; see meridian status on that node" +
-		view.sentences()
+	details, extent := view.describe()
+	text := l.n.cfg.Node + " has no leader, so it takes no changes and sends no other notifications; see meridian status on that node" + details
 
 	differs := text != l.notice.Text || !slices.Equal(view.Down, l.notice.Services)
 	if v := l.notice; !v.Firing || (differs && now.Sub(v.At) >= holdFor) {
 		v.What, v.Firing, v.Resolves = "lost", true, false
 		v.Services, v.Text = view.Down, text
-		l.replace(stampNotice(s, v, now.UnixNano()))
+		l.replace(stampNotice(s, v, now.UnixNano()), extent)
 	}
 
 	for name, o := range s.Receivers.Refs {
@@ -125,7 +133,7 @@ func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 func (l *Leaderless) Found(ctx context.Context, now time.Time) {
 	s := l.n.cfg.State()
 	if !l.notice.Resolves {
-		l.replace(recovery(s, l.notice, "back", l.n.cfg.Node+" has a leader again", now))
+		l.replace(recovery(s, l.notice, "back", l.n.cfg.Node+" has a leader again", now), paging.Extent{})
 	}
 
 	maps.DeleteFunc(l.told, func(_ string, t *told) bool { return !t.arrived })
@@ -140,11 +148,14 @@ func (l *Leaderless) wantedBy(r *notification.Receiver) bool {
 	return r.Wants(&l.notice) || r.Wants(&asMember)
 }
 
-// replace makes a new notice due at every receiver.
-func (l *Leaderless) replace(v notification.Notice) {
-	l.notice = v
+// replace makes a new notice due at every receiver for which it is news.
+func (l *Leaderless) replace(v notification.Notice, extent paging.Extent) {
+	l.notice, l.extent = v, extent
 	for _, t := range l.told {
 		t.until = time.Time{}
+		if v.Firing && !extent.Exceeds(t.accepted) {
+			t.id = v.ID
+		}
 	}
 }
 
@@ -181,6 +192,7 @@ func (l *Leaderless) try(ctx context.Context, r *notification.Receiver, t *told,
 	}
 
 	a := l.send(ctx, r, t)
+	t.accepted = paging.Extent{} // even a failed attempt may have replaced or resolved it
 	t.cutOff = !a.connected
 	t.arrived = t.arrived || a.mayHaveArrived()
 	if a.err != nil && ctx.Err() == nil {
@@ -190,7 +202,7 @@ func (l *Leaderless) try(ctx context.Context, r *notification.Receiver, t *told,
 
 	switch {
 	case a.accepted(), a.refused && !readByPeople(r):
-		t.id = l.notice.ID
+		t.id, t.accepted = l.notice.ID, l.extent
 		t.backoff = backoff{until: now.Add(resendEvery)}
 	case ctx.Err() != nil:
 		t.repeated = nil

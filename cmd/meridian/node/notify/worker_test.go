@@ -220,3 +220,27 @@ func TestFailedTestMentionsAnUnusedProxy(t *testing.T) {
 		t.Errorf("got the error %q, want the variable's name without its value", d.Error)
 	}
 }
+
+func TestLeaderlessNoticeIsSentForMoreButNotForLess(t *testing.T) {
+	p := newFakeReceiver(t)
+	voice := newTestCluster(t, 1, webhookTo(p)).addNotifier().NewLeaderless(nil)
+	now := time.Now()
+
+	for _, c := range []struct {
+		view View
+		want int // messages so far
+	}{
+		{View{Down: []string{app(0), app(1)}}, 1},
+		{View{Down: []string{app(0)}}, 1},
+		{View{Down: []string{app(0), app(1)}}, 1},
+		{View{Down: []string{app(2)}}, 2},
+		{View{Overloaded: []string{"region/us"}}, 3},
+		{View{}, 3},
+	} {
+		now = now.Add(time.Minute)
+		voice.Lost(t.Context(), c.view, now)
+		if got := len(p.received()); got != c.want {
+			t.Fatalf("%+v: got %d messages, want %d", c.view, got, c.want)
+		}
+	}
+}
