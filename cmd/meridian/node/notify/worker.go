@@ -158,6 +158,7 @@ func (w *worker) noteRepair() {
 	}
 
 	w.secrets = digest
+	w.pager.Destination = w.receiver.Kind()
 	if w.receiver.PagerDuty != nil { // its incidents belong to a routing key
 		w.pager.Destination = digest
 	}

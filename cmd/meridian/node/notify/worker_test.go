@@ -244,3 +244,16 @@ func TestLeaderlessNoticeIsSentForMoreButNotForLess(t *testing.T) {
 		}
 	}
 }
+
+func TestReceiverOfAnotherKindGetsTheOpenPage(t *testing.T) {
+	s := newShift(t, 1, onlyCritical)
+	s.n.cfg.Secret = func(string) (string, error) { return "secret", nil }
+	s.sender.receiver.Slack = &notification.SlackReceiver{}
+	s.set(policy.Down, "us", 0, 1)
+	s.wait(20, "+region/us")
+
+	clear(s.open)
+	s.sender.receiver = &notification.Receiver{Route: &onlyCritical, PagerDuty: &notification.PagerDutyReceiver{}}
+	s.elect(s.sender.pager.Records(nil, feature.Receipts))
+	s.wait(20, "+region/us")
+}
