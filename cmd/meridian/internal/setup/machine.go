@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"net/netip"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -182,9 +183,16 @@ func (m *machine) completeSettings() error {
 	return err
 }
 
-// printPlan prints the result of a dry run: node.yaml, followed by any further YAML documents.
+// printPlan prints the result of a dry run: node.yaml, followed by any further YAML documents. It hides the proxy's
+// password.
 func (m *machine) printPlan(more string) {
-	fmt.Fprintf(m.cmd.OutOrStdout(), "# %s\n%s\n%s", m.file, strings.TrimSpace(m.text), more)
+	text := strings.TrimSpace(m.text)
+	if proxy := m.cfg.Proxy; proxy != nil {
+		u, _ := url.Parse(proxy.URL) // it has been validated
+		text = strings.ReplaceAll(text, proxy.URL, u.Redacted())
+	}
+
+	fmt.Fprintf(m.cmd.OutOrStdout(), "# %s\n%s\n%s", m.file, text, more)
 	m.say("Dry run: nothing was changed.")
 }
 

@@ -150,3 +150,8 @@ func TestScheduleBackupsKeepsWhatIsThere(t *testing.T) {
 		})
 	}
 }
+
+func TestDryRunHidesTheProxyPassword(t *testing.T) {
+	existingNode(t, plainConfig+"proxy:\n  url: http://u:hunter2@proxy.example.com:3128\n")
+	wantScheduling(t, "--dry-run", 0, "url: http://u:xxxxx@proxy.example.com:3128")
+}

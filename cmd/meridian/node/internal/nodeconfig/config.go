@@ -192,7 +192,7 @@ func Parse(data []byte, file string) (*Config, error) {
 }
 
 // urlPassword matches the password in a URL, after its user.
-var urlPassword = regexp.MustCompile(`(?:\w+://)?[^\s:"']+:([^\s"']+)@`)
+var urlPassword = regexp.MustCompile(`(?:\w+://)?[^\s:"']+:([^\s"]+)@`)
 
 // withoutPasswords returns a file with the passwords in its URLs overwritten. Lines and columns stay the same.
 func withoutPasswords(data []byte) []byte {

@@ -246,7 +246,7 @@ func TestTelemetryConfig(t *testing.T) {
 }
 
 func TestErrorsHideTheProxysPassword(t *testing.T) {
-	for _, proxy := range []string{"http://u:hunter2@p:3128", "u:hunter2@p", "{http://u:hunter2@p}", `{url: "ftp://u:hunter2@p"}`} {
+	for _, proxy := range []string{"http://u:hunter2@p:3128", "u:hunter2@p", "u:it's-hunter2@p", "{http://u:hunter2@p}", `{url: "ftp://u:hunter2@p"}`} {
 		_, err := Parse([]byte("node: ns1\ndataDir: /d\nproxy: "+proxy), "node.yaml")
 		if got := fmt.Sprint(err); !strings.Contains(got, "/proxy") || strings.Contains(got, "hunter2") {
 			t.Errorf("%s: got %q, want an error without the password", proxy, got)
