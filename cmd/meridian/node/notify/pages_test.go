@@ -573,3 +573,11 @@ func TestUpdateSetsRecoveredServicesApart(t *testing.T) {
 	s.wait(20, "~pool/us0")
 	s.says("pool/us0", "This affects 4 services: app1", "Earlier, it also affected app0.example.com")
 }
+
+func TestNodeSharesThePageOfItsRegionDuringAnOutage(t *testing.T) {
+	s := newShift(t, 1, onlyCritical)
+	s.set(policy.Down, "us eu ap", 0, 1)
+	s.wait(5, "+service/app0.example.com")
+	s.poll(Problems{Lost: map[string]time.Duration{"ns1": 11 * time.Second}})
+	s.wait(100, "+region/us")
+}

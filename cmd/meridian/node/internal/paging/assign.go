@@ -25,20 +25,18 @@ func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice)
 	waiting, paged := p.byCause()
 	limit := min(len(p.pages)+maxNewPages, notification.MaxIncidents-2) // the shared page may need two keys
 	for _, all := range waiting {
-		explained := all.filter(p.isExplained)
-		explained.moveTo(nil)
-
+		all.filter(p.isExplained).moveTo(nil)
 		active := all.filter(func(t *tracked) bool { return t.isActive() && !p.isExplained(t) })
 		untold := all.filter(func(t *tracked) bool { return !t.fires() && !t.told && t.Severity == notification.Critical })
 
 		switch {
 		case len(active) > 0 && p.isDue(active, facts, now):
-			pg := p.pageFor(active, paged[active[0].Group], limit)
-			active.moveTo(pg)
-			if pg.severity == notification.Critical { // they then need no page when their services recover
-				explained.filter((*tracked).isActive).moveTo(pg)
+			began := active.began()
+			if active[0].Severity == notification.Critical { // the page is about the whole cause
+				active = all.filter((*tracked).isActive)
 			}
-		case len(active) == 0 && len(untold) > 0 && untold.waited(now) >= p.timing.Gather:
+			active.moveTo(p.pageFor(active, began, paged[active[0].Group], limit))
+		case len(active) == 0 && len(untold) > 0 && now.Sub(untold.began()) >= p.timing.Gather:
 			untold.moveTo(nil)
 			if !untold.isIdle(facts) {
 				brief = append(brief, untold.mention(now))
@@ -90,7 +88,7 @@ func (p *Pager) isExplained(t *tracked) bool {
 // isDue reports whether a batch has waited long enough.
 func (p *Pager) isDue(b batch, facts Facts, now time.Time) bool {
 	gravest := b.filter(func(t *tracked) bool { return t.Severity == b[0].Severity })
-	switch waited := gravest.waited(now); {
+	switch waited := now.Sub(gravest.began()); {
 	case b[0].width.isUrgent(), waited >= p.timing.Standby:
 		return true
 	case waited < p.timing.Gather:
@@ -99,13 +97,13 @@ func (p *Pager) isDue(b batch, facts Facts, now time.Time) bool {
 	return b[0].Severity != notification.Critical || !gravest.isIdle(facts)
 }
 
-// pageFor returns one of its cause's pages that can take a batch, or else opens a page. limit is the number of open pages
-// from which causes share one.
-func (p *Pager) pageFor(b batch, candidates []*page, limit int) *page {
+// pageFor returns one of its cause's pages that can take a batch, or else opens a page. began is when its news began, and
+// limit is the number of open pages from which causes share one.
+func (p *Pager) pageFor(b batch, began time.Time, candidates []*page, limit int) *page {
 	slices.SortFunc(candidates, func(x, y *page) int { return Compare(x.header(), y.header()) })
 	for _, pg := range candidates {
-		if p.takes(pg, b) {
-			pg.differs = cmp.Or(pg.differs, slices.MinFunc(b, byStart).began) // it has waited for more already
+		if p.takes(pg, b, began) {
+			pg.differs = cmp.Or(pg.differs, began) // it has waited for more already
 			return pg
 		}
 	}
@@ -155,9 +153,9 @@ func (p *Pager) open(key, severity string) *page {
 }
 
 // takes reports whether a batch is more of what a page already says, and not worse news.
-func (p *Pager) takes(pg *page, b batch) bool {
+func (p *Pager) takes(pg *page, b batch, began time.Time) bool {
 	known := pg.sorted()
-	gap := slices.MinFunc(b, byStart).began.Sub(slices.MaxFunc(known, byStart).began)
+	gap := began.Sub(slices.MaxFunc(known, byStart).began)
 
 	addsServices := adds(b.extent().Services, known.extent().Services)
 	addsFailures := slices.ContainsFunc(b, func(t *tracked) bool { return t.width == pool || t.width == member })
@@ -185,8 +183,8 @@ func (b batch) filter(keep func(*tracked) bool) batch {
 	return slices.DeleteFunc(slices.Clone(b), func(t *tracked) bool { return !keep(t) })
 }
 
-// waited returns the time since the first problem began.
-func (b batch) waited(now time.Time) time.Duration { return now.Sub(slices.MinFunc(b, byStart).began) }
+// began returns when the first problem began.
+func (b batch) began() time.Time { return slices.MinFunc(b, byStart).began }
 
 // isIdle reports whether a batch has only places without clients.
 func (b batch) isIdle(facts Facts) bool {
