@@ -63,6 +63,7 @@ func (w *worker) keepResolutions(records []string) {
 }
 
 // resolveFormer resolves a page under its former routing keys. They may have been revoked, so each is tried only once.
+// Call it when PagerDuty has just replied.
 func (w *worker) resolveFormer(ctx context.Context, page string) {
 	for key, resolution := range w.n.resolutions.Range {
 		if t := key.(trigger); t.receiver == w.receiver.Name && t.page == page {

@@ -179,7 +179,7 @@ func (w *worker) send(ctx context.Context, list []notification.Notice, now time.
 			if a.mayHaveArrived() {
 				w.pager.Sent(v, a.accepted())
 			}
-			if w.receiver.PagerDuty != nil && v.Resolves {
+			if w.receiver.PagerDuty != nil && v.Resolves && a.final() {
 				w.resolveFormer(ctx, v.Key)
 			}
 			if !a.accepted() && (v.Firing || v.Resolves) {

@@ -156,7 +156,7 @@ func TestNodeThatStaysDeadHasItsOwnCurrentPage(t *testing.T) {
 }
 
 func TestNewRoutingKeyGetsTheOpenPage(t *testing.T) {
-	p := newFakeReceiver(t)
+	p := newFakeReceiver(t, 202, 202, 503)
 	w := newTestCluster(t, 1, notification.Receiver{
 		Name: "duty", Route: &onlyCritical, PagerDuty: &notification.PagerDutyReceiver{RoutingKey: secrets.Ref{Secret: "key"}, URL: p.URL},
 	})
@@ -174,13 +174,14 @@ func TestNewRoutingKeyGetsTheOpenPage(t *testing.T) {
 	step("old")
 	step("new")
 	w.setVerdicts(policy.Up, "eu/a@web")
+	step("new") // PagerDuty is down
 	step("new")
 
 	var got []string
 	for _, m := range regexp.MustCompile(`"event_action":"(\w+)".*"routing_key":"(\w+)"`).FindAllStringSubmatch(allBodies(p), -1) {
 		got = append(got, m[1]+" "+m[2])
 	}
-	if want := []string{"trigger old", "trigger new", "resolve new", "resolve old"}; !slices.Equal(got, want) {
+	if want := []string{"trigger old", "trigger new", "resolve new", "resolve new", "resolve old"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
