@@ -58,7 +58,7 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 		return nil, f
 	}
 
-	var list []paging.Problem
+	list := make([]paging.Problem, 0, len(down)+len(open))
 	clock := time.Unix(0, f.state.Clock).Add(elapsed)
 	for _, key := range down {
 		if c := f.conds[key]; !c.mended {

@@ -25,7 +25,7 @@ func (w *worker) duePages(fresh []notification.Notice, now time.Time) (list []no
 		clear(missed) // they are the last leader's backlog
 	}
 
-	var firing []paging.Problem
+	firing := all[:0]
 	for _, v := range all {
 		if w.started {
 			v.Age = 0
