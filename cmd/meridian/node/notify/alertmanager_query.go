@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -30,7 +29,7 @@ func (n *Notifier) adoptCauses(ctx context.Context, r *notification.Receiver) {
 
 	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
-	active, _ := n.activeAlerts(ctx, r)
+	active := n.activeAlerts(ctx, r)
 
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -45,25 +44,25 @@ func (n *Notifier) adoptCauses(ctx context.Context, r *notification.Receiver) {
 }
 
 // activeAlerts asks an Alertmanager for this cluster's alerts that have not ended, silenced ones included. It returns
-// their labels by key.
-func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) (map[string]*alertLabels, error) {
+// their labels by key, or nil without an answer.
+func (n *Notifier) activeAlerts(ctx context.Context, r *notification.Receiver) map[string]*alertLabels {
 	// Alerts are read where they are written, with the same credentials.
 	messages, err := n.buildMessages(r, []notification.Notice{{Event: "config"}})
 	if err != nil {
-		return nil, err
+		return nil
 	}
 
 	query := url.Values{"filter": {fmt.Sprintf("cluster=%q", n.cfg.State().Cluster.ID)}}
 	body, a := n.request(ctx, http.MethodGet, message{url: messages[0].url + "?" + query.Encode(), header: messages[0].header}, maxAlertListBytes)
 
 	var alerts []struct{ Labels alertLabels }
-	if err := cmp.Or(a.err, json.Unmarshal(body, &alerts)); err != nil {
-		return nil, err
+	if a.err != nil || json.Unmarshal(body, &alerts) != nil {
+		return nil
 	}
 
 	active := map[string]*alertLabels{}
 	for _, a := range alerts {
 		active[a.Labels.Object] = &a.Labels
 	}
-	return active, nil
+	return active
 }

@@ -2,11 +2,9 @@ package notify
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"net/http/httptrace"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -23,8 +21,8 @@ const leaderlessKey = "no-leader"
 // rejoinTime is how long a node may take to find its leader once its network is back.
 const rejoinTime = 10 * time.Second
 
-// maxNamed limits each list in the text of that notice.
-const maxNamed = 10
+// maxListBytes limits each list in the text of that notice.
+const maxListBytes = 250
 
 // A View is what a node without a leader finds wrong for its clients.
 type View struct {
@@ -63,12 +61,7 @@ func listSentence(title string, names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-
-	text := ". " + title + ": " + strings.Join(names[:min(len(names), maxNamed)], ", ")
-	if more := len(names) - maxNamed; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return ". " + title + ": " + paging.Abridge(names, maxListBytes)
 }
 
 // Leaderless speaks for a node that has no leader to deliver its notices. It is not safe for concurrent use.
@@ -234,7 +227,7 @@ func (l *Leaderless) send(ctx context.Context, r *notification.Receiver, t *told
 func (l *Leaderless) alertsToRepeat(ctx context.Context, r *notification.Receiver, t *told) (list []notification.Notice) {
 	var active map[string]*alertLabels
 	if len(t.repeated) > 0 {
-		active, _ = l.n.activeAlerts(ctx, r) // without an answer, every alert stays
+		active = l.n.activeAlerts(ctx, r) // without an answer, every alert stays
 	} else {
 		l.n.adoptCauses(ctx, r)
 	}

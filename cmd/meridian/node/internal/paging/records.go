@@ -1,6 +1,7 @@
 package paging
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"strings"
@@ -107,9 +108,7 @@ func (p *Pager) completeRecords(firing []Problem) {
 	}
 
 	for _, pg := range p.pages {
-		if pg.severity == "" {
-			pg.severity = notification.Critical
-		}
+		pg.severity = cmp.Or(pg.severity, notification.Critical)
 	}
 }
 

@@ -102,7 +102,7 @@ func (b batch) describe(affected []string, facts Facts) string {
 	}
 
 	if len(names) > 1 && first.width != service {
-		sentences = append(sentences, "Also failing: "+abridge(names[1:], maxPlaceBytes))
+		sentences = append(sentences, "Also failing: "+Abridge(names[1:], maxPlaceBytes))
 	}
 	if first.width.isPlace() {
 		if to := facts.Destinations(alike); to != "" {
@@ -139,11 +139,11 @@ func describeServices(services []string) string {
 	if len(services) == 1 {
 		return services[0]
 	}
-	return fmt.Sprintf("%d services: %s", len(services), abridge(services, maxServiceBytes))
+	return fmt.Sprintf("%d services: %s", len(services), Abridge(services, maxServiceBytes))
 }
 
-// abridge lists the first name and those that fit into some bytes, and counts the rest.
-func abridge(names []string, room int) string {
+// Abridge lists the first name and those that fit into some bytes, and counts the rest.
+func Abridge(names []string, room int) string {
 	text := names[0]
 	for i := 1; i < len(names); i++ {
 		if len(text)+len(names[i]) > room {
