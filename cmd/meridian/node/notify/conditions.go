@@ -255,7 +255,7 @@ func (l *noticeList) addControls(old, next *policy.State) {
 		if c.ExpiresAt != 0 && c.ExpiresAt <= next.Clock {
 			what = "expired"
 		}
-		if why, ok := DescribeControlEnd(next, c); ok {
+		if why, ok := wording.ControlEnd(next, c); ok {
 			l.add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
 		}
 	}

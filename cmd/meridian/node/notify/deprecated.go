@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // This file keeps released names that have since been renamed or moved.
@@ -62,4 +63,9 @@ func (n *Notifier) Once(ctx context.Context, call notification.WebhookCall) (cod
 // Deprecated: Use [Notifier.RunDelivery].
 func (n *Notifier) Lead(ctx context.Context, changed func() <-chan struct{}) {
 	n.RunDelivery(ctx, changed)
+}
+
+// Deprecated: Use [wording.ControlEnd].
+func DescribeControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
+	return wording.ControlEnd(s, c)
 }

@@ -1,7 +1,6 @@
 package notify
 
 import (
-	"fmt"
 	"math"
 	"time"
 
@@ -54,26 +53,4 @@ func (conds conditions) nextDue(now int64) int64 {
 		}
 	}
 	return due
-}
-
-// DescribeControlEnd returns the words that complete "drain of region/eu ..." for a control that is no longer in s, such as
-// "lifted" or "expired". ok is false if a drill used the control only to lower TTLs.
-func DescribeControlEnd(s *policy.State, c policy.Control) (text string, ok bool) {
-	switch {
-	case c.Phase == policy.Imminent && c.Drill != "":
-		return "", false
-	case c.ExpiresAt != 0 && c.ExpiresAt <= s.Clock:
-		text = "expired"
-	case !c.Active():
-		text = "cancelled"
-	default:
-		text = "lifted"
-	}
-
-	for _, other := range s.Controls.Refs {
-		if other.Target == c.Target && other.Action == c.Action && other.Active() {
-			return fmt.Sprintf("(%s) %s, but %s still applies", c.ID, text, other.ID), true
-		}
-	}
-	return text, true
 }

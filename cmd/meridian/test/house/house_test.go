@@ -194,7 +194,7 @@ var allowedImports = map[string][]string{
 	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
 	component + "drills":     {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/edition", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
 	component + "egress":     {"policy/apierr"},
-	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", "cmd/meridian/node/notify", component + "alarms", component + "find"},
+	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", component + "alarms", component + "find"},
 	component + "find":       {"policy"},
 	component + "freshness":  {"policy", component + "rpc"},
 	component + "hostnames":  {"policy", "policy/change", "policy/health", "cmd/meridian/internal/resolver", component + "find", component + "leader", component + "rpc", component + "timing", component + "vantage"},

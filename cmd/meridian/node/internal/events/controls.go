@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/wording"
@@ -34,7 +33,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 			continue
 		}
 
-		why, ok := notify.DescribeControlEnd(next, c)
+		why, ok := wording.ControlEnd(next, c)
 		if !ok {
 			continue
 		}
