@@ -2,6 +2,7 @@ package notify
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -45,4 +46,23 @@ func emailSubject(list []notification.Notice) string {
 
 	// The library leaves ASCII alone, and a reader would decode what follows "=?" (RFC 2047).
 	return "[Meridian] " + strings.ReplaceAll(text, "=?", "= ?")
+}
+
+// sendMail hands an email to a receiver's SMTP server.
+func (n *Notifier) sendMail(ctx context.Context, e *notification.EmailReceiver, body []byte) attempt {
+	password, err := n.secret(e.Password)
+	if err != nil {
+		return attempt{err: err}
+	}
+
+	roots, err := n.secret(e.CA)
+	if err != nil {
+		return attempt{err: err}
+	}
+
+	result, err := n.client().SendMail(ctx, e, password, roots, body)
+	if err != nil {
+		err = errors.New(oneLine(err.Error()))
+	}
+	return attempt{connected: result.Connected, code: result.Code, deferred: result.Deferred, err: err}
 }

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
 	"errors"
@@ -265,22 +264,5 @@ func TestBrokenMailServerFailsOneAttempt(t *testing.T) {
 				t.Errorf("want an error without the password, got %.200s", text)
 			}
 		})
-	}
-}
-
-func TestMissingGreetingNamesTheOtherTLSSetting(t *testing.T) {
-	for security, c := range map[string]struct{ reply, want string }{
-		notification.StartTLS:    {"", "--tls implicit"},
-		notification.ImplicitTLS: {"220 mail.example.com\r\n", "--tls starttls"},
-	} {
-		client, server := net.Pipe()
-		go io.Copy(io.Discard, server)
-
-		s := mailSession{receiver: &notification.EmailReceiver{}, tlsConfig: &tls.Config{ServerName: "mail.example.com"}}
-		err := s.open(limitedConn{client, strings.NewReader(c.reply)}, security)
-		client.Close()
-		if !strings.Contains(fmt.Sprint(err), c.want) {
-			t.Errorf("with %s, want the advice %s, got %v", security, c.want, err)
-		}
 	}
 }

@@ -17,8 +17,7 @@ import (
 const (
 	retryFor         = 30 * time.Minute // after this a message is dropped; a longer Retry-After still gets one more attempt
 	attemptTimeout   = 10 * time.Second // for one request
-	mailTimeout      = 45 * time.Second // for an SMTP session; servers delay their replies to deter spam
-	maxReplyBytes    = 64 << 10         // read of an HTTP reply's body, and of a whole SMTP session
+	maxReplyBytes    = 64 << 10         // read of an HTTP reply's body
 	maxDeferredMails = 100              // retried at once for some of their recipients
 	maxErrorLength   = 500              // characters of an error
 )
@@ -34,7 +33,7 @@ type attempt struct {
 }
 
 // accepted reports whether the receiver has the message. One recipient of an email is enough.
-func (a attempt) accepted() bool { return a.err == nil || a.code == mailAccepted }
+func (a attempt) accepted() bool { return a.err == nil || a.code == egress.MailAccepted }
 
 // final reports whether the receiver has accepted or refused the message.
 func (a attempt) final() bool { return a.accepted() || a.refused }

@@ -11,6 +11,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -59,7 +60,7 @@ func TestRefusedPagesAreRetriedSlowly(t *testing.T) {
 }
 
 func TestOnlyWhatMayHaveArrivedIsResolved(t *testing.T) {
-	partly := attempt{connected: true, code: mailAccepted, err: errors.New("one recipient is unknown")}
+	partly := attempt{connected: true, code: egress.MailAccepted, err: errors.New("one recipient is unknown")}
 	for _, c := range []struct {
 		reply       attempt
 		first, then []string

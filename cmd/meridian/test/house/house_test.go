@@ -193,7 +193,7 @@ var allowedImports = map[string][]string{
 	component + "dnsreach":   {"policy", "cmd/meridian/internal/dnsaddr", "cmd/meridian/internal/dnsclient", component + "datadir", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
 	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
 	component + "drills":     {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/edition", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
-	component + "egress":     {"policy/apierr"},
+	component + "egress":     {"policy/apierr", "policy/notification"},
 	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", component + "alarms", component + "find"},
 	component + "find":       {"policy"},
 	component + "freshness":  {"policy", component + "rpc"},

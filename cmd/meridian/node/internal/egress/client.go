@@ -1,4 +1,4 @@
-// Package egress connects to servers that users name, directly or through the node's proxy. Either way, it applies the
+// Package egress speaks HTTP and SMTP to servers that users name. With or without the node's proxy, it applies the
 // node's limits on addresses to the destination (S-16).
 package egress
 
@@ -27,8 +27,8 @@ type Client struct {
 	Proxy *Proxy                     // for HTTP
 }
 
-// Dialer returns a dialer for direct connections. The protocol's name is for errors.
-func (c Client) Dialer(protocol string, encrypted bool) *net.Dialer {
+// dialer returns a dialer for direct connections. The protocol's name is for errors.
+func (c Client) dialer(protocol string, encrypted bool) *net.Dialer {
 	return &net.Dialer{Timeout: connectTimeout, ControlContext: func(_ context.Context, _, address string, _ syscall.RawConn) error {
 		to, err := netip.ParseAddrPort(address)
 		if err != nil {
@@ -61,7 +61,7 @@ func (c Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	defer transport.CloseIdleConnections() // which also ends a dial that has outlasted the request
 
 	if proxy == nil {
-		transport.DialContext = c.Dialer("HTTP", req.URL.Scheme == "https").DialContext
+		transport.DialContext = c.dialer("HTTP", req.URL.Scheme == "https").DialContext
 		return transport.RoundTrip(req)
 	}
 

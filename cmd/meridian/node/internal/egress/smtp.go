@@ -1,4 +1,4 @@
-package notify
+package egress
 
 import (
 	"context"
@@ -20,45 +20,57 @@ import (
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
-// mailAccepted is the code with which an SMTP server takes responsibility for an email.
-const mailAccepted = 250
+// MailAccepted is the code with which an SMTP server takes responsibility for an email.
+const MailAccepted = 250
 
-// sendMail hands an email to a receiver's SMTP server.
-func (n *Notifier) sendMail(ctx context.Context, e *notification.EmailReceiver, body []byte) attempt {
+// Limits on an SMTP session.
+const (
+	mailTimeout     = 45 * time.Second // servers delay their replies to deter spam
+	maxSessionBytes = 64 << 10         // of all replies
+)
+
+// A MailResult says how far an SMTP session got.
+type MailResult struct {
+	Connected bool     // greetings were exchanged, over TLS if that was wanted
+	Code      int      // MailAccepted if any recipient got the email; otherwise the code of the server's error, or 0
+	Deferred  []string // the recipients for whom the server asked to try later
+}
+
+// SendMail hands an email to a receiver's SMTP server, never through the proxy. password and roots are the values of the
+// receiver's secrets. The result is valid even with an error, which does not quote the password.
+func (c Client) SendMail(ctx context.Context, e *notification.EmailReceiver, password, roots string, body []byte) (result MailResult, err error) {
 	ctx, cancel := context.WithTimeout(ctx, mailTimeout)
 	defer cancel()
 
-	s, err := n.newMailSession(e)
+	s, err := newMailSession(e, password, roots)
 	if err != nil {
-		return attempt{err: err}
+		return result, err
 	}
 
 	port, security := e.Connection()
 	address := net.JoinHostPort(e.Host, strconv.Itoa(port))
-	conn, err := n.client().Dialer("SMTP", security != notification.NoTLS).DialContext(ctx, "tcp", address)
+	conn, err := c.dialer("SMTP", security != notification.NoTLS).DialContext(ctx, "tcp", address)
 	if err != nil {
-		return attempt{err: err}
+		return result, err
 	}
 	defer conn.Close()
 
 	stop := context.AfterFunc(ctx, func() { _ = conn.SetDeadline(time.Now()) })
 	defer stop()
 
-	var a attempt
-	if err = s.open(limitedConn{conn, io.LimitReader(conn, maxReplyBytes)}, security); err == nil {
-		a.connected = true
-		a.code, err = s.submit(body)
-		a.deferred = s.deferred
+	if err = s.open(limitedConn{conn, io.LimitReader(conn, maxSessionBytes)}, security); err == nil {
+		result.Connected = true
+		result.Code, err = s.submit(body)
+		result.Deferred = s.deferred
 	}
 	if err == nil {
-		return a
+		return result, nil
 	}
 
-	if reply, ok := errors.AsType[*textproto.Error](err); ok && a.code == 0 && reply.Code >= 400 {
-		a.code = reply.Code
+	if reply, ok := errors.AsType[*textproto.Error](err); ok && result.Code == 0 && reply.Code >= 400 {
+		result.Code = reply.Code
 	}
-	a.err = errors.New(oneLine(s.withoutPassword(err.Error())))
-	return a
+	return result, errors.New(s.withoutPassword(err.Error()))
 }
 
 // limitedConn reads through a limit, because the SMTP client keeps a reply of any length in memory.
@@ -78,17 +90,8 @@ type mailSession struct {
 	deferred  []string // recipients
 }
 
-// newMailSession reads a receiver's secrets.
-func (n *Notifier) newMailSession(e *notification.EmailReceiver) (*mailSession, error) {
-	password, err := n.secret(e.Password)
-	if err != nil {
-		return nil, err
-	}
-	roots, err := n.secret(e.CA)
-	if err != nil {
-		return nil, err
-	}
-
+// newMailSession returns a session that has yet to be opened.
+func newMailSession(e *notification.EmailReceiver, password, roots string) (*mailSession, error) {
 	config := &tls.Config{ServerName: e.Host}
 	if e.CA != nil {
 		config.RootCAs = x509.NewCertPool()
@@ -161,7 +164,7 @@ func (s *mailSession) logIn() error {
 }
 
 // submit logs in and sends the email. If the server refuses only some recipients, the others still get it, and submit
-// returns both mailAccepted and an error.
+// returns both MailAccepted and an error.
 func (s *mailSession) submit(body []byte) (code int, err error) {
 	if err := s.logIn(); err != nil {
 		return 0, fmt.Errorf("logging in to the mail server: %w", err)
@@ -192,9 +195,9 @@ func (s *mailSession) submit(body []byte) (code int, err error) {
 		return 0, fmt.Errorf("the mail server did not accept the email: %w", err)
 	}
 	if len(missed) > 0 {
-		return mailAccepted, fmt.Errorf("%d of %d recipients did not get the email; %w", len(missed), len(s.receiver.To), missed[0])
+		return MailAccepted, fmt.Errorf("%d of %d recipients did not get the email; %w", len(missed), len(s.receiver.To), missed[0])
 	}
-	return mailAccepted, nil
+	return MailAccepted, nil
 }
 
 // writeData sends the email's text, and waits until the server has accepted it.
