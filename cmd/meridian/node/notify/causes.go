@@ -58,7 +58,7 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 		return nil, f
 	}
 
-	list := make([]paging.Problem, 0, len(down)+len(open))
+	var list []paging.Problem
 	clock := time.Unix(0, f.state.Clock).Add(elapsed)
 	for _, key := range down {
 		if c := f.conds[key]; !c.mended {

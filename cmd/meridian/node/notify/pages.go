@@ -25,7 +25,7 @@ func (w *worker) duePages(fresh []notification.Notice, now time.Time) (list []no
 		clear(missed) // they are the last leader's backlog
 	}
 
-	firing := all[:0]
+	var firing []paging.Problem
 	for _, v := range all {
 		if w.started {
 			v.Age = 0
