@@ -20,6 +20,9 @@ const (
 	endBackdate = 5 * time.Second
 )
 
+// spread marks the alert for a service that a problem reached after its first alert.
+const spread = "spread"
+
 // alertmanagerMessages encodes notices as Alertmanager requests. Firing alerts expire unless they are sent again.
 func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, cluster string, now time.Time) (messages []message) {
 	type alert struct {
@@ -39,6 +42,9 @@ func alertmanagerMessages(r *notification.Receiver, list []notification.Notice, 
 			}
 			if v.Cause != "" {
 				a.Labels["cause"] = v.Cause
+			}
+			if v.What == spread {
+				a.Annotations[spread] = "true"
 			}
 
 			start := v.At
@@ -71,7 +77,7 @@ func (n *Notifier) currentAlerts(r *notification.Receiver, fresh []notification.
 	add := func(v notification.Notice) {
 		if !added[v.Key] && r.Wants(&v) {
 			added[v.Key] = true
-			list = append(list, n.withFirstLabels(v))
+			list = append(list, n.alertsOf(r, v)...)
 		}
 	}
 
@@ -112,7 +118,7 @@ type firstLabels struct {
 	Cause    string   `json:"cause,omitempty"`
 	Regions  []string `json:"regions,omitempty"`
 	Services []string `json:"services,omitempty"`
-	Later    []string `json:"later,omitempty"` // the services in its later notices, which are no label
+	Later    []string `json:"later,omitempty"` // the services in its later notices
 
 	resolved time.Time
 }
@@ -157,14 +163,29 @@ func (n *Notifier) keepLabelsLocked(list []notification.Notice, withCause bool) 
 	}
 }
 
-// withFirstLabels returns a notice with the regions, services and cause with which its alert opened. Alertmanager would take
-// other labels for another alert.
-func (n *Notifier) withFirstLabels(v notification.Notice) notification.Notice {
+// alertsOf returns the alerts of a problem. The first keeps the labels with which it opened, because they identify it, so
+// each further service gets its own. A dead endpoint, which may stay for weeks, is no news for a service that is added.
+func (n *Notifier) alertsOf(r *notification.Receiver, v notification.Notice) []notification.Notice {
 	n.mu.Lock()
-	defer n.mu.Unlock()
+	first, ok := n.opened[v.Key]
+	n.mu.Unlock()
 
-	if first, ok := n.opened[v.Key]; ok {
-		v.Regions, v.Services, v.Cause = first.Regions, first.Services, first.Cause
+	alert := v
+	if ok {
+		alert.Regions, alert.Services, alert.Cause = first.Regions, first.Services, first.Cause
 	}
-	return v
+
+	list := []notification.Notice{alert}
+	if strings.HasPrefix(v.Key, "endpoint/") {
+		return list
+	}
+
+	for _, service := range paging.Without(paging.Union(v.Services, first.Later), alert.Services) {
+		v.Services = []string{service}
+		if r.Wants(&v) {
+			alert.What, alert.Services = spread, v.Services
+			list = append(list, alert)
+		}
+	}
+	return list
 }

@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -213,4 +214,39 @@ func TestNewLeaderKeepsTheCausesAtAlertmanager(t *testing.T) {
 	if got := fires(); len(got) != 1 {
 		t.Errorf("want the same alert, got %q", got)
 	}
+}
+
+func TestFurtherServiceGetsItsOwnAlert(t *testing.T) {
+	url, fires := startAlertmanager(t)
+	r := notification.Receiver{Name: "am", Alertmanager: &notification.AlertmanagerReceiver{URL: url}}
+	w := newTestCluster(t, 1, r)
+	leader, joined := w.addNotifier(), w.addNotifier()
+
+	poll := func(n *Notifier, p Problems, want ...string) {
+		t.Helper()
+		n.ObserveProblems(p, time.Now().Add(-holdFor))
+		n.ObserveProblems(p, time.Now())
+
+		fresh, _ := n.noticesSince(0)
+		list := n.currentAlerts(&r, fresh)
+		n.deliver(t.Context(), &r, list, time.Time{})
+
+		var got []string
+		for _, v := range list {
+			if v.Firing {
+				got = append(got, strings.Join(v.Services, ","))
+			}
+		}
+		if open := len(fires()); !slices.Equal(got, want) || open != len(want) {
+			t.Errorf("sent alerts for %q, and %d are open; want %q", got, open, want)
+		}
+	}
+
+	poll(leader, overload("b", "c"), "b,c")
+	poll(leader, overload("a", "b", "c"), "b,c", "a")
+
+	joined.AdoptProblems(leader.OpenProblems(), time.Now())
+	joined.adoptLabels(t.Context(), &r)
+	poll(joined, overload("b", "c", "d"), "b,c", "a", "d")
+	poll(joined, Problems{})
 }

@@ -229,7 +229,7 @@ func (l *Leaderless) alertsToRepeat(ctx context.Context, r *notification.Receive
 	if len(t.repeated) > 0 {
 		active = l.n.activeAlerts(ctx, r) // without an answer, every alert stays
 	} else {
-		l.n.adoptCauses(ctx, r)
+		l.n.adoptLabels(ctx, r)
 	}
 
 	// An Alertmanager without any alert, or without this node's own, may have restarted and forgotten them.

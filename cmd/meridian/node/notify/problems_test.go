@@ -157,9 +157,19 @@ func TestAlertKeepsItsLabels(t *testing.T) {
 
 	open := s.n.currentAlerts(&notification.Receiver{}, nil)
 	s.step(setVerdict("us", policy.Up), "pool/us up", "region/us up")
-	for _, v := range append(open, s.n.currentAlerts(&notification.Receiver{}, nil)...) {
-		if !slices.Equal(v.Services, []string{www}) {
-			t.Errorf("%s %s has the services %q, want those with which it opened", v.Key, v.What, v.Services)
+
+	want := []string{
+		"endpoint/us/a " + www, "pool/us api.example.com", "pool/us " + www, "region/us api.example.com", "region/us " + www,
+	}
+	for _, alerts := range [][]notification.Notice{open, s.n.currentAlerts(&notification.Receiver{}, nil)} {
+		var got []string
+		for _, v := range alerts {
+			got = append(got, v.Key+" "+strings.Join(v.Services, ","))
+		}
+
+		slices.Sort(got)
+		if !slices.Equal(got, want) {
+			t.Errorf("got the alerts %q, want %q", got, want)
 		}
 	}
 }
@@ -185,7 +195,7 @@ func TestAlertsSurviveARestart(t *testing.T) {
 	if got := noticesOf(n, "alarm/stuck"); len(got) != 2 || !got[1].Resolves {
 		t.Errorf("want the alarm and its recovery, got %+v", got)
 	}
-	if got := n.withFirstLabels(notification.Notice{Key: "pool/us"}).Services; !slices.Equal(got, []string{www}) {
+	if got := n.alertsOf(&notification.Receiver{}, notification.Notice{Key: "pool/us"})[0].Services; !slices.Equal(got, []string{www}) {
 		t.Errorf("the pool's alert has the services %q, want those with which it opened", got)
 	}
 

@@ -68,7 +68,7 @@ func (n *Notifier) newWorker(r *notification.Receiver) *worker {
 // run delivers until ctx ends.
 func (w *worker) run(ctx context.Context) {
 	if w.receiver.Alertmanager != nil {
-		w.n.adoptCauses(ctx, w.receiver)
+		w.n.adoptLabels(ctx, w.receiver)
 	}
 
 	for timing.Sleep(ctx, batchWindow) {

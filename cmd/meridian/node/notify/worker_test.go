@@ -116,8 +116,8 @@ func TestOverloadReachesASecondTeam(t *testing.T) {
 	s.poll(overload(app(0), app(1)))
 	s.wait(100, "+overload/region/eu")
 
-	if got := s.n.currentAlerts(s.sender.receiver, nil); len(got) != 1 || !slices.Equal(got[0].Services, []string{app(0)}) {
-		t.Errorf("got the alerts %+v, want one with its first labels", got)
+	if got := s.n.currentAlerts(s.sender.receiver, nil); len(got) != 2 || !slices.Equal(got[0].Services, []string{app(0)}) {
+		t.Errorf("got the alerts %+v, want one with its first labels, and a further one", got)
 	}
 
 	s.poll(overload(app(0)))

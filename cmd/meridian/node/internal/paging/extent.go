@@ -16,11 +16,11 @@ func (e Extent) Exceeds(known Extent) bool {
 
 // adds reports whether a list has a name that is not known.
 func adds(list, known []string) bool {
-	return !slices.Equal(list, known) && len(without(list, known)) > 0
+	return !slices.Equal(list, known) && len(Without(list, known)) > 0
 }
 
-// without returns the names in a list that are not known.
-func without(list, known []string) []string {
+// Without returns the names in a list that are not known.
+func Without(list, known []string) []string {
 	set := make(map[string]bool, len(known))
 	for _, name := range known {
 		set[name] = true

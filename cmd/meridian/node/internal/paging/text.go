@@ -116,7 +116,7 @@ func (b batch) describe(affected []string, facts Facts) string {
 	if len(services) > 1 || (len(services) == 1 && first.width != service) {
 		sentences = append(sentences, "This affects "+describeServices(services))
 	}
-	if recovered := without(affected, services); len(recovered) > 0 {
+	if recovered := Without(affected, services); len(recovered) > 0 {
 		sentences = append(sentences, "Earlier, it also affected "+describeServices(recovered))
 	}
 
