@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -60,6 +61,47 @@ func TestStatusDoesNotAdviseUndoingARepair(t *testing.T) {
 
 		if p := r.status().Problems[0]; p.Kind != "outage" || p.Revision != 0 {
 			t.Errorf("after the %s, want an outage without a revision, got %+v", verb, p)
+		}
+	}
+}
+
+// failIn marks the checks whose IDs have a prefix as down, from some time after the last change.
+func (r *rig) failIn(d time.Duration, prefix string) {
+	s := r.node.State()
+	for _, c := range s.Checks() {
+		if strings.HasPrefix(c.ID, prefix) {
+			down := policy.Verdict{Check: c.ID, Status: policy.Down, Since: s.Clock + int64(d), Ramp: 100}
+			r.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Verdict: down})
+		}
+	}
+}
+
+// eastWith returns a document with the pool web-us-east, which has some settings, its endpoint a, and further ones.
+func eastWith(settings, endpoints string) string {
+	return "pools: [{name: web-us-east, region: us-east, " + settings + ", endpoints: [{name: a, address: 192.0.2.11}, " + endpoints + "]}]"
+}
+
+const eastB = "{name: b, address: 192.0.2.12}"
+
+func TestPassedProbesClearAChange(t *testing.T) {
+	for name, c := range map[string]struct {
+		edit, fails string
+		cleared     bool
+	}{
+		"path":          {"monitors: [{name: web, http: {port: 8080, path: /new}}]", "web-us", true},
+		"slow monitor":  {"monitors: [{name: web, http: {port: 8080, path: /new}, interval: 30s}]", "web-us", false},
+		"other monitor": {"monitors: [{name: tcp, tcp: {port: 81}}]\n" + eastWith("monitor: tcp", eastB), "web-us", true},
+		"added server":  {eastWith("monitor: web", eastB+", {name: c, address: 192.0.2.13}"), "web-us-east/c", true},
+		"new address":   {eastWith("monitor: web", "{name: b, address: 192.0.2.13}"), "web-us", false}, // the old one may work
+	} {
+		for after, want := range map[time.Duration]bool{3 * time.Second: true, 75 * time.Second: !c.cleared} {
+			r := newStatusRig(t)
+			r.merge(c.edit)
+			r.failIn(after, c.fails)
+
+			if p := r.status().Problems[0]; (p.Revision != 0) != want {
+				t.Errorf("%s, down after %v: got %q, want an undo: %v", name, after, p.Next, want)
+			}
 		}
 	}
 }

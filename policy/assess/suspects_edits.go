@@ -39,12 +39,19 @@ func timedOut(v *policy.Verdict) bool {
 	return v.Failures.InIncident() || slices.ContainsFunc(v.Ballots, func(b policy.Ballot) bool { return b.Error == timeout })
 }
 
-// serverOf returns the settings of an endpoint that decide what is probed, and whether it can have clients.
-func serverOf(pool *policy.Pool, e policy.Endpoint) string {
+// serverOf returns the settings of an endpoint that decide what is probed, and whether it can have clients. It leaves out
+// the monitors of the hosts in passed.
+func serverOf(pool *policy.Pool, e policy.Endpoint, passed map[string]bool) string {
+	monitors := pool.MonitorsOf(&e)
+	if passed[e.ProbeHost(nil)] {
+		monitors = nil
+	}
+
 	standby := e.WeightOr1() == 0
 	e.Owner, e.Labels, e.RemoveAfter = nil, nil, 0
 	e.Name, e.AZ, e.Weight = "", "", nil
-	return encode([]any{e, standby, e.RegionOr(pool), pool.MonitorsOf(&e)})
+	e.Monitor, e.Monitors = "", nil
+	return encode([]any{e, standby, e.RegionOr(pool), monitors})
 }
 
 // limitsOf returns the settings by which a pool can be in trouble although some of its endpoints work.
@@ -97,10 +104,15 @@ func (x *Suspects) editOf(pool *policy.Pool, number uint64, before map[string]js
 
 // compare returns what a revision did to turn old into pool.
 func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
+	passed := map[string]bool{} // the hosts that worked after the revision, and have failed since
+	for _, e := range pool.Endpoints {
+		passed[e.ProbeHost(nil)] = x.failedLater(pool, &e, r.Clock)
+	}
+
 	weights := map[string]int{}
 	lost := map[string]bool{} // the servers that worked, and are gone or changed
 	for _, e := range old.Endpoints {
-		server := serverOf(old, e)
+		server := serverOf(old, e, passed)
 		weights[server] = e.WeightOr1()
 
 		h := x.state.Health(old, &e, nil)
@@ -109,15 +121,20 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 			lost[server] = true
 		}
 	}
+
 	worked := len(lost)
+	servers := make([]string, len(pool.Endpoints))
+	for i, e := range pool.Endpoints {
+		servers[i] = serverOf(pool, e, passed)
+		delete(lost, servers[i])
+	}
 
 	var failing, changedAndFailing int
 	edit := &poolEdit{endpoints: map[string]bool{}}
-	for _, e := range pool.Endpoints {
-		server := serverOf(pool, e)
-		delete(lost, server)
-
-		if weight, had := weights[server]; !had || e.WeightOr1() > weight {
+	for i, e := range pool.Endpoints {
+		weight, had := weights[servers[i]]
+		harmless := len(lost) == 0 && passed[e.ProbeHost(nil)] // it worked, and replaced nothing that did
+		if (had && e.WeightOr1() > weight) || (!had && !harmless) {
 			edit.endpoints[e.Name] = true
 		}
 		if x.isFailing(pool, &e) {

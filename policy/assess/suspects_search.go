@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/internal/auditscan"
-	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // suspectWindow is how long after a change trouble may begin and still be attributed to it.
@@ -80,38 +79,9 @@ func (q search) addPool(name, endpoint string) {
 		if e := &o.Spec.Endpoints[i]; endpoint == "" || e.Name == endpoint {
 			monitors, _ := o.Spec.MonitorsOf(e).Names()
 			for _, name := range monitors {
-				if m := q.state.Monitors.Ref(name); m != nil && q.edits(m.Rev) != nil && q.failsSince(&o.Spec, e, name, m.Rev) {
-					q.addMonitor(m, timedOut(q.state.Verdicts.Ref(policy.CheckID(&o.Spec, e, name))))
-				}
+				q.addMonitor(&o.Spec, e, name)
 			}
 		}
-	}
-}
-
-// failsSince reports whether an endpoint or one of its addresses does not pass a monitor, and was not down before a revision.
-func (q search) failsSince(pool *policy.Pool, e *policy.Endpoint, monitor string, number uint64) bool {
-	checks := []string{policy.CheckID(pool, e, monitor)}
-	for _, a := range q.state.AddressHealth(pool, e, nil) {
-		if a.Status == policy.Down {
-			checks = append(checks, policy.AddressCheckID(checks[0], a.Address))
-		}
-	}
-
-	return slices.ContainsFunc(checks, func(check string) bool {
-		v, _ := q.state.Verdicts.Get(check)
-		if v.Status == policy.Down {
-			return v.Since >= q.find(number).Clock
-		}
-		return v.Status != policy.Up || v.Failures.InIncident()
-	})
-}
-
-// addMonitor adds the revision of a monitor, if that changed how it probes. Its timeout counts only if slow is true.
-func (q search) addMonitor(o *policy.Object[monitor.Monitor], slow bool) {
-	addObject(q, "monitor", o.Spec.Name, o, probingOf)
-	if slow {
-		timeout := o.Spec.WithDefaults().Timeout
-		addObject(q, "monitor", o.Spec.Name, o, func(m monitor.Monitor) any { return m.WithDefaults().Timeout > timeout })
 	}
 }
 

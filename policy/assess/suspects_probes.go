@@ -1,0 +1,76 @@
+package assess
+
+import (
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
+)
+
+// verdictSlack allows for a new check to reach the vantages, for their reports, and for an election.
+const verdictSlack = 15 * time.Second
+
+// failingVerdicts returns the verdicts by which an endpoint or one of its addresses does not pass a monitor.
+func (x *Suspects) failingVerdicts(pool *policy.Pool, e *policy.Endpoint, monitor string) (list []policy.Verdict) {
+	checks := []string{policy.CheckID(pool, e, monitor)}
+	for _, a := range x.state.AddressHealth(pool, e, nil) {
+		if a.Status == policy.Down {
+			checks = append(checks, policy.AddressCheckID(checks[0], a.Address))
+		}
+	}
+
+	for _, check := range checks {
+		if v, _ := x.state.Verdicts.Get(check); v.Status != policy.Up || v.Failures.InIncident() {
+			list = append(list, v)
+		}
+	}
+	return list
+}
+
+// passedAfter reports whether a check went down so long after some time that it must have passed probes in between. The
+// state keeps no earlier verdicts. A failure rate or a signal can take any time to show.
+func passedAfter(v policy.Verdict, m monitor.Monitor, clock int64) bool {
+	m = m.WithDefaults()
+	limit := time.Duration(m.Interval+m.DetectionTime(1)) + verdictSlack
+	return v.Status == policy.Down && !v.Failures.Impaired() && m.Signal == nil && time.Duration(v.Since-clock) > limit
+}
+
+// failedLater reports whether an endpoint fails, but passed all its monitors after some time.
+func (x *Suspects) failedLater(pool *policy.Pool, e *policy.Endpoint, clock int64) (failed bool) {
+	names, _ := pool.MonitorsOf(e).Names()
+	for _, name := range names {
+		m, _ := x.state.Monitors.Get(name)
+		for _, v := range x.failingVerdicts(pool, e, name) {
+			if !passedAfter(v, m.Spec, clock) {
+				return false
+			}
+			failed = true
+		}
+	}
+	return failed
+}
+
+// addMonitor adds the revision that changed how a monitor probes, if an endpoint has failed it ever since. A shorter
+// timeout counts for any later timeouts, because it may show only under load.
+func (q search) addMonitor(pool *policy.Pool, e *policy.Endpoint, name string) {
+	o := q.state.Monitors.Ref(name)
+	if o == nil || q.edits(o.Rev) == nil {
+		return
+	}
+
+	clock := q.find(o.Rev).Clock
+	failing := slices.DeleteFunc(q.failingVerdicts(pool, e, name), func(v policy.Verdict) bool {
+		return v.Status == policy.Down && v.Since < clock
+	})
+
+	for _, v := range failing {
+		if !passedAfter(v, o.Spec, clock) {
+			addObject(q, "monitor", name, o, probingOf)
+		}
+		if timedOut(&v) {
+			timeout := o.Spec.WithDefaults().Timeout
+			addObject(q, "monitor", name, o, func(m monitor.Monitor) any { return m.WithDefaults().Timeout > timeout })
+		}
+	}
+}
