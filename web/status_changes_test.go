@@ -105,3 +105,28 @@ func TestPassedProbesClearAChange(t *testing.T) {
 		}
 	}
 }
+
+func TestStatusNamesARemovalAfterTheFirstFailure(t *testing.T) {
+	const onlyEast = "services: [{name: www.example.com, steer: {pool: web-us-east}}]"
+	const eastBC = eastB + ", {name: c, address: 192.0.2.13}"
+
+	for name, c := range map[string]struct {
+		setup, dead, edit string
+		want              bool
+	}{
+		"last of the service": {onlyEast, "web-us-east/a", eastWith("monitor: web", ""), true},
+		"last of the pool":    {"{}", "web-us-east/a", eastWith("monitor: web", ""), true},
+		"standby":             {"{}", "web-us-east", onlyEast, true},
+		"dead server":         {onlyEast, "web-us-east", eastWith("monitor: web", ""), false},
+		"spare server":        {eastWith("monitor: web", eastBC), "web-us-east/a", eastWith("monitor: web", eastB), false},
+	} {
+		r := newStatusRig(t)
+		r.merge(c.setup)
+		r.failIn(-time.Hour, c.dead)
+		r.merge(c.edit)
+
+		if p := r.status().Problems[0]; (p.Revision == r.node.State().Revision) != c.want {
+			t.Errorf("%s: got %q, want an undo: %v", name, p.Next, c.want)
+		}
+	}
+}

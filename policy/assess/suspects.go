@@ -33,7 +33,8 @@ func SuspectsIn(s *policy.State) *Suspects {
 // Before returns the latest revision that came shortly before the trouble of a target, and a sentence that names it. The
 // target is a region, pool, endpoint or service, or "" for the services. The revision is 0 unless undoing it could help:
 // it must have changed what has failed or its monitor, sent clients there, hidden the name, or removed a working
-// destination or capacity. A repair is never named.
+// destination or capacity. A revision after began counts only if it took down a pool or stranded clients. A repair is
+// never named.
 func (x *Suspects) Before(began time.Time, target string, services []string) (revision uint64, text string) {
 	q := search{x, began, services, map[uint64]string{}}
 	switch kind, name, _ := strings.Cut(target, "/"); kind {

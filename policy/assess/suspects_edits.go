@@ -82,6 +82,7 @@ func encode(v any) string {
 // A poolEdit tells what a change did to a pool.
 type poolEdit struct {
 	whole     bool            // undoing it could help the pool
+	tookDown  bool            // the pool had enough working servers before, and has too few now
 	endpoints map[string]bool // those that it added, changed or gave more clients
 }
 
@@ -163,5 +164,8 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 	default: // it is overloaded, or fails requests that the probes do not make
 		edit.whole = lostCapacity(old.Capacity, pool.Capacity) || (len(lost) > 0 && 2*len(lost) >= worked)
 	}
+
+	enough := func(p *policy.Pool, working int) bool { return working >= p.MinAvailable.Of(len(p.Endpoints)) }
+	edit.tookDown = edit.whole && enough(old, worked) && !enough(pool, len(pool.Endpoints)-failing)
 	return edit
 }

@@ -25,11 +25,16 @@ type search struct {
 	found    map[uint64]string // what each revision changed
 }
 
-// edits returns the earlier values of a revision's objects, or nil unless it came shortly before the trouble.
+// isLater reports whether a revision came after the start of the trouble, which callers may have cut to the second. That
+// start is often a verdict's, which did no harm until the revision took away what still worked.
+func (q search) isLater(number uint64) bool {
+	return time.Unix(0, q.find(number).Clock).Sub(q.began) >= time.Second
+}
+
+// edits returns the earlier values of a revision's objects, or nil if it came long before the trouble.
 func (q search) edits(number uint64) map[string]json.RawMessage {
 	r := q.find(number)
-	gap := q.began.Sub(time.Unix(0, r.Clock))
-	if r.Revision != number || gap <= -time.Second || gap > suspectWindow { // callers may have cut began to the second
+	if r.Revision != number || q.began.Sub(time.Unix(0, r.Clock)) > suspectWindow {
 		return nil
 	}
 
@@ -43,7 +48,7 @@ func (q search) edits(number uint64) map[string]json.RawMessage {
 // addObject adds the revision of an object, if that modified the part of it that risky returns.
 func addObject[T any](q search, kind, name string, o *policy.Object[T], risky func(T) any) {
 	before := q.edits(o.Rev)[kind+"/"+name]
-	if before == nil {
+	if before == nil || q.isLater(o.Rev) {
 		return
 	}
 
@@ -61,16 +66,7 @@ func (q search) addPool(name, endpoint string) {
 	}
 
 	for _, number := range q.revisionsOf(o, endpoint) {
-		edits := q.edits(number)
-		if edits == nil {
-			continue
-		}
-
-		concerned := slices.ContainsFunc(q.services, func(id string) bool { return edits["service/"+id] != nil })
-		if edit := q.editOf(&o.Spec, number, edits); edit != nil {
-			concerned = edit.endpoints[endpoint] || (edit.whole && endpoint == "")
-		}
-		if concerned {
+		if q.concerns(&o.Spec, endpoint, number) {
 			q.found[number] = "pool " + name
 		}
 	}
@@ -83,6 +79,22 @@ func (q search) addPool(name, endpoint string) {
 			}
 		}
 	}
+}
+
+// concerns reports whether undoing a revision could help a pool, or one of its endpoints if that is set.
+func (q search) concerns(pool *policy.Pool, endpoint string, number uint64) bool {
+	edits := q.edits(number)
+	if edits == nil {
+		return false
+	}
+
+	switch edit := q.editOf(pool, number, edits); {
+	case q.isLater(number):
+		return edit != nil && edit.tookDown && endpoint == ""
+	case edit != nil:
+		return edit.endpoints[endpoint] || (edit.whole && endpoint == "")
+	}
+	return slices.ContainsFunc(q.services, func(id string) bool { return edits["service/"+id] != nil })
 }
 
 // addRegion adds the revisions that concern at least half of a region's pools.
@@ -142,7 +154,7 @@ func (q search) addHiding(id string, o *policy.Object[policy.Service]) (found bo
 			found = found || cut
 			addObject(q, "service", id, o, func(svc policy.Service) any { return svc.Owners() })
 			for _, set := range owner.RRsets {
-				if _, ok := q.edits(z.Rev)[fmt.Sprintf("rrset/%s/%d", at, set.Type)]; ok {
+				if _, ok := q.edits(z.Rev)[fmt.Sprintf("rrset/%s/%d", at, set.Type)]; ok && !q.isLater(z.Rev) {
 					q.found[z.Rev] = "the records of " + at.String()
 				}
 			}

@@ -102,23 +102,24 @@ func (q search) addSteering(o *policy.Object[policy.Service]) {
 
 	var old policy.Service
 	if json.Unmarshal(q.edits(o.Rev)["service/"+id], &old) == nil && encode(steeringOf(old)) != encode(steeringOf(o.Spec)) {
-		if isBetter(q.spreadOf(&old, o.Rev), q.spreadOf(&o.Spec, 0)) {
+		if q.wasBetter(&old, &o.Spec, o.Rev) {
 			q.found[o.Rev] = "service " + id
 		}
 	}
 
 	if t := q.state.Templates.Ref(o.Spec.Steer.Template); t != nil && q.edits(t.Rev)["template/"+t.Spec.Name] != nil {
-		if isBetter(q.spreadOf(&o.Spec, t.Rev), q.spreadOf(&o.Spec, 0)) {
+		if q.wasBetter(&o.Spec, &o.Spec, t.Rev) {
 			q.found[t.Rev] = "template " + t.Spec.Name
 		}
 	}
 }
 
-// isBetter reports whether an earlier steering would serve clients that are stranded now. If there are none, it reports
+// wasBetter reports whether the steering before a revision would serve clients that are stranded now. If there are none, it reports
 // whether that would send fewer to some pool, which may be overloaded or only a last resort.
-func isBetter(old, now *spread) bool {
+func (q search) wasBetter(was, is *policy.Service, number uint64) bool {
+	old, now := q.spreadOf(was, number), q.spreadOf(is, 0)
 	if !now.strands() {
-		return len(old.shares) > 0 && !old.strands() && !maps.Equal(old.shares, now.shares)
+		return !q.isLater(number) && len(old.shares) > 0 && !old.strands() && !maps.Equal(old.shares, now.shares)
 	}
 
 	for form, stranded := range old.stranded {
