@@ -60,6 +60,23 @@ func (o *observation) changeBefore(began int64, target string, services []string
 	return r
 }
 
+// changeBehind is like changeBefore for an impact. A failover has only the suspects of the pools that clients left. Their
+// failures may be older than the revision, and then do not name it.
+func (o *observation) changeBehind(x *assess.Impact, began int64, services []string) (r revision) {
+	if x.Outage != nil || fails(x.State) {
+		return o.changeBefore(began, "", services)
+	}
+
+	searched := map[string]bool{}
+	for _, f := range x.Failures {
+		if r.Text == "" && isCause(x, f) && !searched[f.Site.Pool] {
+			searched[f.Site.Pool] = true
+			r = o.changeBefore(began, "pool/"+f.Site.Pool, services)
+		}
+	}
+	return r
+}
+
 // effectOf returns what an impact means for clients.
 func (o *observation) effectOf(x *assess.Impact) effect {
 	e := effect{State: x.State}

@@ -330,3 +330,18 @@ func BenchmarkObserve(b *testing.B) {
 		}
 	})
 }
+
+func TestRemovalOfTheLastWorkingServerIsNamed(t *testing.T) {
+	removed := stateOf(t, document, strings.Replace(document, ", {name: z, address: 192.0.2.12}", "", 1))
+	simulate(t, stateOf(t, document), func(w *world) {
+		w.set(policy.Down, "a/x")
+		w.pass(20)
+
+		w.edit(func(s *policy.State) {
+			s.Pools, s.ConfigRevision = removed.Pools, removed.ConfigRevision
+			s.Audit, s.AuditHead = removed.Audit, removed.AuditHead
+		})
+		w.pass(5)
+		w.wantIncidents(unfiltered, 1, "changed pool a in revision")
+	})
+}

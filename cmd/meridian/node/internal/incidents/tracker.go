@@ -142,8 +142,9 @@ func (t *tracker) updateEffects(o *observation) {
 				if old := t.effects[service]; old != nil && old.From >= e.From { // the verdict explains the earlier effect
 					e.From = o.now
 				}
-				if searches++; searches <= maxNamed && (x.Outage != nil || fails(x.State)) { // a failover has only the suspects of its failures
-					e.change = o.changeBefore(e.From, "", e.services[0])
+				searches++
+				if searches <= maxNamed {
+					e.change = o.changeBehind(x, e.From, e.services[0])
 				}
 			}
 			next[service] = e
