@@ -71,7 +71,7 @@ func (r *rig) failIn(d time.Duration, prefix string) {
 	for _, c := range s.Checks() {
 		if strings.HasPrefix(c.ID, prefix) {
 			down := policy.Verdict{Check: c.ID, Status: policy.Down, Since: s.Clock + int64(d), Ramp: 100}
-			r.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Verdict: down})
+			r.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Verdict: down, Host: c.Host})
 		}
 	}
 }
@@ -128,5 +128,37 @@ func TestStatusNamesARemovalAfterTheFirstFailure(t *testing.T) {
 		if p := r.status().Problems[0]; (p.Revision == r.node.State().Revision) != c.want {
 			t.Errorf("%s: got %q, want an undo: %v", name, p.Next, c.want)
 		}
+	}
+}
+
+func TestHarmlessEditHidesNoBadOne(t *testing.T) {
+	for _, edit := range []string{
+		"monitors: [{name: web, http: {port: 8080, path: /bad}, rise: %d}]",
+		eastWith("monitor: web", "{name: b, address: 192.0.2.13, labels: {build: v%d}}"),
+		"services: [{name: www.example.com, steer: {pool: web-us-east}, ttl: 1%d}]",
+	} {
+		r := newStatusRig(t)
+		r.merge(fmt.Sprintf(edit, 1))
+		bad := r.node.State().Revision
+
+		r.merge(fmt.Sprintf(edit, 3))
+		r.failIn(0, "web-us-east")
+		r.merge(fmt.Sprintf(edit, 4))
+
+		want := fmt.Sprintf("in revision %d (edited again in revision %d)", bad, bad+2)
+		if p := r.status().Problems[0]; p.Revision != bad || !strings.Contains(p.Next, want) {
+			t.Errorf("%s: got %q, want %q", edit, p.Next, want)
+		}
+	}
+}
+
+func TestLaterRecordHidesNoBadDelegation(t *testing.T) {
+	r := newStatusRig(t)
+	r.send("PUT", "/zones/example.com/rrsets/www.example.com/NS", `{"ttl":300,"records":["ns.example.net."]}`)
+	bad := r.node.State().Revision
+
+	r.send("PUT", "/zones/example.com/rrsets/other.example.com/A", `{"ttl":300,"records":["192.0.2.9"]}`)
+	if p := r.status().Problems[0]; p.Revision != bad {
+		t.Errorf("got %+v, want revision %d", p, bad)
 	}
 }

@@ -38,6 +38,35 @@ func (x *Suspects) revisionUpTo(i int) (e auditlog.Entry) {
 	return e
 }
 
+// Limits on the search for an edit behind harmless ones.
+const (
+	maxHistoryBytes = 4 << 20 // of the audit log
+	maxHarmless     = 8       // edits of one object
+)
+
+// writeBefore returns the last revision before another that wrote an object, or 0 if the newest part of the audit log has
+// none. A write of an endpoint counts for its pool.
+func (x *Suspects) writeBefore(id string, number uint64) uint64 {
+	if x.history == nil {
+		x.history = map[string][]int{}
+		for i, read := x.state.Audit.Len()-1, 0; i >= 0 && read < maxHistoryBytes; i-- {
+			record := auditRecord(x.state, i)
+			read += len(record.Entry)
+			for object := range auditscan.Objects(record) {
+				whole := auditlog.Edit{Object: object}.Whole()
+				x.history[whole] = append(x.history[whole], i)
+			}
+		}
+	}
+
+	for _, i := range x.history[id] {
+		if found := x.revisionOf(auditRecord(x.state, i)); found != 0 && found < number {
+			return found
+		}
+	}
+	return 0
+}
+
 // auditRecord returns the record at position i of the audit log.
 func auditRecord(s *policy.State, i int) auditlog.Record {
 	record, _ := s.Audit.Get(auditlog.Key(s.AuditHead.First + uint64(i)))

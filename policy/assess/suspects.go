@@ -20,6 +20,7 @@ type Suspects struct {
 	writes    map[string]*poolWrites   // by pool; nil until they are needed
 	models    map[uint64]*whatif.Model // by the revision that they leave out
 	spreads   map[spreadKey]*spread
+	history   map[string][]int // by object: positions in the audit log, newest first; nil until they are needed
 }
 
 // SuspectsIn returns the Suspects of a state.
@@ -36,7 +37,7 @@ func SuspectsIn(s *policy.State) *Suspects {
 // destination or capacity. A revision after began counts only if it took down a pool or stranded clients. A repair is
 // never named.
 func (x *Suspects) Before(began time.Time, target string, services []string) (revision uint64, text string) {
-	q := search{x, began, services, map[uint64]string{}}
+	q := search{x, began, services, map[uint64]suspect{}}
 	switch kind, name, _ := strings.Cut(target, "/"); kind {
 	case "pool", "endpoint":
 		pool, endpoint, _ := strings.Cut(name, "/")
@@ -49,14 +50,18 @@ func (x *Suspects) Before(began time.Time, target string, services []string) (re
 		}
 	}
 
-	maps.DeleteFunc(q.found, func(number uint64, _ string) bool { return x.isRepair(number) })
+	maps.DeleteFunc(q.found, func(number uint64, _ suspect) bool { return x.isRepair(number) })
 	if len(q.found) == 0 {
 		return 0, ""
 	}
 
 	revision = slices.MaxFunc(slices.Collect(maps.Keys(q.found)), x.compareSuspects)
 	actor := wording.Actor(x.state, x.find(revision).Actor)
-	return revision, fmt.Sprintf("It began soon after %s changed %s in revision %d", actor, q.found[revision], revision)
+	text = fmt.Sprintf("It began soon after %s changed %s in revision %d", actor, q.found[revision].what, revision)
+	if again := q.found[revision].again; again != 0 {
+		text += fmt.Sprintf(" (edited again in revision %d)", again)
+	}
+	return revision, text
 }
 
 // isRepair reports whether a revision is an undo, a rollback or the removal of a dead endpoint. The audit log marks an

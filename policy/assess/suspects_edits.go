@@ -29,12 +29,8 @@ func probingOf(m monitor.Monitor) any {
 	return m
 }
 
-// timedOut reports whether the probes behind a verdict may have failed for lack of time. v may be nil.
-func timedOut(v *policy.Verdict) bool {
-	if v == nil {
-		return false
-	}
-
+// timedOut reports whether the probes behind a verdict may have failed for lack of time.
+func timedOut(v policy.Verdict) bool {
 	timeout := health.CauseText(monitor.CauseTimeout, 0)
 	return v.Failures.InIncident() || slices.ContainsFunc(v.Ballots, func(b policy.Ballot) bool { return b.Error == timeout })
 }
@@ -81,6 +77,8 @@ func encode(v any) string {
 
 // A poolEdit tells what a change did to a pool.
 type poolEdit struct {
+	old       *policy.Pool    // the pool without it
+	removes   bool            // it removed or changed a server or a limit, and so may have repaired an earlier edit
 	whole     bool            // undoing it could help the pool
 	tookDown  bool            // the pool had enough working servers before, and has too few now
 	endpoints map[string]bool // those that it added, changed or gave more clients
@@ -130,10 +128,14 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 		delete(lost, servers[i])
 	}
 
-	var failing, changedAndFailing int
-	edit := &poolEdit{endpoints: map[string]bool{}}
+	var kept, failing, changedAndFailing int
+	edit := &poolEdit{old: old, endpoints: map[string]bool{}}
 	for i, e := range pool.Endpoints {
 		weight, had := weights[servers[i]]
+		if had {
+			kept++
+		}
+
 		harmless := len(lost) == 0 && passed[e.ProbeHost(nil)] // it worked, and replaced nothing that did
 		if (had && e.WeightOr1() > weight) || (!had && !harmless) {
 			edit.endpoints[e.Name] = true
@@ -150,6 +152,9 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 		clear(lost)
 	}
 
+	newLimits := encode(limitsOf(*old)) != encode(limitsOf(*pool))
+	edit.removes = kept < len(old.Endpoints) || newLimits || encode(old.Capacity) != encode(pool.Capacity)
+
 	fewer := len(lost) > len(edit.endpoints) && (failing > 0 || pool.Capacity != nil || pool.MinAvailable != units.Amount{})
 	switch {
 	case failing == len(pool.Endpoints): // only other servers could help, and a few would fail like the rest
@@ -157,7 +162,7 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 		if len(lost) == 0 {
 			clear(edit.endpoints)
 		}
-	case fewer, encode(limitsOf(*old)) != encode(limitsOf(*pool)):
+	case fewer, newLimits:
 		edit.whole = true
 	case failing > 0:
 		edit.whole = 2*changedAndFailing >= failing

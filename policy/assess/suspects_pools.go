@@ -17,7 +17,7 @@ type poolWrites struct {
 	endpoints map[string]auditlog.Record // the last write of each endpoint since then, by name
 }
 
-// A poolRevision is a revision of a pool that no later one has replaced.
+// A poolRevision is a revision of a pool.
 type poolRevision struct {
 	pool   string
 	number uint64

@@ -1,7 +1,6 @@
 package assess
 
 import (
-	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -55,22 +54,30 @@ func (x *Suspects) failedLater(pool *policy.Pool, e *policy.Endpoint, clock int6
 // timeout counts for any later timeouts, because it may show only under load.
 func (q search) addMonitor(pool *policy.Pool, e *policy.Endpoint, name string) {
 	o := q.state.Monitors.Ref(name)
-	if o == nil || q.edits(o.Rev) == nil {
+	if o == nil || q.edits(o.Rev)["monitor/"+name] == nil {
 		return
 	}
 
-	clock := q.find(o.Rev).Clock
-	failing := slices.DeleteFunc(q.failingVerdicts(pool, e, name), func(v policy.Verdict) bool {
-		return v.Status == policy.Down && v.Since < clock
-	})
+	timeout := o.Spec.WithDefaults().Timeout
+	waitsLonger := func(m monitor.Monitor) any { return m.WithDefaults().Timeout > timeout }
 
-	for _, v := range failing {
-		if !passedAfter(v, o.Spec, clock) {
-			addObject(q, "monitor", name, o, probingOf)
+	for _, v := range q.failingVerdicts(pool, e, name) {
+		if edit := lastEdit(q, "monitor", name, o, probingOf); edit != nil && q.precedes(edit.number, v) {
+			clock := q.find(edit.number).Clock
+			if !passedAfter(v, edit.after, clock) || !passedAfter(v, o.Spec, clock) { // the interval may have changed since
+				q.found[edit.number] = edit.suspect
+			}
 		}
-		if timedOut(&v) {
-			timeout := o.Spec.WithDefaults().Timeout
-			addObject(q, "monitor", name, o, func(m monitor.Monitor) any { return m.WithDefaults().Timeout > timeout })
+
+		if timedOut(v) {
+			if edit := lastEdit(q, "monitor", name, o, waitsLonger); edit != nil && q.precedes(edit.number, v) {
+				q.found[edit.number] = edit.suspect
+			}
 		}
 	}
+}
+
+// precedes reports whether a revision came before the trouble, and before a check went down if it has.
+func (q search) precedes(number uint64, v policy.Verdict) bool {
+	return !q.isLater(number) && (v.Status != policy.Down || v.Since >= q.find(number).Clock)
 }

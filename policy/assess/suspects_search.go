@@ -1,9 +1,11 @@
 package assess
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"reflect"
 	"slices"
 	"time"
 
@@ -22,7 +24,21 @@ type search struct {
 	*Suspects
 	began    time.Time
 	services []string
-	found    map[uint64]string // what each revision changed
+	found    map[uint64]suspect // by revision
+}
+
+// A suspect tells what a revision changed.
+type suspect struct {
+	what  string
+	again uint64 // a later revision of the same object, which may have to be undone first, or 0
+}
+
+// suspectOf returns the suspect for a revision that left an object as after.
+func suspectOf[T any](what string, o *policy.Object[T], after T) suspect {
+	if reflect.DeepEqual(after, o.Spec) {
+		return suspect{what: what}
+	}
+	return suspect{what, o.Rev}
 }
 
 // isLater reports whether a revision came after the start of the trouble, which callers may have cut to the second. That
@@ -34,7 +50,7 @@ func (q search) isLater(number uint64) bool {
 // edits returns the earlier values of a revision's objects, or nil if it came long before the trouble.
 func (q search) edits(number uint64) map[string]json.RawMessage {
 	r := q.find(number)
-	if r.Revision != number || q.began.Sub(time.Unix(0, r.Clock)) > suspectWindow {
+	if number == 0 || r.Revision != number || q.began.Sub(time.Unix(0, r.Clock)) > suspectWindow {
 		return nil
 	}
 
@@ -45,17 +61,29 @@ func (q search) edits(number uint64) map[string]json.RawMessage {
 	return r.before
 }
 
-// addObject adds the revision of an object, if that modified the part of it that risky returns.
-func addObject[T any](q search, kind, name string, o *policy.Object[T], risky func(T) any) {
-	before := q.edits(o.Rev)[kind+"/"+name]
-	if before == nil || q.isLater(o.Rev) {
-		return
-	}
+// An objectEdit is what one revision did to an object.
+type objectEdit[T any] struct {
+	suspect
+	number        uint64
+	before, after T
+}
 
-	var old T
-	if json.Unmarshal(before, &old) != nil || encode(risky(old)) != encode(risky(o.Spec)) {
-		q.found[o.Rev] = kind + " " + name
+// lastEdit returns the last edit of the part of an object that risky returns, or nil if it came long before the trouble.
+func lastEdit[T any](q search, kind, name string, o *policy.Object[T], risky func(T) any) *objectEdit[T] {
+	id := kind + "/" + name
+	number, after := o.Rev, o.Spec
+	for range maxHarmless + 1 {
+		var before T
+		if json.Unmarshal(q.edits(number)[id], &before) != nil {
+			break
+		}
+
+		if encode(risky(before)) != encode(risky(after)) {
+			return &objectEdit[T]{suspectOf(kind+" "+name, o, after), number, before, after}
+		}
+		number, after = q.writeBefore(id, number), before
 	}
+	return nil
 }
 
 // addPool adds the revisions of a pool and its monitors. If endpoint is set, they must concern that one.
@@ -67,9 +95,10 @@ func (q search) addPool(name, endpoint string) {
 
 	for _, number := range q.revisionsOf(o, endpoint) {
 		if q.concerns(&o.Spec, endpoint, number) {
-			q.found[number] = "pool " + name
+			q.found[number] = suspect{what: "pool " + name}
 		}
 	}
+	q.addEarlierWrite(o, endpoint)
 
 	for i := range o.Spec.Endpoints {
 		if e := &o.Spec.Endpoints[i]; endpoint == "" || e.Name == endpoint {
@@ -77,6 +106,32 @@ func (q search) addPool(name, endpoint string) {
 			for _, name := range monitors {
 				q.addMonitor(&o.Spec, e, name)
 			}
+		}
+	}
+}
+
+// addEarlierWrite adds a write of a whole pool that only harmless ones have followed.
+func (q search) addEarlierWrite(o *policy.Object[policy.Pool], endpoint string) {
+	id := "pool/" + o.Spec.Name
+	number, pool := o.Rev, &o.Spec
+	if q.edits(number)[id] == nil {
+		return
+	}
+
+	for range maxHarmless {
+		edit := q.editOf(pool, number, q.edits(number))
+		if edit == nil || edit.removes {
+			return
+		}
+
+		number, pool = q.writeBefore(id, number), edit.old
+		if q.edits(number)[id] == nil {
+			return
+		}
+
+		if q.concerns(pool, endpoint, number) {
+			q.found[number] = suspectOf("pool "+pool.Name, o, *pool)
+			return
 		}
 	}
 }
@@ -105,7 +160,7 @@ func (q search) addRegion(name string) {
 			continue
 		}
 
-		one := search{q.Suspects, q.began, q.services, map[uint64]string{}}
+		one := search{q.Suspects, q.began, q.services, map[uint64]suspect{}}
 		one.addPool(pool, "")
 		pools++
 		for number, what := range one.found {
@@ -113,7 +168,7 @@ func (q search) addRegion(name string) {
 			q.found[number] = what
 		}
 	}
-	maps.DeleteFunc(q.found, func(number uint64, _ string) bool { return 2*concerned[number] < pools })
+	maps.DeleteFunc(q.found, func(number uint64, _ suspect) bool { return 2*concerned[number] < pools })
 }
 
 // addService adds the revisions that hid a name of a service, or else those of its steering and of its pools.
@@ -125,7 +180,7 @@ func (q search) addService(id string) {
 
 	q.addSteering(o)
 	for pool := range q.state.PoolsOf(&o.Spec) {
-		one := search{q.Suspects, q.began, nil, map[uint64]string{}}
+		one := search{q.Suspects, q.began, nil, map[uint64]suspect{}}
 		one.addPool(pool, "")
 		if len(one.found) > 0 && q.matters(pool, q.spreadOf(&o.Spec, 0)) {
 			maps.Copy(q.found, one.found)
@@ -152,10 +207,16 @@ func (q search) addHiding(id string, o *policy.Object[policy.Service]) (found bo
 		if owner, at, hidden := dnszone.Lookup(z.Owners, z.Name, name); hidden {
 			_, cut := impact.Hiding(q.state, id, name)
 			found = found || cut
-			addObject(q, "service", id, o, func(svc policy.Service) any { return svc.Owners() })
+			edit := lastEdit(q, "service", id, o, func(svc policy.Service) any { return svc.Owners() })
+			if edit != nil && !q.isLater(edit.number) {
+				q.found[edit.number] = edit.suspect
+			}
+
 			for _, set := range owner.RRsets {
-				if _, ok := q.edits(z.Rev)[fmt.Sprintf("rrset/%s/%d", at, set.Type)]; ok && !q.isLater(z.Rev) {
-					q.found[z.Rev] = "the records of " + at.String()
+				rrset := fmt.Sprintf("rrset/%s/%d", at, set.Type)
+				number := cmp.Or(q.writeBefore(rrset, z.Rev+1), z.Rev)
+				if _, ok := q.edits(number)[rrset]; ok && !q.isLater(number) {
+					q.found[number] = suspect{what: "the records of " + at.String()}
 				}
 			}
 		}

@@ -98,18 +98,13 @@ func (q search) modelWithout(number uint64) *whatif.Model {
 
 // addSteering adds the revision of a service or of its template, if undoing it could help.
 func (q search) addSteering(o *policy.Object[policy.Service]) {
-	id := o.Spec.ID()
-
-	var old policy.Service
-	if json.Unmarshal(q.edits(o.Rev)["service/"+id], &old) == nil && encode(steeringOf(old)) != encode(steeringOf(o.Spec)) {
-		if q.wasBetter(&old, &o.Spec, o.Rev) {
-			q.found[o.Rev] = "service " + id
-		}
+	if edit := lastEdit(q, "service", o.Spec.ID(), o, steeringOf); edit != nil && q.wasBetter(&edit.before, &o.Spec, edit.number) {
+		q.found[edit.number] = edit.suspect
 	}
 
 	if t := q.state.Templates.Ref(o.Spec.Steer.Template); t != nil && q.edits(t.Rev)["template/"+t.Spec.Name] != nil {
 		if q.wasBetter(&o.Spec, &o.Spec, t.Rev) {
-			q.found[t.Rev] = "template " + t.Spec.Name
+			q.found[t.Rev] = suspect{what: "template " + t.Spec.Name}
 		}
 	}
 }
