@@ -162,3 +162,15 @@ func TestLaterRecordHidesNoBadDelegation(t *testing.T) {
 		t.Errorf("got %+v, want revision %d", p, bad)
 	}
 }
+
+func TestSpareServerIsNotMissedDaysLater(t *testing.T) {
+	r := newStatusRig(t)
+	r.merge(eastWith("monitor: web", eastB+", {name: c, address: 192.0.2.13}"))
+	r.failIn(-time.Hour, "web-us-east/a")
+	r.merge(eastWith("monitor: web", eastB))
+	r.failIn(48*time.Hour, "web-us-east/b")
+
+	if p := r.status().Problems[0]; p.Revision != 0 {
+		t.Errorf("got %q, want no undo", p.Next)
+	}
+}

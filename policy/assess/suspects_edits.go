@@ -80,7 +80,7 @@ type poolEdit struct {
 	old       *policy.Pool    // the pool without it
 	removes   bool            // it removed or changed a server or a limit, and so may have repaired an earlier edit
 	whole     bool            // undoing it could help the pool
-	tookDown  bool            // the pool had enough working servers before, and has too few now
+	tookDown  bool            // the pool had enough working servers before, and too few soon after
 	endpoints map[string]bool // those that it added, changed or gave more clients
 }
 
@@ -170,7 +170,17 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 		edit.whole = lostCapacity(old.Capacity, pool.Capacity) || (len(lost) > 0 && 2*len(lost) >= worked)
 	}
 
-	enough := func(p *policy.Pool, working int) bool { return working >= p.MinAvailable.Of(len(p.Endpoints)) }
-	edit.tookDown = edit.whole && enough(old, worked) && !enough(pool, len(pool.Endpoints)-failing)
+	edit.tookDown = edit.whole && worked >= old.MinAvailable.Of(len(old.Endpoints)) && x.isDownSince(pool, r.Clock+int64(suspectWindow))
 	return edit
+}
+
+// isDownSince reports whether a pool has had too few working endpoints ever since some time.
+func (x *Suspects) isDownSince(pool *policy.Pool, clock int64) bool {
+	working := 0
+	for _, e := range pool.Endpoints {
+		if h := x.state.Health(pool, &e, nil); h.Status != policy.Down || h.Since > clock {
+			working++
+		}
+	}
+	return working < pool.MinAvailable.Of(len(pool.Endpoints))
 }
