@@ -259,3 +259,11 @@ func TestReceiverOfAnotherKindGetsTheOpenPage(t *testing.T) {
 	s.elect(s.sender.pager.Records(nil, feature.Receipts))
 	s.wait(20, "+region/us")
 }
+
+func TestOverloadOfAFurtherServiceWakesNobodyTwice(t *testing.T) {
+	s := newShift(t, 2, onlyCritical)
+	s.poll(overload(app(0)))
+	s.wait(100, "+overload/region/eu")
+	s.poll(overload(app(0), app(1)))
+	s.wait(100, "~overload/region/eu")
+}
