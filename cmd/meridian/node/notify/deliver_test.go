@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/egress"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -59,5 +60,17 @@ func TestFailureLastsUntilAnEditOrSuccess(t *testing.T) {
 
 	if _, err := n.Test(t.Context(), "ops"); err != nil || w.State().FailingReceivers.Len() > 0 {
 		t.Errorf("got the error %v and %d failing receivers after a success, want none", err, w.State().FailingReceivers.Len())
+	}
+}
+
+func TestPlainHTTPErrorNamesTheProxy(t *testing.T) {
+	for code, want := range map[int]string{401: "password in proxy.url", 407: "password in proxy.url", 502: "from the proxy"} {
+		proxy := newFakeReceiver(t, code)
+		n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+		n.cfg.Proxy = &egress.Proxy{URL: "http://u:hunter2@" + proxy.Listener.Addr().String()}
+
+		if d, _ := n.Test(t.Context(), "ops"); !strings.Contains(d.Error, want) || strings.Contains(d.Error, "hunter2") {
+			t.Errorf("got %q, want %q without the password", d.Error, want)
+		}
 	}
 }

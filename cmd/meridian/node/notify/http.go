@@ -55,7 +55,7 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 	body, _ := io.ReadAll(io.LimitReader(res.Body, limit))
 	if a.code/100 != 2 {
 		a.retryAfter = egress.RetryAfter(res.Header, time.Now(), time.Hour)
-		a.err = fmt.Errorf("the receiver returned %d %s%s", a.code, http.StatusText(a.code), reasonIn(body))
+		a.err = fmt.Errorf("the receiver returned %d %s%s%s", a.code, http.StatusText(a.code), reasonIn(body), n.cfg.Proxy.StatusHint(req, a.code))
 	}
 	return body, a
 }

@@ -93,6 +93,21 @@ func (p *Proxy) Hint() string {
 	return "; HTTPS_PROXY is set on the node but not used, so set proxy.url in node.yaml if you need a proxy"
 }
 
+// StatusHint returns a clause for the error about a response's status if that may be the proxy's own. Without TLS there is
+// no tunnel, so nothing tells the two apart.
+func (p *Proxy) StatusHint(req *http.Request, code int) string {
+	proxy, _ := p.For(req)
+	if proxy == nil || req.URL.Scheme == "https" {
+		return ""
+	}
+
+	hint := "; that may come from the proxy " + proxy.Host
+	if code == http.StatusUnauthorized || code == http.StatusProxyAuthRequired {
+		hint += ", so check the user and password in proxy.url in node.yaml"
+	}
+	return hint
+}
+
 // matches reports whether a host is in one of some domains or networks.
 func matches(list []string, host string) bool {
 	dotted := func(name string) string { return "." + strings.ToLower(strings.Trim(name, ".")) }
