@@ -1,6 +1,7 @@
 package probes
 
 import (
+	"cmp"
 	"encoding/binary"
 	"fmt"
 	"net/netip"
@@ -20,6 +21,8 @@ type Guard struct {
 	// Own lists the node's own listeners, which are never probed. An unspecified address matches every loopback
 	// address.
 	Own []netip.AddrPort
+	// Setting is the key of node.yaml to which a refusal advises adding the address. The default is probing.allow.
+	Setting string
 }
 
 // A notSentError gives the reason why this node did not send a probe. It implies nothing about the target's health.
@@ -79,7 +82,7 @@ func (g Guard) Check(to netip.AddrPort) error {
 	for _, a := range candidates {
 		purpose := specialPurpose(a)
 		if purpose != "" && !g.isAllowed(a) && !g.isAllowed(addr) {
-			return notSent("refused: %s is %s; add it to probing.allow in the node's configuration", addr, purpose)
+			return notSent("refused: %s is %s; add it to %s in the node's configuration", addr, purpose, cmp.Or(g.Setting, "probing.allow"))
 		}
 	}
 	return nil

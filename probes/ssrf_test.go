@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 	"net/netip"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -181,4 +182,11 @@ func TestOneAllowedAddressIsEnough(t *testing.T) {
 
 	to.Check.Host = "missing.test"
 	wantError(t, probeOnce(t, to), "no address for missing.test")
+}
+
+func TestRefusalNamesTheSetting(t *testing.T) {
+	err := Guard{Setting: "notifications.allow"}.Check(netip.MustParseAddrPort("127.0.0.1:443"))
+	if err == nil || !strings.Contains(err.Error(), "add it to notifications.allow") {
+		t.Errorf("got %v, want a refusal that names notifications.allow", err)
+	}
 }

@@ -22,6 +22,8 @@ import (
 
 func (n *Node) newNotifier() *notify.Notifier {
 	allow := slices.Concat(n.cfg.Probing.Allow, n.cfg.Notifications.Allow)
+	guard := probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg), Setting: "notifications.allow"}
+
 	failures := prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "meridian_webhook_failures_total", Help: "Failed attempts to send a notification, or to call a drill's or switchover's webhook.",
 	})
@@ -33,7 +35,7 @@ func (n *Node) newNotifier() *notify.Notifier {
 		Relay: func(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
 			return n.alerting.Relay(ctx, req)
 		},
-		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: probes.Guard{Allow: allow, Own: nodeconfig.OwnPorts(n.cfg)}.Check,
+		Node: n.cfg.Node, State: n.State, Secret: n.secret, Log: n.log, Allow: allow, Check: guard.Check,
 		Note: func(ctx context.Context, delivered map[string]uint64) error {
 			return n.replicateDelivery(ctx, change.PutNotified{Upto: delivered})
 		},
