@@ -80,8 +80,8 @@ type API struct {
 	// without a token. Default `127.0.0.1:8080`.
 	Listen string `json:"listen"`
 	TLS    *TLS   `json:"tls,omitempty"` // serve HTTPS
-	// URL is where people reach the web UI, such as `https://gtm.example.com`, for the links in pages. Without it, the node
-	// uses its own address, or a name in its certificate, unless it listens on loopback or has `api.trustedProxies`.
+	// URL is where people reach the web UI, such as `https://gtm.example.com`, for the links in pages. Without it, a node
+	// that serves HTTPS uses an address or name in its certificate, unless it listens on loopback or has `api.trustedProxies`.
 	URL string `json:"url,omitempty"`
 	// Insecure allows plain HTTP on an address other than loopback, for example behind a proxy that terminates TLS.
 	Insecure bool `json:"insecure,omitempty"`

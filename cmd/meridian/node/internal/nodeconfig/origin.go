@@ -24,6 +24,9 @@ func UIOrigin(c *Config, cert *x509.Certificate) string {
 	if c.API.URL != "" {
 		return strings.TrimSuffix(c.API.URL, "/")
 	}
+	if !c.HTTPS() || cert == nil { // browsers drop the session cookie over plain HTTP
+		return ""
+	}
 
 	host, port, _ := net.SplitHostPort(c.API.Listen)
 	if isLocal(host) || len(c.API.TrustedProxies) > 0 { // only the proxy knows its name
@@ -33,22 +36,15 @@ func UIOrigin(c *Config, cert *x509.Certificate) string {
 		host, _, _ = net.SplitHostPort(c.Cluster.Advertise)
 	}
 
-	scheme, hosts := "http://", []string{host}
-	if c.HTTPS() {
-		if cert == nil {
-			return ""
-		}
-
-		scheme, hosts = "https://", cert.DNSNames
-		if cert.VerifyHostname(host) == nil {
-			hosts = append([]string{host}, hosts...)
-		}
+	hosts := cert.DNSNames
+	if cert.VerifyHostname(host) == nil {
+		hosts = append([]string{host}, hosts...)
 	}
 
 	for _, host := range hosts {
 		internal := strings.HasSuffix(host, ".svc") || strings.Contains(host, ".svc.") // to a Kubernetes cluster
 		if !isLocal(host) && !isWildcard(host) && !internal {
-			return scheme + net.JoinHostPort(host, port)
+			return "https://" + net.JoinHostPort(host, port)
 		}
 	}
 	return ""
