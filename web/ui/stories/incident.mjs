@@ -28,6 +28,12 @@ export default {
       const time = new Date().toISOString().slice(0, 19).replace(/[-:]/g, '').replace('T', '-')
       await s.go(page, `/incidents/i${time}?service=www.example.com`, /us-east.* went down/)
     })
+    await s.step('its ID counts for more than an older incident of the service', async () => {
+      const { body } = await s.put('GET', '/incidents')
+      const older = { ...body, items: [{ ...body.items[0], id: 'i20200101-000000' }] }
+      await page.route(/v1\/incidents\?.*until=/, (route) => route.fulfill({ json: older }), { times: 1 })
+      await s.go(page, `/incidents/${body.items[0].id}?service=www.example.com`, /us-east.* went down/)
+    })
     await s.step('search finds the endpoint by its address', async () => {
       await page.keyboard.press('Control+k')
       await page.keyboard.type('127.0.1.1\n')

@@ -23,7 +23,7 @@ export function Paged({ id, service }: { id: string; service: string }) {
     )
   }
 
-  const found = ofService.data?.body.items[0] ?? withID.data?.body
+  const found = withID.data?.body ?? ofService.data?.body.items[0] // the service may still be in an older incident
   if (!found) return <Navigate to="/services/$name" params={{ name: service }} replace />
   return <Navigate to="/incidents/$id" params={{ id: found.id }} replace />
 }
