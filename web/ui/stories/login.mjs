@@ -9,6 +9,13 @@ export default {
       await s.sees(page.getByRole('tab', { name: 'Token', selected: true })) // no user exists yet
       await s.look(page, 'log-in')
     })
+    await s.step('over plain HTTP from another machine, the page says that a log-in cannot work', async () => {
+      const remote = await s.visitor()
+      await remote.addInitScript(() => Object.defineProperty(window, 'isSecureContext', { value: false }))
+      await remote.goto('/login')
+      await s.sees(remote.getByText('Logging in needs HTTPS'))
+      await remote.close()
+    })
     await s.step('a wrong token is refused, and says so', async () => {
       await page.getByLabel('API token').fill('not-the-token')
       await page.getByRole('button', { name: 'Log in' }).click()

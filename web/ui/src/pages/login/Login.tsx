@@ -1,4 +1,4 @@
-import { Button, Center, Divider, Group, Paper, PasswordInput, Stack, Tabs, Text, TextInput, Title } from '@mantine/core'
+import { Alert, Button, Center, Divider, Group, Paper, PasswordInput, Stack, Tabs, Text, TextInput, Title } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 import { type FormEvent, useEffect, useState } from 'react'
@@ -44,6 +44,12 @@ export default function Login() {
       <Paper withBorder p="xl" w={400} maw="100%" className="panel">
         <Stack gap="md">
           <Group gap="sm"><img src={mark} width={30} height={30} alt="" /><Title order={1} size="h3">Meridian</Title><ManualLink href="/docs" /></Group>
+          {!window.isSecureContext && (
+            <Alert color="yellow" variant="light" title="Logging in needs HTTPS">
+              Browsers drop the session cookie over plain HTTP. Use the address of your HTTPS proxy or an SSH tunnel to localhost, or
+              set <code>api.tls</code> in node.yaml.
+            </Alert>
+          )}
           <Tabs defaultValue={noUsers ? 'token' : 'password'} keepMounted={false} onChange={() => setError(undefined)}>
             <Tabs.List grow mb="md"><Tabs.Tab value="password">Password</Tabs.Tab><Tabs.Tab value="token">Token</Tabs.Tab></Tabs.List>
             <Tabs.Panel value="password">
