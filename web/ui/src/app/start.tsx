@@ -6,6 +6,7 @@ import { StrictMode } from 'react'
 import { createRoot } from 'react-dom/client'
 
 import { sessionQuery } from '../api/guard'
+import { takeNext } from '../pages/login/next'
 import { router } from '../router'
 import { cache } from './cache'
 import { schemeKey } from './scheme'
@@ -16,6 +17,9 @@ const nonce = document.querySelector<HTMLMetaElement>('meta[name="csp-nonce"]')?
 setNonce(nonce)
 
 export async function start() {
+  const next = takeNext()
+  if (next && location.pathname === '/') router.history.replace(next)
+
   await Promise.all([cache.prefetchQuery(sessionQuery), router.load()])
   createRoot(document.getElementById('root')!).render(
     <StrictMode>

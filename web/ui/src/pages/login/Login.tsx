@@ -8,6 +8,7 @@ import { get } from '../../api/queries'
 import mark from '../../app/favicon.svg'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { ManualLink } from '../../shared/ManualLink'
+import { keepNext } from './next'
 
 const route = getRouteApi('/login')
 const provider = '/api/v1/auth/oidc/login'
@@ -72,7 +73,7 @@ export default function Login() {
               </form>
             </Tabs.Panel>
           </Tabs>
-          {methods.data?.body.oidc && <><Divider label="or" /><Button component="a" href={provider} variant="default">Log in with single sign-on</Button></>}
+          {methods.data?.body.oidc && <><Divider label="or" /><Button component="a" href={provider} onClick={() => keepNext(next)} variant="default">Log in with single sign-on</Button></>}
           <ErrorBox error={error ?? (told ? new Error(told) : undefined)} title="Could not log in" />
           {error !== undefined && <Text size="xs" c="dimmed">After five failed attempts, you can try to log in only once a minute.</Text>}
         </Stack>
