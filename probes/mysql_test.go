@@ -105,7 +105,7 @@ func TestMariaDB(t *testing.T) {
 	wantOK(t, probePeer(t, primary, mysqlMonitor("", 0)))
 	wantOK(t, probePeer(t, primary, mysqlMonitor("primary", 0)))
 	wantError(t, probePeer(t, primary, mysqlMonitor("replica", 0)),
-		"the user may not read the replication status; grant it REPLICATION CLIENT (MySQL) or REPLICA MONITOR (MariaDB)")
+		"the user may not read the replication status; grant it REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL")
 	const grant = "GRANT REPLICA MONITOR, REPLICATION SLAVE ON *.* TO probe@'%'"
 	sql(grant)
 	wantError(t, probePeer(t, primary, mysqlMonitor("replica", 0)), "the server is a primary, expected a replica")
