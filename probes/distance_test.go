@@ -78,11 +78,27 @@ func slowStart(c net.Conn) {
 	fmt.Fprint(c, strings.Repeat(" ", 18_000)+"end")
 }
 
-func TestDistantServersPass(t *testing.T) {
-	serveHTTP2 := func(c net.Conn) {
-		opts := &http2.ServeConnOpts{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})}
-		new(http2.Server).ServeConn(struct{ net.Conn }{c}, opts)
+// respondHTTP2 answers each request with status 200.
+func respondHTTP2(c net.Conn) {
+	const status200 = 0x88 // from HPACK's static table
+
+	_, _ = io.CopyN(io.Discard, c, int64(len(http2.ClientPreface)))
+	framer := http2.NewFramer(c, c)
+	_ = framer.WriteSettings()
+
+	for {
+		frame, err := framer.ReadFrame()
+		if err != nil {
+			return
+		}
+
+		if h := frame.Header(); h.Type == http2.FrameHeaders {
+			_ = framer.WriteHeaders(http2.HeadersFrameParam{StreamID: h.StreamID, BlockFragment: []byte{status200}, EndHeaders: true, EndStream: true})
+		}
 	}
+}
+
+func TestDistantServersPass(t *testing.T) {
 	database := &monitor.DatabaseCheck{User: "probe", TLS: monitor.TLSDisable}
 
 	for name, c := range map[string]struct {
@@ -91,7 +107,7 @@ func TestDistantServersPass(t *testing.T) {
 	}{
 		"http":      {defaultHTTPMonitor, respondAfter(distantTimeout - farthest - time.Millisecond)},
 		"https":     {monitor.Monitor{HTTPS: &monitor.HTTPCheck{Insecure: true}}, overTLS12(t, respondAfter(0))},
-		"http/2":    {monitor.Monitor{HTTPS: &monitor.HTTPCheck{Insecure: true, Version: "2"}}, overTLS12(t, serveHTTP2)},
+		"http/2":    {monitor.Monitor{HTTPS: &monitor.HTTPCheck{Insecure: true, Version: "2"}}, overTLS12(t, respondHTTP2)},
 		"long body": {monitor.Monitor{HTTP: &monitor.HTTPCheck{Body: &monitor.BodyCheck{Contains: "end"}}}, slowStart},
 		"replica":   {monitor.Monitor{HTTP: &monitor.HTTPCheck{Roles: &monitor.HTTPRoles{Primary: "/primary", Replica: "/replica"}}}, respondAfter(0)},
 		"tls":       {monitor.Monitor{TLS: &monitor.TLSCheck{Insecure: true}}, overTLS12(t, waitClosed)},
