@@ -143,6 +143,10 @@ func TestReadThatWaitsTooLongIsRefused(t *testing.T) {
 		p := newPipeServer(t, webtest.New())
 		p.stallReads() // twelve at a time, for ten seconds each
 
+		// The read must give up between two turns, or it could get a place that is freed at the same instant.
+		<-time.After(5 * time.Second)
+		p.stallReads()
+
 		if status := p.send("POST", "/suggestions/edit", asJSON, "{}"); status != http.StatusTooManyRequests {
 			t.Errorf("got status %d, want 429", status)
 		}
