@@ -29,7 +29,10 @@ var (
 	yamlFence      = regexp.MustCompile("(?ms)^```yaml\n(.*?)^```")
 	docAddress     = regexp.MustCompile(`\b(192\.0\.2|198\.51\.100|203\.0\.113)\.\d+\b`)
 	docPort        = regexp.MustCompile(`\bport: (\d+)|(\d):(\d+)"`)
-	docTimes       = strings.NewReplacer("interval: 2s", everySecond, "interval: 5s", everySecond, "ttl: 30", "ttl: 3", "ttl: 10", "ttl: 3", "max: 30, min: 5", "max: 3, min: 1", "max: 60, min: 10", "max: 3, min: 1")
+	docTimes       = strings.NewReplacer(
+		"interval: 2s", "interval: 1s", "timeout: 1500ms", "timeout: 950ms", "interval: 5s", everySecond,
+		"ttl: 30", "ttl: 3", "ttl: 10", "ttl: 3", "max: 30, min: 5", "max: 3, min: 1", "max: 60, min: 10", "max: 3, min: 1",
+	)
 )
 
 // everySecond keeps the timeout long: probes that fail on a loaded machine earn a flap penalty that outlasts the test.
