@@ -210,15 +210,22 @@ func summarizeNames(set map[string]bool) string {
 }
 
 // endpointRecovery returns an endpoint's region, whether it is up and reliable, and since when. An endpoint that is no longer
-// declared counts as up.
+// declared counts as up. If id names an address, that must not flap either.
 func endpointRecovery(s *policy.State, id string, now int64) (region string, since int64, up bool) {
 	pool, e := endpointByID(s, id)
 	if e == nil {
 		return "", 0, true
 	}
 
+	checks := s.Health(pool, e, nil).Checks
+	for _, a := range s.AddressHealth(pool, e, nil) {
+		if _, address := policy.SplitCheckID(id); a.Address == address {
+			checks = append(checks, a.Checks...)
+		}
+	}
+
 	v, known := s.DecisiveVerdict(pool, e, nil)
-	flapping := slices.ContainsFunc(s.Health(pool, e, nil).Checks, func(check string) bool {
+	flapping := slices.ContainsFunc(checks, func(check string) bool {
 		verdict := s.Verdicts.Ref(check)
 		return verdict != nil && flaps(s, verdict, now)
 	})
@@ -227,7 +234,9 @@ func endpointRecovery(s *policy.State, id string, now int64) (region string, sin
 	return e.RegionOr(pool), v.Since, reliable && (!known || v.Status == policy.Up)
 }
 
+// endpointByID returns the endpoint of a target, which may also be one of its addresses, or nil.
 func endpointByID(s *policy.State, id string) (*policy.Pool, *policy.Endpoint) {
+	id, _ = policy.SplitCheckID(id)
 	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
 	if o := s.Pools.Ref(pool); o != nil {
 		for i := range o.Spec.Endpoints {

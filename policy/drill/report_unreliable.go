@@ -49,7 +49,8 @@ func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
 		return false
 	}
 
-	_, name, _ := strings.Cut(v.Check, "@")
+	check, _ := policy.SplitCheckID(v.Check)
+	_, name, _ := strings.Cut(check, "@")
 	m := s.Monitors.Ref(name)
 	return m != nil && m.Spec.AvoidsUnreliable()
 }

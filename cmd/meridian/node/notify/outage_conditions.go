@@ -118,7 +118,8 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 
 		regions, pools := map[string]bool{}, map[string]bool{}
 		for _, target := range v.Targets {
-			if t, err := policy.ParseTarget(target); err == nil {
+			endpoint, _ := policy.SplitCheckID(target) // without its address
+			if t, err := policy.ParseTarget(endpoint); err == nil {
 				for pool, e := range next.CoveredEndpoints(t) {
 					regions[e.RegionOr(pool)], pools[pool.Name] = true, true
 				}

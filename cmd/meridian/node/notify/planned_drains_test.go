@@ -129,3 +129,14 @@ func TestFailureWithoutLeaderIsNotified(t *testing.T) {
 		t.Error(text)
 	}
 }
+
+func TestDeadAddressWithoutLeaderNamesItsServices(t *testing.T) {
+	old := newScenario(t).state
+	next := old.Clone()
+	next.Reports.Set("f9", policy.EvacuationReport{ID: "f9", Code: drill.CodeNoLeader, Targets: []string{"endpoint/us/a#2001:db8::1"}})
+
+	got := leaderlessFailures(old, next)
+	if len(got) != 1 || got[0].Event != "endpoint" || len(got[0].Services) == 0 {
+		t.Errorf("got the notices %+v, want one about an endpoint, with its services", got)
+	}
+}

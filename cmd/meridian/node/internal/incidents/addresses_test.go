@@ -3,8 +3,10 @@ package incidents
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // simulateAddresses is like simulate, but the endpoint a/x and the standby b/x have further addresses.
@@ -65,5 +67,28 @@ func TestDeadAddressOnAnIsland(t *testing.T) {
 		if got := w.newest().Servers; len(got) != 1 || got[0].Endpoint != "endpoint/a/x" || got[0].Address != "192.0.2.13" {
 			w.Errorf("got the servers %+v, want 192.0.2.13 of endpoint/a/x", got)
 		}
+	})
+}
+
+func TestReportOfFlappingAddressWaits(t *testing.T) {
+	const check = "a/x@m#192.0.2.13"
+
+	simulateAddresses(t, func(w *world) {
+		w.judge(policy.Down, check)
+		w.pass(45)
+		w.judge(policy.Up, check)
+		w.edit(func(s *policy.State) {
+			m, _ := stateOf(t, strings.Replace(document, "{port: 80}", "{port: 80}, maxFailureRate: 20%", 1)).Monitors.Get("m")
+			s.Monitors.Set("m", m)
+
+			v, _ := s.Verdicts.Get(check)
+			v.Penalty = units.Duration(time.Minute)
+			s.Verdicts.Set(check, v)
+		})
+
+		w.pass(20)
+		w.wantReports(0)
+		w.pass(1800)
+		w.wantReports(1)
 	})
 }
