@@ -92,3 +92,16 @@ func TestReportOfFlappingAddressWaits(t *testing.T) {
 		w.wantReports(1)
 	})
 }
+
+func TestAddressRelapsesAfterItsEndpoint(t *testing.T) {
+	simulateAddresses(t, func(w *world) {
+		for _, check := range []string{"a/x@m", "a/x@m#192.0.2.13"} {
+			w.judge(policy.Down, check)
+			w.pass(45)
+			w.judge(policy.Up, check)
+			w.pass(20)
+		}
+
+		w.wantIncidents(unfiltered, 1)
+	})
+}

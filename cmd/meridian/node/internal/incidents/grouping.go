@@ -135,7 +135,7 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 	}
 
 	for _, target := range p.Targets {
-		l := g.targets[target]
+		l := g.lastFailure(target)
 		if l.to == nil {
 			return nil
 		}
@@ -150,6 +150,15 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 		in = l.to
 	}
 	return in
+}
+
+// lastFailure returns the link of a target's latest failure. An address has also failed whenever its endpoint has.
+func (g *grouping) lastFailure(target string) link {
+	own := g.targets[target]
+	if whole := g.targets[withoutAddress(target)]; whole.to != nil && (own.to == nil || whole.To > own.To) {
+		return whole
+	}
+	return own
 }
 
 // onlyRelapses reports whether the wave that begins with the first of the periods has no new failure.
