@@ -105,3 +105,24 @@ func TestAddressRelapsesAfterItsEndpoint(t *testing.T) {
 		w.wantIncidents(unfiltered, 1)
 	})
 }
+
+func TestAddressRelapsesAfterItsService(t *testing.T) {
+	simulateAddresses(t, func(w *world) {
+		w.edit(func(s *policy.State) {
+			pool, _ := s.Pools.Get("a")
+			strict, _ := stateOf(t, strings.Replace(document, "name: a,", "name: a, minAvailable: 2,", 1)).Pools.Get("a")
+			pool.Spec.MinAvailable = strict.Spec.MinAvailable
+			pool.Rev++
+			s.Pools.Set("a", pool)
+		})
+
+		for _, check := range []string{"a/z@m", "a/x@m#192.0.2.13"} {
+			w.judge(policy.Down, check)
+			w.pass(45)
+			w.judge(policy.Up, check)
+			w.pass(20)
+		}
+
+		w.wantIncidents(unfiltered, 1)
+	})
+}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -130,11 +131,17 @@ func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 
 // relapsed returns the incident from which all of a failure's services or targets have just recovered, or nil.
 func (g *grouping) relapsed(p *period) (in *incident) {
-	if in := g.ofServices(p, relapseWindow); in != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
-		return in
+	recent := g.ofServices(p, relapseWindow)
+	if recent != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
+		return recent
 	}
 
 	for _, target := range p.Targets {
+		if recent != nil && policy.IsAddressCheck(target) { // if the pool goes on to fail, only its endpoints count as needed
+			in = recent
+			continue
+		}
+
 		l := g.lastFailure(target)
 		if l.to == nil {
 			return nil
