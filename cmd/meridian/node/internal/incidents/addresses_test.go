@@ -93,15 +93,19 @@ func TestReportOfFlappingAddressWaits(t *testing.T) {
 	})
 }
 
+// failInTurn lets each check fail and recover, within relapseWindow of the one before.
+func (w *world) failInTurn(checks ...string) {
+	for _, check := range checks {
+		w.judge(policy.Down, check)
+		w.pass(45)
+		w.judge(policy.Up, check)
+		w.pass(20)
+	}
+}
+
 func TestAddressRelapsesAfterItsEndpoint(t *testing.T) {
 	simulateAddresses(t, func(w *world) {
-		for _, check := range []string{"a/x@m", "a/x@m#192.0.2.13"} {
-			w.judge(policy.Down, check)
-			w.pass(45)
-			w.judge(policy.Up, check)
-			w.pass(20)
-		}
-
+		w.failInTurn("a/x@m", "a/x@m#192.0.2.13")
 		w.wantIncidents(unfiltered, 1)
 	})
 }
@@ -116,13 +120,7 @@ func TestAddressRelapsesAfterItsService(t *testing.T) {
 			s.Pools.Set("a", pool)
 		})
 
-		for _, check := range []string{"a/z@m", "a/x@m#192.0.2.13"} {
-			w.judge(policy.Down, check)
-			w.pass(45)
-			w.judge(policy.Up, check)
-			w.pass(20)
-		}
-
+		w.failInTurn("a/z@m", "a/x@m#192.0.2.13")
 		w.wantIncidents(unfiltered, 1)
 	})
 }
