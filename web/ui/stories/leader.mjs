@@ -64,10 +64,10 @@ export default {
       await two.process.kill('SIGKILL')
       await s.sees(page.locator('.stale', { hasText: 'Read only.' }).filter({ hasText: 'no leader' }), 60_000)
       await s.until('the box can no longer be confirmed', async () => { if (await box.getByRole('button', { name: 'Drain' }).isEnabled()) throw new Error('it can') })
-      await s.sees(box.getByText(/The cluster has no leader/))
+      await s.sees(box.getByText(/This node has no leader/))
       await box.getByRole('button', { name: 'Cancel' }).click()
       await s.gone(box)
-      await s.refused(page, row.getByRole('button', { name: 'Drain' }), /The cluster has no leader/)
+      await s.refused(page, row.getByRole('button', { name: 'Drain' }), /This node has no leader/)
       await s.axe(page, 'overview with no leader')
       for (const [path, title] of [['/services', 'Services'], ['/health', 'Health'], ['/cluster', 'Cluster'], ['/zones', 'Zones'], ['/what-if', 'What-if']]) {
         await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: title }).click()
@@ -80,7 +80,7 @@ export default {
     await s.step('the last node goes too: what was seen stays, and the page says that it is old', async () => {
       await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: 'Overview' }).click()
       await one.process.kill('SIGKILL')
-      await s.sees(page.locator('.stale', { hasText: 'the last data it sent' }).or(page.locator('.stale', { hasText: 'may be out of date' })), 60_000)
+      await s.sees(page.locator('.stale', { hasText: 'This page is out of date' }), 60_000)
       await s.sees(row)
     })
     await s.step('they come back: the banner goes by itself, and writes work', async () => {

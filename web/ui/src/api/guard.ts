@@ -1,5 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 
+import { parseDuration } from '../shared/Time'
+import { useFreshness } from './freshness'
 import { get } from './queries'
 import { useLive } from './events'
 
@@ -13,7 +15,7 @@ export function useSession() {
   return useQuery(sessionQuery)
 }
 
-export const clusterQuery = { ...get('/cluster'), refetchInterval: 4_000, retry: false } as const
+export const clusterQuery = { ...get('/cluster'), refetchInterval: 3_000, retry: 1 } as const
 
 /** The cluster as this node sees it, never older than a few seconds. */
 export function useCluster() {
@@ -24,10 +26,21 @@ export function useCluster() {
 export function useStale(): string | undefined {
   const lost = useLive((l) => l.state === 'lost')
   const cluster = useQuery({ ...clusterQuery, select: ({ body }) => !!body.leader }) // which is seldom another one, as its ages are
-  if (cluster.isError) return 'This node is not responding. The page shows the last data it sent.'
-  if (lost) return 'The live connection was lost. This page may be out of date.'
-  if (cluster.data === false) return 'The cluster has no leader. Changes are blocked until a majority of nodes is back. DNS keeps working.'
+  const { silent } = useFreshness()
+  if (silent || cluster.isError) return 'This node is not responding.'
+  if (lost) return 'The live connection was lost.'
+  if (cluster.data === false) return 'This node has no leader, so health may be out of date. Changes are blocked until it reaches a majority of nodes. DNS keeps working.'
   return undefined
+}
+
+const mostLag = 10_000 // of a node behind its leader
+
+/** Whether the page has failed to refresh what it shows, or its node has fallen behind the leader. */
+export function useOutOfDate(): boolean {
+  const lost = useLive((l) => l.state === 'lost')
+  const behind = useQuery({ ...clusterQuery, select: ({ body }) => !!body.leader && parseDuration(body.stateAge) > mostLag })
+  const { lastUpdate } = useFreshness()
+  return lost || behind.isError || !!behind.data || lastUpdate !== undefined
 }
 
 /** Why a write is not to be made now, for a button that is disabled with its reason; undefined: it may. */

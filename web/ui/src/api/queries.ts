@@ -2,6 +2,8 @@ import { type QueryClient, queryOptions, useMutation, useQueryClient } from '@ta
 import type { PathsWithMethod } from 'openapi-typescript-helpers'
 
 import { type Init, read } from './client'
+import { vitalPaths } from './freshness'
+import { hedged } from './hedge'
 import type { paths } from './schema.gen'
 
 type Readable = PathsWithMethod<paths, 'get'>
@@ -13,7 +15,7 @@ type Readable = PathsWithMethod<paths, 'get'>
 export function get<P extends Readable>(path: P, init?: Init<P, 'get'>) {
   return queryOptions({
     queryKey: [path as string, (init as { params?: unknown } | undefined)?.params ?? {}] as const,
-    queryFn: ({ signal }) => read(path, init, signal),
+    queryFn: ({ signal }) => (vitalPaths.has(path) ? hedged((own) => read(path, init, own), signal) : read(path, init, signal)),
   })
 }
 

@@ -3,9 +3,11 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useRouter } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 
-import { listen } from '../api/events'
+import { listen, touched } from '../api/events'
+import { watchFreshness } from '../api/freshness'
 import { useSession } from '../api/guard'
 import { problemOf } from '../api/problem'
+import { stale } from '../api/queries'
 import { ErrorBox } from '../shared/ErrorBox'
 import { Shell } from './Shell'
 
@@ -29,6 +31,11 @@ function ToLogin() {
 
 function Inside() {
   const qc = useQueryClient()
-  useEffect(() => listen(qc), [qc])
+  const [gaps, setGaps] = useState(0) // the stream may not have survived one
+  useEffect(() => listen(qc), [qc, gaps])
+  useEffect(() => watchFreshness(qc, () => {
+    setGaps((n) => n + 1)
+    void stale(qc, touched.verdict!)
+  }), [qc])
   return <Shell />
 }

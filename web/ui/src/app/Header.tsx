@@ -12,8 +12,8 @@ import { useQueryClient } from '@tanstack/react-query'
 import { Link, useNavigate } from '@tanstack/react-router'
 
 import { write } from '../api/client'
-import { useLive } from '../api/events'
-import { useCluster, useSession } from '../api/guard'
+import { useFreshness } from '../api/freshness'
+import { useCluster, useSession, useOutOfDate } from '../api/guard'
 import { Actor } from '../shared/Actor'
 import { type Item, MenuButton } from '../shared/MenuButton'
 import { StateIcon } from '../shared/Status'
@@ -41,20 +41,21 @@ export function Header({ menu, toggle, help, goTo }: { menu: boolean; toggle: ()
 /** Leader, quorum, node and the age of what is shown. */
 function ClusterState() {
   const cluster = useCluster()
-  const lost = useLive((l) => l.state === 'lost')
+  const outOfDate = useOutOfDate()
+  const { lastUpdate = cluster.dataUpdatedAt } = useFreshness()
   const c = cluster.data?.body
-  const age = useTick((now) => (c ? span(parseDuration(c.stateAge) + (cluster.isError ? now - cluster.dataUpdatedAt : 0)) : ''))
+  const age = useTick((now) => (c ? span(parseDuration(c.stateAge) + now - lastUpdate) : ''))
   if (!c) return null
   const voters = c.members.filter((m) => m.voter)
   const there = voters.filter((m) => m.reachable).length
-  const state = !c.leader || cluster.isError ? 'down' : there < voters.length || lost || parseDuration(c.stateAge) > 0 ? 'degraded' : 'up'
+  const state = outOfDate ? 'unknown' : !c.leader ? 'down' : there < voters.length || parseDuration(c.stateAge) > 0 ? 'degraded' : 'up'
   const quorum = there * 2 > voters.length
   return (
-    <Link to="/cluster" className="clusterstate" title={`This is node ${c.node} (${c.role}). ${c.leader ? `The leader is ${c.leader}.` : 'There is no leader.'} ${there} of ${voters.length} voting nodes are reachable${quorum ? '' : ', which is not a majority'}. This node was last up to date ${age} ago.`}>
+    <Link to="/cluster" className="clusterstate" title={outOfDate ? undefined : `This is node ${c.node} (${c.role}). ${c.leader ? `The leader is ${c.leader}.` : 'There is no leader.'} ${there} of ${voters.length} voting nodes are reachable${quorum ? '' : ', which is not a majority'}. This node was last up to date ${age} ago.`}>
       <StateIcon state={state} size={11} />
       <b className="mono from-sm">{c.node}</b>
-      <span className="from-sm">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>
-      <span className="num">{there}/{voters.length} nodes</span>
+      {!outOfDate && <span className="from-sm">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>}
+      <span className="num">{outOfDate ? '?' : there}/{voters.length} nodes</span>
       <span className="num from-lg">synced {age} ago</span>
     </Link>
   )

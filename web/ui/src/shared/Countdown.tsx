@@ -1,7 +1,6 @@
 import { serverTime } from '../api/clock'
 import { type Control, useControls } from '../api/controls'
-import { useLive } from '../api/events'
-import { useCluster } from '../api/guard'
+import { useOutOfDate } from '../api/guard'
 import { type Progress, progress } from './progress'
 import { StateIcon } from './Status'
 import { useNow } from './Time'
@@ -9,16 +8,15 @@ import { useNow } from './Time'
 const unknown: Progress = {
   state: 'unknown',
   text: 'Status unknown',
-  detail: 'This page lost its connection to the node.',
+  detail: 'This page is out of date.',
 }
 
 /** A control's live status. For a drain: when it is safe to power off, or why it is not. Read the control with `useControls`. */
 export function Countdown({ control, large }: { control: Control; large?: boolean }) {
   const now = serverTime(useNow())
-  const lost = useLive((l) => l.state === 'lost')
-  const silent = useCluster().isError
+  const outOfDate = useOutOfDate()
   const stale = useControls().isError
-  const { state, text, detail } = lost || silent || stale ? unknown : progress(control, now)
+  const { state, text, detail } = outOfDate || stale ? unknown : progress(control, now)
   return (
     <div className="countdown" data-large={large || undefined}>
       <b className="num" role="timer">

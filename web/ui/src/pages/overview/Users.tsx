@@ -42,7 +42,7 @@ export function Users() {
       <section className="users" data-state={tone} aria-label="Your users">
         <h2 aria-live="polite">
           <StateIcon state={tone} size={18} />
-          {stale && 'At the last update: '}
+          {stale && 'Health unknown. At the last update: '}
           {report.headline}
         </h2>
         {lead && <Remedy trouble={lead} />}

@@ -1,7 +1,7 @@
 import { useQuery } from '@tanstack/react-query'
 
 import type { Schemas } from '../../api/client'
-import { useLive } from '../../api/events'
+import { useOutOfDate } from '../../api/guard'
 import type { State } from '../../shared/Status'
 import { statusQuery } from './ask'
 
@@ -19,9 +19,9 @@ export interface Troubles {
 /** The node's status, kept up to date. */
 export function useTroubles() {
   const status = useQuery(statusQuery)
-  const lost = useLive((l) => l.state === 'lost')
+  const outOfDate = useOutOfDate()
   const report = status.data?.body
-  return { status, troubles: report && arrange(report, lost || status.isError) }
+  return { status, troubles: report && arrange(report, outOfDate || status.isError) }
 }
 
 /** Separates the headline's problem from the others. A report that may be old is never green. */
