@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 
 import type { Schemas } from './client'
 import { get } from './queries'
+import type { Servers } from './servers'
 
 export type Control = Schemas['Control']
 
@@ -10,8 +11,20 @@ export const drains = (c: Control): boolean => c.action === 'drain' || (c.action
 
 const actionNames: Record<string, string> = { drain: 'Drain', share: 'Traffic limit' }
 
-/** "Drain c17". */
-export const controlName = (c: Control): string => `${actionNames[c.action] ?? 'Override'} ${c.id}`
+/** "Drain", "Traffic limit" or "Override". */
+export const controlKind = (c: Control): string => actionNames[c.action] ?? 'Override'
+
+/** A control and those that were set with it on the same server. Draining a hostname takes one for each pool. */
+export function setTogether(id: string, controls: readonly Control[], servers: Servers): Control[] {
+  const own = controls.find((c) => c.id === id)
+  if (!own) return []
+
+  const addresses = servers.of(own.target)?.addresses ?? []
+  const sameServer = (c: Control) => servers.of(c.target)?.addresses.some((a) => addresses.includes(a))
+  const sameWrite = (c: Control) =>
+    c.createdAt === own.createdAt && c.actor === own.actor && c.action === own.action && c.reason === own.reason
+  return [own, ...controls.filter((c) => c !== own && sameWrite(c) && sameServer(c))]
+}
 
 const underWay = (c: Control) =>
   drains(c) && !c.local && c.kept !== undefined && (c.window.state !== 'drained' || c.tail?.state === 'flowing')

@@ -16,7 +16,6 @@ export function useSharing(own: string, addresses: string[]) {
   const services = [...new Set(servers.flat().flatMap((s) => s.services))].filter((name) => !covered.has(name))
 
   return {
-    byAddress, // the IDs of all endpoints that have each address
     users: endpoints.length > 0 && services.length > 0 ? services : endpoints, // services, or failing that endpoints
     pending: lists.some((list) => list.isPending),
     error: lists.find((list) => list.error)?.error,

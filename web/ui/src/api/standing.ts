@@ -11,6 +11,7 @@ export interface Standing {
   all: number
   count: Record<State, number>
   unchecked: number // of the unknown, those that nothing checks
+  servers?: { up: number; all: number }
   regions: string[]
   since?: string // of the newest change among those that are not up
 }
@@ -18,8 +19,8 @@ export interface Standing {
 /** The field in which the node gives the state of a pool, of a region, or of a pool's endpoints in a region. */
 type StateField = 'poolState' | 'regionState' | 'state'
 
-/** One sign for several states, where a map's marker stands for only some of a region's pools. */
-function merged(list: State[]): State {
+/** One sign for several states, such as those of a server's endpoints. */
+export function merged(list: State[]): State {
   const there = new Set(list)
   if (there.size > 1) there.delete('drained')
   if (there.size <= 1) return [...there][0] ?? 'unknown'

@@ -21,12 +21,12 @@ import IconZones from '@tabler/icons-react/dist/esm/icons/IconDatabase.mjs'
 /** The pages, in the order of the sidebar. `key` goes there after g. */
 export const pages = [
   { group: 'Operate', to: '/', label: 'Overview', key: 'o', icon: IconWorld, about: 'Traffic, problems and planned work' },
-  { group: 'Operate', to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which endpoints are up or down' },
+  { group: 'Operate', to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which servers are up or down' },
   { group: 'Operate', to: '/incidents', label: 'Incidents', key: 'i', icon: IconIncidents, about: 'Current problems and reports of real failovers' },
-  { group: 'Operate', to: '/controls', label: 'Drains', key: 'x', icon: IconControls, about: 'Controls that drain, limit or force traffic by hand' },
+  { group: 'Operate', to: '/controls', label: 'Drains', key: 'x', icon: IconControls, about: 'Drain, limit or force traffic by hand' },
   { group: 'Configure', to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and where their traffic goes' },
-  { group: 'Configure', to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of endpoints' },
-  { group: 'Configure', to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your endpoints run' },
+  { group: 'Configure', to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of servers' },
+  { group: 'Configure', to: '/regions', label: 'Regions', key: 'r', icon: IconRegions, about: 'Where your servers run' },
   { group: 'Configure', to: '/monitors', label: 'Monitors', key: 'm', icon: IconMonitors, about: 'Health checks' },
   { group: 'Configure', to: '/templates', label: 'Templates', key: 't', icon: IconTemplates, about: 'Routing rules that several services share' },
   { group: 'Configure', to: '/zones', label: 'Zones', key: 'z', icon: IconZones, about: 'Records, secondary zones, transfers and TSIG keys' },
@@ -43,7 +43,7 @@ export const pages = [
 
 /** The forms that the command palette offers. */
 export const creators: readonly { label: string; to: string; search?: Record<string, string> }[] = [
-  ...['service', 'pool', 'endpoint', 'monitor', 'region'].map((kind) => ({ label: `New ${kind}`, to: `/new/${kind}` })),
+  ...['service', 'pool', 'monitor', 'region'].map((kind) => ({ label: `New ${kind}`, to: `/new/${kind}` })),
   { label: 'New drill', to: '/drills/new' },
   { label: 'New template', to: '/new/template' },
   { label: 'New safety rule', to: '/new/safety-rule' },

@@ -1,11 +1,9 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
-import { addressesOf } from '../api/addresses'
-import type { Schemas } from '../api/client'
-import { controlName } from '../api/controls'
-import { serviceName } from '../api/names'
+import { serviceName, bare } from '../api/names'
 import { get } from '../api/queries'
+import { type Server, useServers } from '../api/servers'
 import { clientText, countries, fold, mayBeCity, readClient } from '../shared/clients'
 import { readable } from '../shared/idn'
 import { targetText } from '../shared/kinds'
@@ -33,21 +31,16 @@ const entry = (kind: string, label: string, href: string, more?: Partial<Match>)
 })
 const whatIf = (kind: string, client: string) =>
   entry(kind, clientText(client), `/what-if?client=${part(client)}`, { about: 'Open in What-if' })
-const drain = (kind: string, name: string, aliases: string[] = []) =>
-  entry('Action', `Drain ${name}`, `/?drain=${part(`${kind}/${name}`)}`, {
+const drain = (kind: string, name: string, target = `${kind}/${name}`, aliases: string[] = []) =>
+  entry('Action', `Drain ${name}`, `/?drain=${part(target)}`, {
     about: `Take this ${kind} out of DNS answers`,
     keys: [name, ...aliases].map((key) => fold(`drain ${key}`)),
   })
-const endpointsOf = (pools: Schemas['Pool'][] = []) =>
-  pools.flatMap((p) =>
-    p.endpoints.map((e) => ({
-      name: `${p.name}/${e.name}`,
-      addresses: addressesOf(e).map((a) => a.replace(/\.$/, '')),
-    })),
-  )
+const aliasesOf = (server: Server) => [...server.addresses, ...server.endpoints.map(bare)]
 
 const fixed = [
   ...pages.map((p) => entry('Page', p.label, p.to, { about: p.about })),
+  entry('Create', 'New server', '/new/endpoint', { keys: ['new server', 'new server'] }),
   ...creators.map((c) => entry('Create', c.label, c.search ? `${c.to}?${new URLSearchParams(c.search)}` : c.to)),
 ]
 const places = countries.map((c) => ({ ...whatIf('Country', `country/${c.code}`), keys: c.keys }))
@@ -74,16 +67,19 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
   const monitors = useQuery(get('/monitors'))
   const zones = useQuery(get('/zones'))
   const controls = useQuery(get('/controls'))
+  const servers = useServers()
   const actions = useMemo(
     () => [
       ...(regions.data?.body.items ?? []).map((r) => drain('region', r.name)),
       ...(pools.data?.body.items ?? []).map((p) => drain('pool', p.name)),
-      ...endpointsOf(pools.data?.body.items).map((e) => drain('endpoint', e.name, e.addresses)),
+      ...servers.all.map((s) => drain('server', s.name, s.endpoints[0], aliasesOf(s))),
       ...(controls.data?.body.items ?? [])
         .filter((c) => !c.local)
-        .map((c) => entry('Action', `Lift ${targetText(c.target)}`, `/?lift=${part(c.id)}`, { about: controlName(c) })),
+        .map((c) =>
+          entry('Action', `Lift ${targetText(c.target, servers)}`, `/?lift=${part(c.id)}`, { about: c.reason }),
+        ),
     ],
-    [regions.data, pools.data, controls.data],
+    [regions.data, pools.data, controls.data, servers],
   )
   const objects = useMemo(
     () => [
@@ -99,14 +95,14 @@ export function useMatches(text: string): { matches: Match[]; loading: boolean }
       ...(zones.data?.body.items ?? [])
         .map((z) => z.name.replace(/\.$/, ''))
         .map((name) => entry('Zone', name, `/zones/${part(name)}`)),
-      ...endpointsOf(pools.data?.body.items).map(({ name, addresses }) =>
-        entry('Endpoint', name, `/health/${name}`, {
-          about: addresses.join(', '),
-          keys: [name, ...addresses].map(fold),
+      ...servers.all.map((s) =>
+        entry('Server', s.name, `/health/${bare(s.endpoints[0]!)}`, {
+          about: s.region,
+          keys: [s.name, ...aliasesOf(s)].map(fold),
         }),
       ),
     ],
-    [services.data, regions.data, pools.data, monitors.data, zones.data],
+    [services.data, regions.data, pools.data, monitors.data, zones.data, servers],
   )
   const q = fold(hostIn(text))
   const found = rank([...fixed, ...objects, ...(q ? [...places, ...actions] : [])], q)

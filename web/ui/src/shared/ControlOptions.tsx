@@ -87,7 +87,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
             text(
               'share',
               'Percent to keep',
-              'The target keeps this percentage of its usual clients. Meridian sends the rest to other endpoints.',
+              'The target keeps this percentage of its usual clients. Meridian sends the rest to other servers.',
             )}
           {pace === 'even' && text('over', 'Spread over', 'New connections move in ten even steps during this time.')}
           {pace === 'steps' &&
@@ -113,7 +113,7 @@ export function ControlOptions({ plan, change, mistakes }: OptionProps) {
       {pace !== 'once' && <Conditions plan={plan} change={change} />}
       {plan.action === 'drain' && (
         <Checkbox
-          label="Use the drained endpoints if all others are down"
+          label="Use the drained servers if all others are down"
           description="Leave this off if you will shut down the drained servers."
           checked={plan.giveWay}
           onChange={(e) => change({ giveWay: e.currentTarget.checked })}

@@ -1,6 +1,7 @@
 import { serverTime } from '../api/clock'
 import { type Control, useControls } from '../api/controls'
 import { useOutOfDate } from '../api/guard'
+import { useServers } from '../api/servers'
 import { type Progress, progress } from './progress'
 import { StateIcon } from './Status'
 import { useNow } from './Time'
@@ -14,6 +15,7 @@ const unknown: Progress = {
 /** A control's live status. For a drain: when it is safe to power off, or why it is not. Read the control with `useControls`. */
 export function Countdown({ control, large }: { control: Control; large?: boolean }) {
   const now = serverTime(useNow())
+  const servers = useServers()
   const outOfDate = useOutOfDate()
   const stale = useControls().isError
   const { state, text, detail } = outOfDate || stale ? unknown : progress(control, now)
@@ -23,7 +25,7 @@ export function Countdown({ control, large }: { control: Control; large?: boolea
         <StateIcon state={state} size={large ? 18 : 13} />
         {text}
       </b>
-      {detail && <small>{detail}</small>}
+      {detail && <small>{servers.inText(detail, 'partName')}</small>}
     </div>
   )
 }

@@ -1,12 +1,13 @@
-import { type ButtonProps, Text } from '@mantine/core'
+import { type ButtonProps } from '@mantine/core'
 import { useQuery, useQueryClient } from '@tanstack/react-query'
 import { type ReactNode, useMemo, useState } from 'react'
 
 import { type Got, read, write } from '../api/client'
 import { serverTime } from '../api/clock'
-import { type Control, drains } from '../api/controls'
+import { type Control, drains, controlKind, setTogether } from '../api/controls'
 import { get, useWrite } from '../api/queries'
 import { writeAsSeen } from '../api/seen'
+import { noServers, useServers } from '../api/servers'
 import { ConfirmAction } from './ConfirmAction'
 import { canRamp, commandOf, durationOf, flags, plainDrain, question, requestOf, verbs } from './controlPlan'
 import { controlPreview } from './controlPreview'
@@ -14,25 +15,29 @@ import { because, shell } from './CopyAs'
 import { targetText } from './kinds'
 import { later } from './later'
 import type { LiftPlan } from './LiftOptions'
+import { machineTargets } from './targets'
 
 const Outlook = later(() => import('./DrainOutlook'))
-const Shared = later(() => import('./DrainShared'))
+const Scope = later(() => import('./DrainScope'))
+const LiftFacts = later(() => import('./LiftFacts'))
 const LiftOptions = later(() => import('./LiftOptions'))
 
-const touches = ['/controls', '/health', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
+const touches = ['/controls', '/health', '/servers', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
 
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
 export function DrainAction({ target, service, button }: { target: string; service?: string; button?: ButtonProps }) {
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
-  const there = useQuery(get('/controls')).data?.body.items.find((c) => c.target === target && c.action === 'drain')
+  const controls = useQuery(get('/controls')).data?.body.items
+  const there = machineTargets(target, useServers()).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
   const unsafe = outlook && !outlook.allowed ? outlook.problems.join('; ') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
-  return <ControlAction label="Drain" target={target} service={service} button={button} refused={there ? `Control ${there.id} already drains this target.` : unsafe} />
+  return <ControlAction label="Drain" target={target} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
 }
 
 /** The button of a list's row: Lift if the target has a control, or if one of `covering` drains it, and otherwise Drain. */
 export function DrainOrLift({ target, covering, service, button = { size: 'compact-xs' } }: { target: string; covering?: string[]; service?: string; button?: ButtonProps }) {
   const controls = useQuery(get('/controls')).data?.body.items.filter((c) => !c.local)
-  const control = controls?.find((c) => c.target === target) ?? controls?.find((c) => drains(c) && covering?.includes(c.id))
+  const addresses = useServers().of(target)?.addresses.map((a) => `address/${a}`)
+  const control = controls?.find((c) => c.target === target || addresses?.includes(c.target)) ?? controls?.find((c) => drains(c) && covering?.includes(c.id))
   return control ? <LiftAction id={control.id} what={control.target} button={button} /> : <DrainAction target={target} service={service} button={button} />
 }
 
@@ -51,9 +56,12 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
   const [plan, setPlan] = useState(plainDrain)
   const [rejected, setRejected] = useState(false)
   const controls = useQuery(get('/controls')).data
-  const [wider, setWider] = useState<{ of: string; targets?: string[] }>()
-  const server = wider?.of === target ? wider.targets : undefined
-  const targets = useMemo(() => server ?? [target], [server, target])
+  const servers = useServers()
+  const [narrowed, setNarrowed] = useState<{ of: string; to?: string }>()
+  const only = narrowed?.of === target ? narrowed.to : undefined
+  const targets = useMemo(() => (only ? [only] : machineTargets(target, servers)), [only, target, servers])
+  const name = servers.of(target) && !only ? `server ${servers.name(target)}` : targetText(only ?? target, servers)
+  const loading = servers === noServers && target.startsWith('endpoint/')
   const current = (on = targets[0]!) => requestOf(on, plan, serverTime(Date.now()))
   const callOf = (reason: string) => targets.length === 1
     ? { path: '/controls' as const, body: { ...current().request, reason } }
@@ -63,12 +71,12 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
   const make = useWrite((reason: string) => writeAsSeen(controlPreview(cache, targets, controls?.etag), ({ etag }) => send(reason, etag)), touches)
   const { mistakes } = current()
   return (
-    <ConfirmAction label={label} title={target ? question(plan.action, server?.length === 1 ? server[0]! : target) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
-      refused={refused} incomplete={!target || rejected || Object.keys(mistakes).length > 0} run={(reason) => make.mutateAsync(reason)}
+    <ConfirmAction label={label} title={target ? question(plan.action, name) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
+      refused={refused} incomplete={!target || loading || rejected || Object.keys(mistakes).length > 0} run={(reason) => make.mutateAsync(reason)}
       does={(reason) => ({ curl: { method: 'POST', ...callOf(reason) }, cli: targets.length === 1 ? commandOf(current().request, reason) : undefined })}
-      onOpen={() => { setPlan(plainDrain); setRejected(false); setWider(undefined); onOpen?.() }}>
+      onOpen={() => { setPlan(plainDrain); setRejected(false); setNarrowed(undefined); onOpen?.() }}>
       {children}
-      {target.startsWith('endpoint/') && <Shared endpoint={target} widened={!!server} widen={(to) => setWider({ of: target, targets: to })} />}
+      {servers.of(target) && <Scope target={target} only={only} narrow={(to) => setNarrowed({ of: target, to })} />}
       {target && <Outlook {...{ targets, service, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}
     </ConfirmAction>
   )
@@ -76,6 +84,11 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
 
 /** Lifts a control, as it is on the screen: if it has changed since, nothing happens. */
 export function LiftAction({ id, what, button }: { id: string; what: string; button?: ButtonProps }) {
+  const servers = useServers()
+  const all = useQuery(get('/controls')).data?.body.items
+  const controls = useMemo(() => setTogether(id, all ?? [], servers), [id, all, servers])
+  const name = controls.length > 1 ? `server ${servers.name(what)}` : targetText(what, servers)
+  const kind = controls[0] ? controlKind(controls[0]).toLowerCase() : 'drain'
   const [seen, setSeen] = useState<Got<Control>>()
   const [plan, setPlan] = useState<LiftPlan>({ override: [] })
   const over = durationOf(plan.over ?? '')
@@ -85,21 +98,24 @@ export function LiftAction({ id, what, button }: { id: string; what: string; but
     return got
   }
   const shown = (c: Control) => [c.target, c.action, c.phase === 'returning']
-  const send = (reason: string, etag?: string) => write('delete', '/controls/{id}', { params: { path: { id }, query: { over } } } as never, { etag, reason, override: plan.override })
-  const lift = useWrite((reason: string) => (seen ? writeAsSeen({ seen, reread, shown }, ({ etag }) => send(reason, etag)) : send(reason)), touches)
+  const send = (reason: string, etag?: string, which = id) => write('delete', '/controls/{id}', { params: { path: { id: which }, query: { over } } } as never, { etag, reason, override: plan.override })
+  const lift = useWrite(async (reason: string) => {
+    await (seen ? writeAsSeen({ seen, reread, shown }, ({ etag }) => send(reason, etag)) : send(reason))
+    for (const other of controls.slice(1)) await send(reason, undefined, other.id)
+  }, touches)
   const open = () => {
     setPlan({ override: [] })
     lift.reset()
     reread().catch(() => undefined)
   }
   return (
-    <ConfirmAction label="Lift" title={`Lift ${id}?`} needs="operator" reason="optional" danger={false} button={button} incomplete={plan.over !== undefined && !over}
-      does={(why) => ({
+    <ConfirmAction label="Lift" title={`Lift the ${kind} on ${name}?`} needs="operator" reason="optional" danger={false} button={button} incomplete={plan.over !== undefined && !over}
+      does={controls.length > 1 ? undefined : (why) => ({
         curl: plan.override.length > 0 ? undefined : { method: 'DELETE', path: `/controls/${id}${over ? `?over=${over}` : ''}`, reason: why },
         cli: `lift ${shell(id)}${flags('over', over)}${flags('override', ...plan.override)}${because(why)}`,
       })}
       onOpen={open} run={(reason) => lift.mutateAsync(reason)}>
-      <Text size="sm">This ends the manual override on <b>{targetText(what)}</b> {plan.over === undefined ? 'immediately' : 'in ten even steps'}. Health checks and any remaining overrides then decide whether the target gets traffic.</Text>
+      <LiftFacts controls={controls} />
       <LiftOptions plan={plan} set={setPlan} gradual={!!seen && canRamp(seen.body.action) && seen.body.kept !== undefined} error={lift.error} />
     </ConfirmAction>
   )

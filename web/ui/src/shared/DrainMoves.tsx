@@ -8,6 +8,7 @@ import { get } from '../api/queries'
 import { groupBy } from '../api/standing'
 import { MovesTable } from './Effect'
 import { ErrorBox } from './ErrorBox'
+import { WithServers } from './Named'
 import { count } from './number'
 import { percent } from './shares'
 import { weightedBy } from './sources'
@@ -35,7 +36,7 @@ export function DrainMoves({ targets, first, assume }: Props) {
   if (services.length === 0)
     return (
       <Text size="sm" c="dimmed">
-        No service uses these endpoints.
+        No service uses it.
       </Text>
     )
   const others = services.slice(most).map(serviceName)
@@ -50,7 +51,7 @@ export function DrainMoves({ targets, first, assume }: Props) {
       {others.length > 0 && (
         <details>
           <summary>
-            {count(others.length)} more {others.length === 1 ? 'service uses' : 'services use'} these endpoints.
+            {count(others.length)} more {others.length === 1 ? 'service uses' : 'services use'} it.
           </summary>
           <span className="mono">
             {others.slice(0, 50).join(', ')}
@@ -82,7 +83,7 @@ function Line({ service, assume, inside }: { service: string; assume: string[]; 
   return (
     <details>
       <summary>
-        {name}: <b>{percent(effect.moved)}</b> of all clients {destinations(effect, down)}.
+        {name}: <b>{percent(effect.moved)}</b> of all clients <WithServers text={destinations(effect, down)} />.
       </summary>
       <MovesTable effect={effect} rows={6} down={down} />
       <Text size="xs" c="dimmed">

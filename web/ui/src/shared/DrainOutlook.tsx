@@ -25,10 +25,10 @@ function explanation({ action, start, pace }: ControlPlan): string {
   const when = start === 'now' ? 'now' : 'at the start time'
   const how = pace === 'once' ? when : `step by step, beginning ${when}`
   return {
-    drain: `Meridian removes these endpoints from DNS answers ${how}. Clients keep using cached answers until the TTL expires, and open connections until they close.`,
-    share: `Meridian sends some of this target’s clients to the next best endpoints ${how}. Clients who have no other endpoint keep using this target.`,
-    'force-up': `Starting ${when}, Meridian treats these endpoints as up, whatever their health checks say.`,
-    'force-down': `Starting ${when}, Meridian treats these endpoints as down, whatever their health checks say.`,
+    drain: `Meridian takes it out of DNS answers ${how}. Clients keep using cached answers until the TTL expires, and open connections until they close.`,
+    share: `Meridian sends some of this target’s clients to the next best servers ${how}. Clients who have no other server keep using this target.`,
+    'force-up': `Starting ${when}, Meridian treats it as up, whatever its health checks say.`,
+    'force-down': `Starting ${when}, Meridian treats it as down, whatever its health checks say.`,
   }[action]
 }
 
@@ -85,7 +85,7 @@ export default function DrainOutlook({ targets, service, plan, change, mistakes,
           color="red"
           variant="light"
           p="xs"
-          title={`Some clients have no other endpoint after this ${plan.action === 'drain' ? 'drain' : 'change'}`}
+          title={`Some clients have no other server after this ${plan.action === 'drain' ? 'drain' : 'change'}`}
         >
           <Points of={outages} most={3} />
         </Alert>

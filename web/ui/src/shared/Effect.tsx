@@ -1,7 +1,8 @@
 import { Stack, Table, Text } from '@mantine/core'
 
 import type { Schemas } from '../api/client'
-import { count } from './number'
+import { useServers } from '../api/servers'
+import { count, some } from './number'
 import { percent } from './Share'
 import { weightedBy } from './sources'
 
@@ -21,7 +22,7 @@ export function countryName(code: string): string {
 
 /** Whose answers change, and to what: the share of all clients, then the largest moves. */
 export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Effect']; rows?: number; folded?: boolean }) {
-  const atFirst = effect.atFirst && ` That is once the new endpoints are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
+  const atFirst = effect.atFirst && ` That is once the new servers are up. Until their first probes, ${effect.atFirst.moved === 0 ? 'no clients move' : `${percent(effect.atFirst.moved)} of all clients get a different answer`}.`
   const types = effect.type !== 'A' && ` (${[effect.type, ...(effect.alsoTypes ?? [])].join(', ')})`
   if (effect.moved === 0) return <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}: no clients move.{atFirst}</Text>
   if (folded) {
@@ -39,10 +40,17 @@ export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Eff
     <Stack gap={4}>
       <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       {alike
-        ? <Text size="sm">{effect.more ? 'The largest groups' : 'They'} move from <b className="mono">{first.from}</b> to <b className="mono">{first.to}</b>.</Text>
+        ? <Text size="sm">{effect.more ? 'The largest groups' : 'They'} move from <b className="mono"><Destination name={first.from} /></b> to <b className="mono"><Destination name={first.to} /></b>.</Text>
         : <MovesTable effect={effect} rows={rows} />}
     </Stack>
   )
+}
+
+/** One end of a move. If it has an endpoint's records, those name it, because its address may be what changes. */
+export function Destination({ name }: { name: string }) {
+  const servers = useServers()
+  if (name === 'nothing') return 'no answer'
+  return /^\S+\/\S+ \((.+)\)$/.exec(name)?.[1] ?? servers.inText(name).replace(/^\S+\/server-\d+$/, 'the new server')
 }
 
 /** A region's name stays on one line. An endpoint with its address is too long for that. */
@@ -59,7 +67,7 @@ export function MovesTable({ effect, rows, down }: { effect: Schemas['Effect']; 
           {shown.map((m) => (
             <Table.Tr key={`${m.country} ${m.from} ${m.to}`}>
               <Table.Td>{countryName(m.country)}{m.ofCountry < 0.995 && <> <Text span size="xs" c="dimmed" className="nowrap">({percent(m.ofCountry)} of them)</Text></>}</Table.Td>
-              <Table.Td className={nameClass(m.from)}>{m.from}</Table.Td><Table.Td className={nameClass(m.to)}>{m.to}{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
+              <Table.Td className={nameClass(m.from)}><Destination name={m.from} /></Table.Td><Table.Td className={nameClass(m.to)}><Destination name={m.to} />{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
             </Table.Tr>
           ))}
         </Table.Tbody>
@@ -109,7 +117,8 @@ export function Effects({ of, edits, most = 3, rows = 4, folded }: { of: Preview
 
 /** Names the endpoints that are assumed down, and keep their clients. */
 export function Unmonitored({ endpoints = [] }: { endpoints?: readonly string[] }) {
+  const servers = useServers()
   if (endpoints.length === 0) return null
-  const names = endpoints.slice(0, 5).map((id) => id.replace(/^endpoint\//, '')).join(', ')
-  return <Text size="sm"><b className="mono">{names}{endpoints.length > 5 && ' …'}</b> {endpoints.length === 1 ? 'has no monitor, so it keeps its' : 'have no monitor, so they keep their'} clients.</Text>
+  const names = [...new Set(endpoints.map((id) => servers.name(id)))]
+  return <Text size="sm"><b className="mono">{some(names, 5)}</b> {names.length === 1 ? 'has no monitor, so it keeps its' : 'have no monitor, so they keep their'} clients.</Text>
 }

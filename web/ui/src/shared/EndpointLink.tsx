@@ -1,26 +1,30 @@
-import { useAddresses } from '../api/addresses'
 import { bare } from '../api/names'
+import { useServers } from '../api/servers'
 import { Go } from './Go'
+import { some } from './number'
 
-const most = 2 // addresses; the endpoint's page has all
+interface Props {
+  id: string // of an endpoint, or "address/IP"
+  addresses?: string[]
+  withPool?: boolean // if the server is in several
+  fw?: number
+}
 
-/** An endpoint's name as a link to its page, with its addresses below. */
-export function EndpointLink({ id, addresses = [], fw }: { id: string; addresses?: string[]; fw?: number }) {
-  const [pool = '', name = ''] = bare(id).split('/')
+/** A server's name as a link to its page, with its further addresses below. */
+export function EndpointLink({ id, addresses = [], withPool, fw }: Props) {
+  const servers = useServers()
+  const server = servers.of(id)
+  const endpoint = id.startsWith('address/') ? server?.endpoints[0] : id
+  if (!endpoint) return <span className="mono">{bare(id)}</span>
+
+  const [pool = '', name = ''] = bare(endpoint).split('/')
+  const further = addresses.filter((a) => a.replace(/\.$/, '') !== server?.addresses[0])
   return (
     <>
       <Go to="/health/$pool/$name" params={{ pool, name }} fw={fw} className="mono">
-        {bare(id)}
+        {withPool ? servers.partName(id) : servers.name(id)}
       </Go>
-      {addresses.length > 0 && (
-        <small className="address mono">
-          {addresses.slice(0, most).join(', ')}
-          {addresses.length > most && ` and ${addresses.length - most} more`}
-        </small>
-      )}
+      {further.length > 0 && <small className="address mono">{some(further, 2)}</small>}
     </>
   )
 }
-
-/** Like `EndpointLink`, but it looks the addresses up. */
-export const AddressedLink = ({ id }: { id: string }) => <EndpointLink id={id} addresses={useAddresses().get(id)} />

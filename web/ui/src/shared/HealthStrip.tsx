@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 
 import { bare } from '../api/names'
 import { get } from '../api/queries'
+import { useServers } from '../api/servers'
 import { useZone } from './prefs'
 import { percent } from './Share'
 import { type Span, spans } from './spans'
@@ -41,6 +42,7 @@ const stepOf = (text: string) => { let ms = 0; for (const [, n, u] of text.match
 
 /** How an endpoint was over a time, in bars, with its share of time that it was up. */
 export function HealthStrip({ endpoint, over }: { endpoint: string; over: Span }) {
+  const name = useServers().name(endpoint)
   const [zone] = useZone()
   const minute = Math.floor(useNow() / 60_000) * 60_000 // so that it is asked for once a minute at most
   const from = new Date(minute - spans[over] * 1000 + (over === '90d' ? 300_000 : 0)).toISOString() // what is older than 90 days is refused, by the node's clock
@@ -58,7 +60,7 @@ export function HealthStrip({ endpoint, over }: { endpoint: string; over: Span }
   const failures = h.checks.flatMap((c) => c.changes).filter((c) => c.status === 'down').length
   return (
     <div className="striprow">
-      <div className="strip" role="img" aria-label={`${bare(endpoint)} over ${over}: ${up === undefined ? 'no data' : `up ${percent(up)} of the time`}, went down ${failures} time${failures === 1 ? '' : 's'}${points.some((p) => p.loss) ? ', and at times failed many probes' : ''}`}>
+      <div className="strip" role="img" aria-label={`${name} over ${over}: ${up === undefined ? 'no data' : `up ${percent(up)} of the time`}, went down ${failures} time${failures === 1 ? '' : 's'}${points.some((p) => p.loss) ? ', and at times failed many probes' : ''}`}>
         {list.map((b) => <i key={b.from} data-status={b.status} title={`${fullTime(new Date(b.from), zone)}: ${b.status === 'none' ? 'no data' : b.down > 0 ? `down for ${percent(b.down)} of this period` : b.loss > 0 ? lossText(b.loss) : b.status}`} />)}
       </div>
       <span className="num stripsum">{up === undefined ? '–' : up === 1 ? '100 %' : `${(up * 100).toFixed(2)} %`}</span>

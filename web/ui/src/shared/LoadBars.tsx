@@ -2,6 +2,7 @@ import { Group, Stack, Text } from '@mantine/core'
 
 import type { Schemas } from '../api/client'
 import css from './LoadBars.module.css'
+import { WithServers } from './Named'
 import { loadText } from './number'
 import { type State, StatusBadge, stateColor } from './Status'
 import { Time } from './Time'
@@ -9,7 +10,7 @@ import { Time } from './Time'
 const origins: Record<string, string> = {
   report: 'Reported',
   pools: 'The sum of its pools, reported',
-  endpoints: 'The sum of its endpoints, reported',
+  endpoints: 'The sum of its servers, reported',
   region: 'A part of its region, reported',
   services: 'Estimated from its services, reported',
 }
@@ -44,7 +45,7 @@ function LoadBar({ load, brief }: { load: Schemas['ForecastLoad']; brief?: boole
       <Group justify="space-between" gap="xs">
         <Group gap="xs">
           <Text size="sm" className="mono">
-            {load.target}
+            <WithServers text={load.target} />
           </Text>
           {unused || load.result === 'unknown' ? (
             <Text size="sm" c="dimmed">

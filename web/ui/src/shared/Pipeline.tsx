@@ -1,7 +1,7 @@
 import { type ReactNode, useMemo } from 'react'
 
 import { type Explained, usedState } from '../api/explain'
-import { bare } from '../api/names'
+import { useServers } from '../api/servers'
 import { type EndpointHealth, roleText } from '../api/standing'
 import css from './Pipeline.module.css'
 import { percent } from './Share'
@@ -57,6 +57,7 @@ export function Pipeline({ label = 'The steering tree', tree, explained, endpoin
 interface NodeProps extends Omit<PipelineProps, 'tree' | 'explained'> { node: SteerNode; told?: Told; kept?: boolean; reason?: string }
 
 function Node({ node, told, kept, reason, endpoints, action }: NodeProps) {
+  const servers = useServers()
   const members = node.pool ? endpoints.get(node.pool) ?? [] : []
   const shown = members.length > most ? members.toSorted((a, b) => urgency[a.state] - urgency[b.state]).slice(0, kept === false ? fewest : most) : members // what is not well is not hidden
   const hidden = members.filter((e) => e.state !== 'up').length - shown.filter((e) => e.state !== 'up').length
@@ -75,7 +76,7 @@ function Node({ node, told, kept, reason, endpoints, action }: NodeProps) {
               const share = kept ? told?.share.get(e.endpoint) : undefined
               return (
                 <li key={e.endpoint} data-kept={told && kept ? out === undefined : undefined} title={[...(e.addresses ?? []), out ? `skipped: ${out}` : stateWord[state], e.cause, roleText(e)].filter(Boolean).join(', ')}>
-                  <StateIcon state={state} size={10} /><span className="mono">{bare(e.endpoint).split('/')[1]}</span>{e.role && <span className={css.role}>{e.role}</span>}<span className="visually-hidden">{stateWord[state]}</span>
+                  <StateIcon state={state} size={10} /><span className="mono">{servers.name(e.endpoint)}</span>{e.role && <span className={css.role}>{e.role}</span>}<span className="visually-hidden">{stateWord[state]}</span>
                   <span className="num">{share ?? out ?? ''}</span>
                 </li>
               )

@@ -25,12 +25,12 @@ function source(row: Row): string {
 const columns: Column<Row>[] = [
   {
     key: 'endpoint',
-    title: 'Endpoint',
+    title: 'Server',
     width: 'minmax(170px, 2fr)',
     wrap: true,
     cell: (r) =>
       r.endpoint.startsWith('endpoint/') ? (
-        <EndpointLink id={r.endpoint} />
+        <EndpointLink id={r.endpoint} withPool />
       ) : (
         <span className="mono">{bare(r.endpoint)}</span>
       ),

@@ -1,6 +1,5 @@
 import type { Schemas } from '../api/client'
 import { because, shell } from './CopyAs'
-import { targetText } from './kinds'
 
 export type Action = 'drain' | 'share' | 'force-up' | 'force-down'
 
@@ -52,8 +51,7 @@ export const verbs: Record<Action, string> = {
 }
 
 /** The title of the dialog: "Force pool web up?". */
-export function question(action: Action, target: string): string {
-  const name = targetText(target)
+export function question(action: Action, name: string): string {
   return {
     drain: `Drain ${name}?`,
     share: `Limit the traffic to ${name}?`,

@@ -1,3 +1,5 @@
+import { noServers } from '../api/servers'
+
 /** The fields of a revision or an audit entry that say what it did. */
 export interface Change {
   kind: string
@@ -15,10 +17,10 @@ const phrases: Record<string, string> = {
   'object.put': 'saved @',
   'object.delete': 'deleted @',
   batch: 'changed @',
-  'endpoint.put': 'saved an endpoint of @',
-  'endpoint.expire': 'removed a vanished endpoint of @',
-  'control.end': 'ended the drains of deleted endpoints',
-  'endpoint.delete': 'deleted an endpoint of @',
+  'endpoint.put': 'saved a server of @',
+  'endpoint.expire': 'removed a vanished server of @',
+  'control.end': 'ended the drains of deleted servers',
+  'endpoint.delete': 'deleted a server of @',
   'zone.put': 'imported zone %',
   'zone.edit': 'edited records in %',
   'zone.delete': 'deleted zone %',
@@ -43,9 +45,9 @@ const phrases: Record<string, string> = {
   'dnssec.step': 'DNSSEC advanced for %',
   'certificate.claim': 'ordered a certificate',
   'certificate.finish': 'finished a certificate order',
-  'control.put': 'set a control on %',
-  'control.delete': 'lifted a control on %',
-  'control.expire': 'controls advanced or expired',
+  'control.put': 'set an override on %',
+  'control.delete': 'lifted an override on %',
+  'control.expire': 'drains advanced or expired',
   'revision.rollback': 'rolled back @',
   'state.restore': 'restored a backup',
   'draft.put': 'saved draft %',
@@ -102,15 +104,21 @@ const controlPhrases: Record<string, string> = {
 const edits = /^(batch|(config|object|endpoint|zone)\.(put|edit|delete))$/
 
 /** A control's target: "eu-central" for a region, otherwise with its kind, as in "pool web". */
-export const targetText = (target: string): string => target.replace(/^region\//, '').replace('/', ' ')
+export function targetText(target: string, servers = noServers): string {
+  if (/^(endpoint|address)\//.test(target)) return `server ${servers.partName(target)}`
+  return target.replace(/^region\//, '').replace('/', ' ')
+}
 
 /** What a change did: "drained eu-central", "drill d7 advanced". An unknown kind is shown as the API names it. */
-export function changeText({ kind, object, objectName, action, target, scheduled, summary }: Change): string {
-  if (summary) return edits.test(kind) ? summary : `${did(kind)}: ${summary}`
+export function changeText(
+  { kind, object, objectName, action, target, scheduled, summary }: Change,
+  servers = noServers,
+): string {
+  if (summary) return edits.test(kind) ? servers.inText(summary) : `${did(kind)}: ${summary}`
   if (scheduled && target && kind === 'control.put')
-    return `scheduled a ${action === 'drain' ? 'drain' : 'control'} for ${targetText(target)}`
+    return `scheduled ${action === 'drain' ? 'a drain' : 'an override'} for ${targetText(target, servers)}`
   const control = controlPhrases[`${kind} ${action}`]
-  if (control && target) return control.replace('@', () => targetText(target))
+  if (control && target) return control.replace('@', () => targetText(target, servers))
   const phrase = phrases[kind] ?? `${kind} @`
   if (!object) return phrase.replace(/( (in|on|of|for))? [%@]/, '')
   return phrase.replace(/[%@]/, (slot) =>

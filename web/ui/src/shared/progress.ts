@@ -1,5 +1,6 @@
 import { type Control, drains } from '../api/controls'
 import { bare } from '../api/names'
+import { some } from './number'
 import type { State } from './Status'
 import { parseDuration, span } from './Time'
 
@@ -21,8 +22,6 @@ export function timeLeft(ms: number): string {
   return s < 3600 ? `${Math.floor(s / 60)}:${two(s)}` : `${Math.floor(s / 3600)}:${two(s / 60)}:${two(s)}`
 }
 
-const some = (names: string[]) =>
-  names.slice(0, 3).join(', ') + (names.length > 3 ? ` and ${names.length - 3} more` : '')
 const keeps = (c: Control) => `${c.kept}\u00a0% of its usual traffic`
 
 /** Where a control stands at the node's time `now`. */
@@ -93,7 +92,7 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
 
 /** Once DNS caches have expired, the node's verdict decides. */
 function afterWindow({ tail, verdict, giveWay }: Control, goal: string): Progress {
-  const returns = giveWay ? 'Meridian sends clients here again if all other endpoints are down.' : undefined
+  const returns = giveWay ? 'Meridian sends clients here again if all other servers are down.' : undefined
   if (!tail || !verdict) {
     const found = 'DNS caches have expired; traffic not measured'
     if (goal === safe) return { state: 'drained', text: found, detail: returns }
@@ -114,7 +113,7 @@ function blocker(c: Control): string | undefined {
   const { state, nodes, stillServed } = c.window
   if (c.local)
     return 'This emergency (break-glass) drain applies to this node only. Other nodes may still send clients here.'
-  if (c.covers?.count === 0) return 'This drain no longer covers any endpoint.'
+  if (c.covers?.count === 0) return 'This drain no longer covers any server.'
   if (c.handovers?.length) {
     const waiting = c.handovers.some((h) => h.phase === 'waiting')
     const next = waiting
@@ -129,7 +128,7 @@ function blocker(c: Control): string | undefined {
     return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or the outgoing transfer is not set to pass drains on to them.`
   const cause = c.overriddenBy?.length
     ? `this drain is overridden by ${some(c.overriddenBy)}`
-    : 'a service has no other endpoint to use'
+    : 'a service has no other server to use'
   return `DNS still returns ${some(stillServed.map(bare))} because ${cause}.`
 }
 

@@ -1,3 +1,5 @@
+import { noServers } from '../api/servers'
+
 export interface Told { text: string; fresh: boolean }
 
 const ofEndpoint = /^(.* )(endpoint\/[^:]*\/([^/:]+)): (.*)$/
@@ -6,7 +8,7 @@ const ofEndpoint = /^(.* )(endpoint\/[^:]*\/([^/:]+)): (.*)$/
 const withoutPaths = (text: string) => text.replace(/\S+\]\.pool /g, 'pool ')
 
 /** Reasons of an answer, where what is said of many endpoints of a pool alike is said once. Those that are not in known are fresh. */
-export function told(reasons: readonly string[], known?: ReadonlySet<string>): Told[] {
+export function told(reasons: readonly string[], known?: ReadonlySet<string>, servers = noServers): Told[] {
   const list: (Told & { like?: string; names: string[] })[] = []
   for (const text of reasons) {
     const m = ofEndpoint.exec(text)
@@ -14,9 +16,9 @@ export function told(reasons: readonly string[], known?: ReadonlySet<string>): T
     const fresh = known !== undefined && !known.has(text)
     const last = list.at(-1)
     if (m && last && last.like === like && last.fresh === fresh) {
-      last.names.push(m[3]!)
-      last.text = `${m[1]}${last.names.length} endpoints, ${last.names.length > 6 ? `${last.names.slice(0, 3).join(', ')} to ${last.names.at(-1)}` : last.names.join(', ')}: ${m[4]}`
-    } else list.push({ text, fresh, like, names: m ? [m[3]!] : [] })
+      last.names.push(servers.of(m[2]!)?.name ?? m[3]!)
+      last.text = `${m[1]}${last.names.length} servers, ${last.names.length > 6 ? `${last.names.slice(0, 3).join(', ')} to ${last.names.at(-1)}` : last.names.join(', ')}: ${m[4]}`
+    } else list.push({ text, fresh, like, names: m ? [servers.of(m[2]!)?.name ?? m[3]!] : [] })
   }
-  return list.map(({ text, fresh }) => ({ text: withoutPaths(text), fresh }))
+  return list.map(({ text, fresh }) => ({ text: servers.inText(withoutPaths(text)), fresh }))
 }

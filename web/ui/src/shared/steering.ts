@@ -8,7 +8,7 @@ export const kinds = ['failover', 'weighted', 'nearest', 'latency', 'geo'] as co
 /** What each kind does, in a few words. */
 export const kindWord: Record<string, string> = {
   failover: 'first available branch', weighted: 'split by weight', nearest: 'closest to the client', latency: 'lowest latency',
-  geo: 'by client location', pool: 'endpoints by weight', template: 'a template',
+  geo: 'by client location', pool: 'servers by weight', template: 'a template',
 }
 
 /** A branch as the node names it in explanations, ready to be drawn. */

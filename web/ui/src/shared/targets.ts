@@ -1,5 +1,6 @@
 import type { Schemas } from '../api/client'
 import { serviceName } from '../api/names'
+import type { Servers } from '../api/servers'
 import { poolsOf } from '../api/standing'
 
 type Config = Schemas['Config']
@@ -28,9 +29,9 @@ function poolsByTarget({ regions = [], pools = [] }: Config): Map<string, Set<st
   return found
 }
 
-const order = ['region', 'provider', 'az', 'pool', 'service', 'label', 'endpoint']
+const order = ['region', 'provider', 'az', 'pool', 'service', 'label']
 
-/** Everything that a control can be set on, the widest kinds first. */
+/** Everything but servers that a control can be set on, the widest kinds first. */
 export function targetsOf(config: Config): string[] {
   const all = [...poolsByTarget(config).keys(), ...(config.services ?? []).map((s) => `service/${serviceName(s)}`)]
   return order.flatMap((kind) => all.filter((t) => t.startsWith(`${kind}/`)).sort())
@@ -45,6 +46,13 @@ export function servicesAt(config: Config, ...targets: string[]): string[] {
   return (config.services ?? [])
     .filter((s) => targets.includes(`service/${serviceName(s)}`) || uses(s))
     .map(serviceName)
+}
+
+/** The targets that cover the whole server behind a target. Any other target stands for itself. */
+export function machineTargets(target: string, servers: Servers): string[] {
+  const addresses = servers.of(target)?.addresses ?? []
+  const endpoints = addresses.map((address) => servers.at(address))
+  return addresses.length > 0 ? serverTargets(addresses, endpoints) : [target]
 }
 
 /**

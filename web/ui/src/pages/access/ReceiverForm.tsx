@@ -33,11 +33,11 @@ import { testDelivery } from './testDelivery'
 
 const kindOptions = Object.entries(kinds).map(([value, { label }]) => ({ value, label }))
 const events = [
-  'endpoint',
+  { value: 'endpoint', label: 'server' },
   'pool',
   'region',
   'service',
-  'control',
+  { value: 'control', label: 'drain' },
   'safety',
   'member',
   'leader',

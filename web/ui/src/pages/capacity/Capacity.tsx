@@ -48,7 +48,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
             forecast.result === 'ok' &&
             forecast.targets.some((t) => ['unknown', 'tight', 'overloaded'].includes(t.result)) &&
             ' The result is ok only because of that. Check the loads below.'}
-          {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available endpoint left.`}
+          {forecast.stranded > 0 && ` ${percent(forecast.stranded)} of clients have no available server left.`}
           {forecast.at && (
             <>
               {' '}
@@ -66,7 +66,7 @@ function Loss({ forecast, show }: { forecast: Schemas['Forecast']; show?: () => 
 // The results of a forecast, worst first, each with what it means for the whole page.
 const summaries = {
   overloaded: 'Some regions would get more load than they can take.',
-  stranded: 'Some clients would have no available endpoint left.',
+  stranded: 'Some clients would have no available server left.',
   unknown:
     'Meridian cannot predict the effect of every outage, because some regions have no capacity set or report no load.',
   tight:

@@ -74,7 +74,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
               <Effects of={got.body} edits={changes} most={8} rows={5} />
             </Stack>
           </Panel>}
-          {open && health && health.length > 0 && <Panel title="Endpoints that are up" note="now → with this draft"><HealthOf list={health} /></Panel>}
+          {open && health && health.length > 0 && <Panel title="Servers that are up" note="now → with this draft"><HealthOf list={health} /></Panel>}
           {warnings.length > 0 && <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
           <Panel title="Reviews" note={draft.reviews.length ? String(draft.reviews.length) : undefined}>
             {draft.reviews.length === 0 ? <Text size="sm" c="dimmed">No reviews yet. Authors cannot approve their own drafts.</Text> : (
@@ -143,7 +143,7 @@ function Review({ got, etag }: { got: Got<Schemas['DraftShown']>; etag: string }
   return (
     <ConfirmAction label="Review" title={`Review ${draft.id}, ${draft.title}`} does={() => ({ curl: { method: 'POST', path: `/drafts/${draft.id}/reviews`, body: { verdict, comment: comment.trim() || undefined } }, cli: `draft ${verdict} ${draft.id}${comment.trim() ? ` --comment ${shell(comment.trim())}` : ''}` })} needs="editor" reason="none" danger={false} button={{ variant: 'default' }}
       refused={own ? 'You cannot review your own draft.' : undefined} run={() => review.mutateAsync(undefined)}>
-      <SegmentedControl aria-label="Verdict" value={verdict} onChange={(v) => setVerdict(v as 'approve' | 'reject')} data={[{ value: 'approve', label: 'Approve' }, { value: 'reject', label: 'Reject' }]} />
+      <SegmentedControl aria-label="Decision" value={verdict} onChange={(v) => setVerdict(v as 'approve' | 'reject')} data={[{ value: 'approve', label: 'Approve' }, { value: 'reject', label: 'Reject' }]} />
       <Text size="sm">{verdict === 'approve' ? 'The draft can be published once it has enough approvals. If the draft is edited later, your approval no longer counts.' : 'Rejecting the draft blocks publishing. The block ends when you approve the draft, or when someone edits its content.'}</Text>
       <TextInput label="Comment" required={verdict === 'reject'} value={comment} onChange={(e) => setComment(e.currentTarget.value)} maxLength={1000} />
     </ConfirmAction>

@@ -36,7 +36,7 @@ export default function Drafts() {
       <Loaded of={drafts}>
         {({ body }) => body.items.length === 0 ? (
           <EmptyState title="No drafts yet" command={'meridian draft create --title "more weight for Frankfurt" -f meridian.yaml'} action={<Button component={Link} to="/changes/new" size="compact-sm">Propose a change</Button>}>
-            A draft is a proposed change. Besides the diff, a draft shows which clients would move to other endpoints, and whether those endpoints are up.
+            A draft is a proposed change. Besides the diff, a draft shows which clients would move to other servers, and whether those servers are up.
             You can ask for a review of the draft, try it on a few nodes first, and then publish it. A draft needs approval only if a review rule in your configuration says so.
           </EmptyState>
         ) : <DataTable label="Drafts" rows={body.items} columns={columns} id={(d) => d.id} sortBy={{ key: 'at' }} open={(d) => void navigate({ to: '/changes/drafts/$id', params: { id: d.id } })} filter={{ value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined }, replace: true }), placeholder: 'Title, author, state' }} />}

@@ -173,8 +173,7 @@ export function Rollback({
     >
       <Text size="sm">
         This reverts <b>every change after revision {to}</b> to the configuration and zones. The rollback is checked
-        like any other change and creates a new revision. Controls (such as drains), tokens, secrets and cluster members
-        are not affected.
+        like any other change and creates a new revision. Drains, tokens, secrets and cluster members are not affected.
       </Text>
       <Preview of={rollback} />
     </ConfirmAction>

@@ -6,7 +6,7 @@ import type { Schemas } from '../../api/client'
 import { get } from '../../api/queries'
 import { renewalOverdue } from '../../shared/certificate'
 import { type Column, DataTable } from '../../shared/DataTable'
-import { Go } from '../../shared/Go'
+import { EndpointLink } from '../../shared/EndpointLink'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
@@ -29,7 +29,7 @@ export function Until({ expires, soon }: { expires: string; soon: boolean }) {
 export function Certificates() {
   const list = useQuery({ ...get('/certificates'), refetchInterval: 60_000 }).data?.body
   const columns = useMemo<Column<Schemas['SeenCertificate']>[]>(() => [
-    { key: 'endpoint', title: 'Endpoint', width: 'minmax(180px, 2fr)', cell: (r) => <Go to="/health" search={{ q: r.endpoint.replace('endpoint/', '') }} className="mono">{r.endpoint.replace('endpoint/', '')}</Go> },
+    { key: 'endpoint', title: 'Server', width: 'minmax(180px, 2fr)', cell: (r) => <EndpointLink id={r.endpoint} withPool /> },
     { key: 'left', title: 'Expires', width: '150px', sort: (r) => r.expires, cell: (r) => { const d = (new Date(r.expires).getTime() - Date.now()) / day; return <StatusBadge state={stateOf(r)} word={d < 0 ? 'expired' : `in ${daysText(d)}`} /> } },
     { key: 'at', title: 'Expiry date', width: '130px', cell: (r) => <span className="num">{r.expires.slice(0, 10)}</span> },
     { key: 'monitor', title: 'Monitor', cell: (r) => <span className="mono">{r.monitor}</span> },
@@ -37,9 +37,9 @@ export function Certificates() {
   ], [])
   if (!list) return null
   return (
-    <Panel title="Endpoint certificates" note={`seen by this node's TLS probes${list.more ? `; showing the first ${list.items.length}` : ''}`}>
+    <Panel title="Server certificates" note={`seen by this node's TLS probes${list.more ? `; showing the first ${list.items.length}` : ''}`}>
       {list.items.length === 0 ? <Text size="sm" c="dimmed">This node has not checked any TLS certificates recently. Add an HTTPS or TLS monitor to track when certificates expire.</Text>
-        : <DataTable label="Endpoint certificates" rows={list.items} columns={columns} id={(r) => r.check} height="360px" />}
+        : <DataTable label="Server certificates" rows={list.items} columns={columns} id={(r) => r.check} height="360px" />}
     </Panel>
   )
 }

@@ -2,8 +2,9 @@ import { Select } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useMemo, useState } from 'react'
 
-import { type Control, controlName, useControls } from '../../api/controls'
+import { type Control, useControls } from '../../api/controls'
 import { get } from '../../api/queries'
+import { useServers } from '../../api/servers'
 import { Actor } from '../../shared/Actor'
 import { CopyAs } from '../../shared/CopyAs'
 import { Countdown } from '../../shared/Countdown'
@@ -11,28 +12,23 @@ import { type Column, DataTable } from '../../shared/DataTable'
 import { ControlAction, LiftAction } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { TargetName } from '../../shared/Named'
 import { Loaded, Page } from '../../shared/Page'
 import { Time } from '../../shared/Time'
 import { targetsOf } from '../../shared/targets'
 
 const columns: Column<Control>[] = [
   {
-    key: 'id',
-    title: 'Control',
-    width: '170px',
-    cell: (c) => (
-      <Go to="/controls/$id" params={{ id: c.id }} fw={600}>
-        {controlName(c)}
-      </Go>
-    ),
-  },
-  {
     key: 'target',
     title: 'Target',
     width: 'minmax(150px, 1fr)',
     wrap: true,
     sort: (c) => c.target,
-    cell: (c) => <span className="mono">{c.target}</span>,
+    cell: (c) => (
+      <Go to="/controls/$id" params={{ id: c.id }} fw={600}>
+        <TargetName target={c.target} />
+      </Go>
+    ),
   },
   { key: 'state', title: 'State', width: 'minmax(200px, 1.6fr)', wrap: true, cell: (c) => <Countdown control={c} /> },
   {
@@ -67,7 +63,7 @@ export default function Controls() {
   return (
     <Page
       title="Drains"
-      lead="A drain takes endpoints out of DNS answers until you lift it. Other controls limit their traffic, or force them up or down."
+      lead="A drain takes servers out of DNS answers until you lift it."
       actions={
         <>
           <NewControl />
@@ -78,11 +74,10 @@ export default function Controls() {
       <Loaded of={controls}>
         {({ body: { items } }) =>
           items.length > 0 ? (
-            <DataTable label="Controls" rows={items} columns={columns} id={(c) => c.id} />
+            <DataTable label="Drains" rows={items} columns={columns} id={(c) => c.id} />
           ) : (
             <EmptyState title="Nothing is drained" command='meridian drain region/NAME --reason "maintenance"'>
-              Traffic follows your configuration and health checks. Choose Drain beside a region, pool or endpoint, or
-              New control for any other target.
+              Choose Drain beside a region or a server.
             </EmptyState>
           )
         }
@@ -93,13 +88,20 @@ export default function Controls() {
 
 function NewControl() {
   const config = useQuery(get('/config')).data?.body
+  const servers = useServers()
   const [target, setTarget] = useState('')
-  const targets = useMemo(() => targetsOf(config ?? {}), [config])
+  const targets = useMemo(
+    () => [
+      ...targetsOf(config ?? {}),
+      ...servers.all.map((s) => ({ value: s.endpoints[0]!, label: `server ${s.name}` })),
+    ],
+    [config, servers],
+  )
   return (
-    <ControlAction label="New control" target={target} button={{ variant: 'filled' }} onOpen={() => setTarget('')}>
+    <ControlAction label="New drain" target={target} button={{ variant: 'filled' }} onOpen={() => setTarget('')}>
       <Select
         label="Target"
-        placeholder="Type the name of a region, provider, pool, service or endpoint"
+        placeholder="Type the name of a region, provider, pool, service or server"
         nothingFoundMessage="No target has this name."
         data={targets}
         value={target || null}

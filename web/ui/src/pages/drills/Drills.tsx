@@ -72,7 +72,7 @@ export default function Drills() {
   const points = measured && shown ? trend(measured.items, shown) : []
   const set = (next: { q?: string; plan?: string }) => void navigate({ search: { q, plan, ...next }, replace: true })
   return (
-    <Page title="Drills" lead="Rehearse an outage and measure how quickly new connections move to other endpoints."
+    <Page title="Drills" lead="Rehearse an outage and measure how quickly new connections move to other servers."
       actions={<>{rows.length > 0 && <EditLink to="/drills/new">New drill</EditLink>}<CopyAs curl={{ path: '/drills' }} cli="drill list" json={drills.data?.body} /></>}>
       {going.map((d) => <RunningNow key={d.id} drill={d} />)}
       <Loaded of={planned}>

@@ -85,7 +85,7 @@ function Shown({ got }: { got: Got<Plan> }) {
         </div>
       </div>
       {assume.length > 0 ? <Preview assume={assume} service={service} set={(s) => void navigate({ search: { service: s }, replace: true })} />
-        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which endpoints are up. DNS answers change only if an endpoint’s state changes as a result.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
+        : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which servers are up. DNS answers change only if a server’s state changes as a result.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
         <div><Panel title="Runs" note={runs?.more ? <Go to="/drills" search={{ plan: plan.name }} size="xs" className="underlined">All runs</Go> : String(mine.length)}>
           {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has not run yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (

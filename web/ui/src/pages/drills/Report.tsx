@@ -74,7 +74,7 @@ function Shown({ report }: { report: Report }) {
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
       </dl>
       {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.code ?? 'Did not complete'}><Text size="sm">{report.problem}</Text></Alert>}
-      {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm that the endpoints were removed from DNS answers, and may have kept serving the old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
+      {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm that the servers were removed from DNS answers, and may have kept serving the old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
       {report.cut && <Alert variant="light" color="yellow" title="Report truncated"><Text size="sm">Reports are limited to 64 KiB. Some steps, checks, nodes or timeline entries are omitted.</Text></Alert>}
       {!report.practice && report.code !== 'outage' && <Panel title="Milestones" note={report.drill ? undefined : failoverText(report.at)}><Times at={report.at} drill={report.drill} /></Panel>}
       <div className={css.two}>
@@ -84,7 +84,7 @@ function Shown({ report }: { report: Report }) {
           {report.tail && <TailPanel tail={report.tail} />}
           {report.verdict && <VerdictPanel verdict={report.verdict} />}
           {report.residual && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>} note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}
-          {!report.residual && !report.outage && report.at.closed && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>}><Text size="sm">Not measured: Meridian received no access logs for these endpoints in this period. Meridian therefore cannot tell whether clients with open connections kept using the endpoints after cached DNS answers expired.</Text></Panel>}
+          {!report.residual && !report.outage && report.at.closed && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>}><Text size="sm">Not measured: Meridian received no access logs for these servers in this period. Meridian therefore cannot tell whether clients with open connections kept using the servers after cached DNS answers expired.</Text></Panel>}
           <PredictedLoads checks={report.checks} />
           {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan, up to this one`}><Trend reports={of} /></Panel>}
           {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}><Checks checks={report.checks} /></Panel> : null}

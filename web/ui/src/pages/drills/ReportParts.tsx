@@ -34,7 +34,7 @@ export function Nodes({ nodes, at }: { nodes: Node[]; at: Report['at'] }) {
     <Stack gap="md">
       {start !== undefined && nodes.length <= 24 && <Picture nodes={nodes} start={start} />}
       <DataTable label="Nodes" rows={nodes} columns={columns} id={(n) => n.node} height="400px" />
-      {asked && <Text size="xs" c="dimmed">“Last served” is when the node last put a removed endpoint in a DNS answer. To verify this, the nodes also send test DNS queries (20 per second at first). “Answered” counts the test queries that the node answered. “Last seen” is the last time that a test query got the old answer.</Text>}
+      {asked && <Text size="xs" c="dimmed">“Last served” is when the node last put a removed server in a DNS answer. To verify this, the nodes also send test DNS queries (20 per second at first). “Answered” counts the test queries that the node answered. “Last seen” is the last time that a test query got the old answer.</Text>}
     </Stack>
   )
 }
@@ -84,6 +84,6 @@ export function Residual({ of }: { of: Schemas['ReportResidual'] }) {
     { key: 'count', title: 'Requests', width: '88px', align: 'right', cell: (r) => <span className="num">{r.count}</span> },
     { key: 'after', title: 'Last seen', width: '150px', align: 'right', cell: (r) => <span className="num" title={r.lastAt}>{span(parseDuration(r.after))} late</span> },
   ], [of])
-  if (of.clients === 0) return <Text size="sm">The uploaded logs show no late traffic: no client used the removed endpoints after cached DNS answers expired.</Text>
+  if (of.clients === 0) return <Text size="sm">The uploaded logs show no late traffic: no client used the removed servers after cached DNS answers expired.</Text>
   return <DataTable label="Clients seen after cached answers expired" rows={of.top} columns={columns} id={(r) => `${r.client} ${r.to} ${r.source ?? ''}`} />
 }

@@ -48,7 +48,7 @@ export function recoveryText(duration: string, target?: string): string {
 }
 
 const kinds: Record<StepRun['kind'], string> = {
-  approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', outage: 'simulate outage', 'force-down': 'force down', 'ignore-vantage': 'ignore vantage',
+  approval: 'approval', preflight: 'preflight', 'lower-ttl': 'lower TTLs', drain: 'drain', outage: 'simulate outage', 'force-down': 'force down', 'ignore-vantage': 'ignore node',
   'silence-node': 'silence node', window: 'TTL window', restore: 'restore', webhook: 'webhook', 'wait-for': 'wait for', wait: 'wait',
   'until-below': 'wait for traffic below',
 }

@@ -4,6 +4,7 @@ import { Navigate, useNavigate, useParams, useSearch } from '@tanstack/react-rou
 import type { ReactNode } from 'react'
 
 import { get } from '../../api/queries'
+import { useServers } from '../../api/servers'
 import { Lost } from '../../app/Lost'
 import { DrainOrLift } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
@@ -45,20 +46,20 @@ interface Form {
 const forms: Form[] = [
   {
     list: 'services',
-    lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints.',
+    lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers.',
     start: (config, _, recommended) => newService(config, recommended),
     fields: <ServiceForm />,
   },
   {
     list: 'pools',
-    lead: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
+    lead: 'A pool is a group of servers or load balancers that serve the same content.',
     start: (config, _, recommended) =>
       withMonitor(withEndpoint({ pools: [{ name: '' }] }, '/pools/0'), config, recommended),
     fields: poolForm,
   },
   {
     list: 'monitors',
-    lead: 'A monitor checks the health of the endpoints in the pools that use it.',
+    lead: 'A monitor checks the health of the servers in the pools that use it.',
     start: (config, _, recommended) => ({ monitors: [newMonitor(recommended, '', soleHost(config))] }),
     fields: (
       <Section title="Monitor" at="/monitors/0">
@@ -68,7 +69,7 @@ const forms: Form[] = [
   },
   {
     list: 'regions',
-    lead: 'A region is a location whose endpoints can fail or be drained together.',
+    lead: 'A region is a location whose servers can fail or be drained together.',
     start: () => ({ regions: [{ name: '' }] }),
     fields: (
       <Section title="Region" at="/regions/0">
@@ -147,7 +148,7 @@ function ChoosePool() {
   const navigate = useNavigate()
   if (pools?.length === 0) return <Navigate to="/new/$kind" params={{ kind: 'pool' }} replace />
   return (
-    <Page title="New endpoint" lead="Choose the pool that the endpoint belongs to.">
+    <Page title="New server" lead="Choose the pool that the server belongs to.">
       <Select
         label="Pool"
         placeholder="Choose a pool"
@@ -166,6 +167,7 @@ function ChoosePool() {
 /** An endpoint is stored in its pool, so this page edits the pool. */
 function EndpointPage({ pool, endpoint }: { pool: string; endpoint?: string }) {
   const { service } = useSearch({ strict: false })
+  const name = useServers().name(`endpoint/${pool}/${endpoint}`)
   const back = service ? `/services/${encodeURIComponent(service)}` : '/pools'
   const lead = (
     <>
@@ -178,14 +180,14 @@ function EndpointPage({ pool, endpoint }: { pool: string; endpoint?: string }) {
   )
   const drain = endpoint && <DrainEndpoint pool={pool} name={endpoint} button={{}} />
   return (
-    <Page title={endpoint ? `Edit endpoint ${pool}/${endpoint}` : 'New endpoint'} lead={lead} actions={drain}>
+    <Page title={endpoint ? `Edit server ${name}` : 'New server'} lead={lead} actions={drain}>
       <Editor
         id={`endpoint/${pool}/${endpoint ?? ''}`}
         kind={kindOfList('pools')}
         name={pool}
         next={() => back}
         start={(_, stored) => (endpoint ? stored : withEndpoint(stored, '/pools/0'))}
-        saveLabel={endpoint ? undefined : 'Create endpoint'}
+        saveLabel={endpoint ? undefined : 'Create server'}
       >
         <OneEndpoint name={endpoint} />
         <Related subject="/pools/0" />
@@ -202,8 +204,8 @@ function OneEndpoint({ name }: { name?: string }) {
   const index = name ? stored.map(nameOf).indexOf(name) : stored.length
   if (!edited[index] || !same(stored.toSpliced(index, 1), edited.toSpliced(index, 1))) return poolForm
   return (
-    <Section title="Endpoint" at="/pools/0">
-      <OwnerNotice of={stored[index]} noun="endpoint" />
+    <Section title="Server" at="/pools/0">
+      <OwnerNotice of={stored[index]} noun="server" />
       <EndpointFields pool="/pools/0" index={index} />
     </Section>
   )

@@ -76,7 +76,7 @@ function List<T extends Named>({ kind, title, lead, empty, query, columns }: Lis
       {create}
       {kind === 'pool' && (
         <EditLink to="/new/endpoint" variant="default">
-          New endpoint
+          New server
         </EditLink>
       )}
       <CopyAs curl={{ path: `/${kind}s` }} cli={`get ${kind}s`} json={query.data.body} />
@@ -181,7 +181,7 @@ export function Pools() {
   const columns: Column<Pool>[] = [
     useHealth('pool'),
     text('Region', (p) => regionsOf(p).join(', ')),
-    names('Endpoints', (p) =>
+    names('Servers', (p) =>
       p.endpoints.flatMap((e) =>
         [e.address ?? e.addresses ?? e.hostname ?? e.name]
           .flat()
@@ -195,7 +195,7 @@ export function Pools() {
     <List
       kind="pool"
       title="Pools"
-      lead="Groups of endpoints that services send clients to"
+      lead="Groups of servers that services send clients to"
       query={useQuery(get('/pools'))}
       columns={columns}
     />
@@ -219,7 +219,7 @@ export function Monitors() {
     <List
       kind="monitor"
       title="Monitors"
-      lead="Health checks for your endpoints"
+      lead="Health checks for your servers"
       query={useQuery(get('/monitors'))}
       columns={columns}
     />
@@ -239,7 +239,7 @@ export function Regions() {
     <List
       kind="region"
       title="Regions"
-      lead="The locations where your endpoints run"
+      lead="The locations where your servers run"
       query={useQuery(get('/regions'))}
       columns={columns}
     />

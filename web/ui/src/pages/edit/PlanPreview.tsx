@@ -104,7 +104,7 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
       ))}
       {readdressed && moving.length > 0 && (
         <Text size="sm">
-          Clients of the changed endpoints get the new address or records as their cached answers expire.
+          Clients of the changed servers get the new address or records as their cached answers expire.
         </Text>
       )}
       {(changesAnswers || (showEffects && first.length === 0)) && (

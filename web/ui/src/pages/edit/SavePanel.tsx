@@ -65,7 +65,7 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
       />
       {(force || plan.code === 'needs-force') && (
         <Checkbox
-          label="Delete this many endpoints anyway"
+          label="Delete this many servers anyway"
           checked={!!force}
           onChange={(e) => editor.setForce(e.currentTarget.checked || undefined)}
         />

@@ -18,9 +18,9 @@ export function Check({ check }: { check: Schemas['CheckHealth'] }) {
   const v = check.verdict
   const notes = [
     v.failures?.state === 'unreliable' && `unreliable: ${v.failures.rate} % of probes failed`,
-    check.circuit && `circuit ${check.circuit}`, v.ramp < 100 && `${v.ramp} % of clients back`, v.penalty && parseDuration(v.penalty) > 0 && `recovery delayed by ${v.penalty}`,
-    v.waits === 'rival' && `conflicts with another endpoint: ${v.rivals?.join(', ')}`, v.waits === 'operator' && 'waiting for an operator', v.resumed && 'resumed by an operator',
-    v.waits === 'penalty' && 'passes its health checks again, but for now gets traffic only if no other endpoint is available',
+    v.ramp < 100 && `${v.ramp} % of clients back`, v.penalty && parseDuration(v.penalty) > 0 && `recovery delayed by ${v.penalty}`,
+    v.waits === 'rival' && `conflicts with another server: ${v.rivals?.join(', ')}`, v.waits === 'operator' && 'waiting for an operator', v.resumed && 'resumed by an operator',
+    v.waits === 'penalty' && 'passes its health checks again, but for now gets traffic only if no other server is available',
   ].filter(Boolean).join(' · ')
   return (
     <Panel title={<>Monitor <span className="mono">{check.monitor}</span></>} note={<>{v.since > 0 && <>{stateWord[v.status]} for <Since ns={v.since} /></>}{notes && ` · ${notes}`}</>}
@@ -28,12 +28,12 @@ export function Check({ check }: { check: Schemas['CheckHealth'] }) {
         <EditLink size="compact-xs" variant="default" to={`/edit/monitor/${check.monitor}`}>Edit monitor</EditLink></Group>}>
       <div className={css.two}>
         <div>
-          <Text size="xs" fw={600} c="dimmed" mb={4}>Latest results by vantage</Text>
+          <Text size="xs" fw={600} c="dimmed" mb={4}>Latest results by node</Text>
           <Voices check={check} />
         </div>
         <div>
-          <Text size="xs" fw={600} c="dimmed" mb={4}>Past verdicts and votes</Text>
-          <Edges list={check.history ?? []} none="The health of this endpoint has not changed since this node started." />
+          <Text size="xs" fw={600} c="dimmed" mb={4}>Past changes and votes</Text>
+          <Edges list={check.history ?? []} none="The health of this server has not changed since this node started." />
         </div>
       </div>
     </Panel>
@@ -57,9 +57,9 @@ function Certificate({ check }: { check: Schemas['CheckHealth'] }) {
 function Voices({ check }: { check: Schemas['CheckHealth'] }) {
   const samples = new Map(check.samples?.map((s) => [s.vantage, s]))
   return (
-    <Hints><div className={css.scroll} tabIndex={0} role="region" aria-label={`Vantages of ${check.monitor}`}>
+    <Hints><div className={css.scroll} tabIndex={0} role="region" aria-label={`Nodes of ${check.monitor}`}>
       <table className={css.list}>
-        <thead><tr><th scope="col">Vantage</th><th scope="col">Status</th><th scope="col">Latency</th><th scope="col" className="from-sm">Recent probes</th><th scope="col">Details</th></tr></thead>
+        <thead><tr><th scope="col">Node</th><th scope="col">Status</th><th scope="col">Latency</th><th scope="col" className="from-sm">Recent probes</th><th scope="col">Details</th></tr></thead>
         <tbody>
           {check.reports.map((r) => {
             const s = samples.get(r.vantage)
@@ -103,7 +103,7 @@ export function Edges({ list, none }: { list: Schemas['VerdictEdge'][]; none: st
         <div key={`${edge.index} ${edge.at}`} className={css.edge}>
           <Group gap="xs" justify="space-between">
             <Group gap={6}><StatusBadge size="xs" state={edge.was} /><Text span size="xs" c="dimmed">→</Text><StatusBadge size="xs" state={edge.circuit && edge.status !== 'unknown' ? circuit[edge.circuit]! : edge.status} /></Group>
-            <Text size="xs" c="dimmed"><Time at={edge.at} /> · index {edge.index}</Text>
+            <Text size="xs" c="dimmed"><Time at={edge.at} /></Text>
           </Group>
           <Text component="ul" size="xs" c="dimmed" m={0} mt={4} className="plainlist">
             {(edge.ballots ?? []).map((b) => <li key={b.vantage}><span className="mono">{b.vantage}</span>: {b.absent ? `did not vote (${b.absent})` : b.status}{b.error ? ` (last error: ${b.error})` : ''}</li>)}

@@ -1,15 +1,18 @@
 import { Alert, Group, SegmentedControl, Skeleton, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
-import { type ReactNode, useMemo } from 'react'
+import { type ReactNode } from 'react'
 
 import { write } from '../../api/client'
-import { serviceName } from '../../api/names'
+import { useServicesOf } from '../../api/poolServices'
+import { problemOf } from '../../api/problem'
 import { get, useWrite } from '../../api/queries'
-import { poolsOf, reason, roleText, sinceOf } from '../../api/standing'
+import { useServers } from '../../api/servers'
+import { reason, roleText, sinceOf, merged } from '../../api/standing'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { DrainOrLift } from '../../shared/Drain'
+import { ErrorBox } from '../../shared/ErrorBox'
 import { Go } from '../../shared/Go'
 import { useOwnedEndpoints } from '../../shared/ManagedBy'
 import { Loaded, Page } from '../../shared/Page'
@@ -18,11 +21,11 @@ import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { count } from '../../shared/number'
 import { EditLink } from '../edit/EditLink'
-import { useTemplates } from '../services/uses'
 import { Addresses } from './Addresses'
 import { Check } from './Check'
 import { endpointWord } from './matrix'
 import { Probe } from './Probe'
+import { ServiceHealth, useParts } from './ServiceHealth'
 import { Timeline, ranges } from './Timeline'
 
 const route = getRouteApi('/app/health/$pool/$name')
@@ -34,32 +37,36 @@ export default function Endpoint() {
   const id = `${pool}/${name}`
   const target = `endpoint/${id}`
   const health = useQuery({ ...get('/health/{endpoint}', { params: { path: { endpoint: id } } }), refetchInterval: 5_000 })
-  const services = useQuery(get('/services')).data?.body.items
+  const servers = useServers()
+  const title = servers.name(target)
+  const parts = useParts(servers.of(target))
   const owner = useOwnedEndpoints().get(target)?.owner
-  const templates = useTemplates()
-  const used = useMemo(() => (services ?? []).filter((s) => poolsOf(s, templates).has(pool)).map(serviceName), [services, templates, pool])
+  const used = useServicesOf()([target])
   const resume = useWrite((reason: string) => write('post', '/health/{endpoint}/resume', { params: { path: { endpoint: id } }, body: { reason } } as never, { reason }), ['/health', '/revisions'])
   const e = health.data?.body
-  if (!e) return <Page title={id}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>
+  if (health.error && problemOf(health.error).status === 404) return <Page title={title}><ErrorBox error={health.error} /></Page>
+  if (!e) return <Page title={title}><Loaded of={health} lines={8}>{() => null}</Loaded></Page>
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
-  const resumable = waits ? undefined : 'There is nothing to resume. This endpoint is not waiting for an operator to put it back in service.'
+  const resumable = waits ? undefined : 'There is nothing to resume. This server is not waiting for an operator to put it back in service.'
   const advice = e.requests?.failing && e.measured !== 'down' ? 'errors' : e.unreliable ? 'unreliable' : e.measured === 'down' ? 'down' : e.state === 'unknown' && e.checks.length > 0 ? 'unknown' : undefined
+  const state = merged([e, ...parts].map((part) => part.state))
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
-    <Page title={id} manual={advice} status={<StatusBadge state={e.state} word={endpointWord(e)} />} lead={reason(e) && <span className="cause">{reason(e)}</span>}
+    <Page title={title} manual={advice} status={<StatusBadge state={state} word={state === e.state ? endpointWord(e) : undefined} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
       actions={(
         <>
-          <ConfirmAction label="Resume" title={`Resume ${target}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>
-            <Text size="sm">When the health checks show that this endpoint is up, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
+          <ConfirmAction label="Resume" title={`Resume ${title}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>
+            <Text size="sm">When the health checks show that this server is up, it can receive traffic for {used.length > 0 ? used.slice(0, 5).join(', ') : 'the services that use it'} again.</Text>
           </ConfirmAction>
           <DrainOrLift target={target} covering={e.controls} button={{}} />
-          <EditLink variant="default" to={`/edit/pool/${pool}?endpoint=${encodeURIComponent(name)}`}>Edit endpoint</EditLink>
+          <EditLink variant="default" to={`/edit/pool/${pool}?endpoint=${encodeURIComponent(name)}`}>Edit server</EditLink>
           <CopyAs curl={{ path: `/health/${id}` }} cli={`get health ${shell(id)}`} json={e} />
         </>
       )}>
-      {e.requests?.failing && e.measured !== 'down' && <Alert color="red" variant="light" title="This endpoint fails most of its requests">Its access logs show requests without a response, or with a status of 500 or above. Errors in logs move no clients, so repair or drain it.</Alert>}
+      {e.requests?.failing && e.measured !== 'down' && <Alert color="red" variant="light" title="This server fails most of its requests">Its access logs show requests without a response, or with a status of 500 or above. Errors in logs move no clients, so repair or drain it.</Alert>}
       {e.warning && <Alert color="yellow" variant="light" title="The health check may be reaching the wrong server">{e.warning}</Alert>}
-      {waits && <Alert color="yellow" variant="light" title="Waiting for an operator">Monitor <b className="mono">{waits.monitor}</b> has <span className="mono">resume: manual</span>, so this endpoint stays down until you resume it, even if its probes succeed.</Alert>}
+      {waits && <Alert color="yellow" variant="light" title="Waiting for an operator">Monitor <b className="mono">{waits.monitor}</b> has <span className="mono">resume: manual</span>, so this server stays down until you resume it, even if its probes succeed.</Alert>}
+      {parts.length > 1 && <ServiceHealth parts={parts} shown={target} />}
       <Facts rows={[
         ['Address', <span key="a" className="mono">{e.addresses?.join(', ') || 'none'}</span>],
         ['Effective status', e.state === 'degraded' ? <StatusBadge key="s" state="degraded" word={endpointWord(e)} /> : <StatusBadge key="s" state={e.effective} />],
@@ -68,14 +75,14 @@ export default function Endpoint() {
         ...(roleText(e) ? [['Role', roleText(e)] as [string, ReactNode]] : []),
         ...(!e.failureRate && !e.poolFailureRate ? [] : [['Failed probes now', `${e.failureRate ?? '–'} %, pool ${e.poolFailureRate ?? '–'} %`] as [string, ReactNode]]),
         ['Errors in access logs', e.requests ? `${e.requests.errorPercent} % of ${count(e.requests.count)} recent requests` : 'not measured'],
-        ['Since', sinceOf(e) ? <Time at={sinceOf(e)} /> : 'no verdict yet'],
+        ['Since', sinceOf(e) ? <Time at={sinceOf(e)} /> : 'not checked yet'],
         ['Region', <Go key="r" to="/health" search={{ q: e.region }} className="mono">{e.region || 'none'}</Go>],
         ['Pool', <Go key="p" to="/health" search={{ q: e.pool }} className="mono">{e.pool}</Go>],
-        ['Controls', e.controls?.length ? e.controls.map((c) => <Go key={c} to="/controls/$id" params={{ id: c }} className="mono">{c}</Go>) : 'none'],
+        ['Drains', e.controls?.length ? e.controls.map((c) => <Go key={c} to="/controls/$id" params={{ id: c }} className="mono">{c}</Go>) : 'none'],
         ['Used by', used.length === 0 ? 'no service' : <Text span key="u" size="xs" fw={550} className="usedby spaced">{used.slice(0, 3).map((s) => <div key={s}><Go size="xs" to="/services/$name" params={{ name: s }}>{s}</Go></div>)}{used.length > 3 && ` and ${count(used.length - 3)} more`}</Text>],
       ]} />
       {e.addressHealth && <Addresses list={e.addressHealth} />}
-      {e.checks.length === 0 && <Panel title="No monitor"><Text size="sm" c="dimmed">This endpoint is not probed, so it counts as {e.measured}. Add a monitor to its pool to check it.</Text></Panel>}
+      {e.checks.length === 0 && <Panel title="No monitor"><Text size="sm" c="dimmed">This server is not probed, so it counts as {e.measured}. Add a monitor to its pool to check it.</Text></Panel>}
       {e.checks.length > 0 && (
         <Panel title="History" actions={<SegmentedControl size="xs" aria-label="Time range" value={range.value} onChange={(v) => void navigate({ search: { range: v }, replace: true })} data={ranges.map(({ value, label }) => ({ value, label }))} />}>
           <Timeline id={id} range={range} />

@@ -1,65 +1,51 @@
 import { Button, Group, SegmentedControl, Select, Text } from '@mantine/core'
-import { useDebouncedValue } from '@mantine/hooks'
 import IconChevronRight from '@tabler/icons-react/dist/esm/icons/IconChevronRight.mjs'
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi, useRouter } from '@tanstack/react-router'
 import { useMemo } from 'react'
 
-import type { Schemas } from '../../api/client'
 import { bare } from '../../api/names'
 import { get } from '../../api/queries'
-import { reason, roleText, sinceOf, total } from '../../api/standing'
+import { roleText, sinceOf } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
-import { DrainOrLift } from '../../shared/Drain'
+import { DrainOrLift, DrainAction } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
 import { EndpointLink } from '../../shared/EndpointLink'
 import { Hints } from '../../shared/Hints'
+import { count, some } from '../../shared/number'
 import { Loaded, Page } from '../../shared/Page'
-import { type State, StateIcon, StatusBadge, stateWord, states } from '../../shared/Status'
+import { StateIcon, StatusBadge, stateWord } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { EditLink } from '../edit/EditLink'
 import css from './Health.module.css'
-import { type Cell, type Row, endpointUrgency, endpointWord, failuresFirst, msText, rowsOf, vantages } from './matrix'
+import { type Cell, cells, msText, vantages } from './matrix'
+import { type Row, isIn, scopeOf } from './rows'
+import { notUp, pageSize, useRows } from './useRows'
 
 const route = getRouteApi('/app/health')
 const most = 24 // vantages that have a column of their own
 
-const pageSize = 200
-const notWell: readonly State[] = ['degraded', 'down', 'drained', 'unknown']
-
 export default function Health() {
-  const search = route.useSearch()
-  const [q] = useDebouncedValue(search.q, 250)
-  const asked = {
-    ...(search.state ? { state: search.state === 'wrong' ? notWell.join(',') : search.state } : {}), ...(search.monitor ? { monitor: search.monitor } : {}),
-    ...(q ? { q } : {}), ...(search.after ? { after: search.after } : {}), limit: pageSize,
-  }
-  const health = useQuery({ ...get('/health', { params: { query: asked } }), refetchInterval: 5_000, placeholderData: (old) => old })
-  // The node pages by name, so the first of several pages asks for the failures as well.
-  const paged = !!health.data?.body.next && !search.after && (!search.state || search.state === 'wrong')
-  const failures = (state: 'down' | 'degraded') => ({ ...get('/health', { params: { query: { ...asked, state } } }), refetchInterval: 5_000, enabled: paged })
-  const down = useQuery(failures('down')).data?.body.items
-  const degraded = useQuery(failures('degraded')).data?.body.items
-  const items = useMemo(() => failuresFirst(...(paged ? [down, degraded] : []), health.data?.body.items), [paged, down, degraded, health.data])
-  const query = new URLSearchParams(Object.entries(asked).map(([k, v]) => [k, String(v)]))
+  const list = useRows(route.useSearch())
   return (
-    <Page title="Health" lead="Each node that probes an endpoint has a column with its latest result. The nodes’ vote decides the state."
-      actions={<>{!!health.data?.body.items.length && <EditLink to="/new/endpoint" variant="default">New endpoint</EditLink>}<CopyAs curl={{ path: `/health?${query}` }} cli={`get health${asked.state ? ` --state ${asked.state}` : ''}`} json={health.data?.body} /></>}>
-      <Loaded of={health} lines={8}>
-        {({ body }) => body.items.length === 0 && total(body.counts) === 0 && !q && !search.monitor
-          ? <EmptyState title="No endpoints yet" command="meridian apply -f meridian.yaml" action={<EditLink to="/new/pool">New pool</EditLink>}>Create a pool with endpoints and a monitor. The nodes probe each endpoint and vote on its health. DNS answers then leave out the endpoints that are down.</EmptyState>
-          : <Matrix list={{ ...body, items }} waits={health.isPlaceholderData || q !== search.q} />}
+    <Page title="Health" actions={<CopyAs curl={{ path: '/servers' }} cli="server list" json={list.query.data?.body} />}>
+      <Loaded<unknown> of={list.pools.data ? list.query : list.pools} lines={8}>
+        {() => list.empty
+          ? <EmptyState title="No servers yet" action={<EditLink to="/new/service">New service</EditLink>}>Create a service. The nodes probe its servers, and leave those that are down out of DNS answers.</EmptyState>
+          : <Matrix {...list} />}
       </Loaded>
     </Page>
   )
 }
 
-/** What the filter looks at until the node has answered, which also knows other spellings of an address. */
-const searched = ({ e }: Row) => [e.endpoint, e.region, e.state, reason(e), ...(e.addresses ?? [])].join(' ')
+/** The endpoint that a server's row leads to: the one that most needs a look. */
+const worstOf = (r: Row) => r.details[0]?.endpoint ?? r.id
+const since = (r: Row) => r.details[0] && sinceOf(r.details[0])
+const role = (r: Row) => [...new Set(r.details.map(roleText))].filter(Boolean).join('; ')
 
-function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }) {
-  const { items, counts, next } = list
+function Matrix({ rows, found, matching, next, servicesOf }: ReturnType<typeof useRows>) {
+  const items = useMemo(() => rows.flatMap((r) => r.details), [rows])
   const search = route.useSearch()
   const navigate = route.useNavigate()
   const router = useRouter()
@@ -68,45 +54,45 @@ function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }
   const shown = all.slice(0, most)
   const names = shown.join('\n')
   const roles = items.some((e) => e.role || e.writers)
-  const rows = useMemo(() => rowsOf(items, search.monitor), [items, search.monitor])
   const monitors = (useQuery(get('/monitors')).data?.body.items ?? []).map((m) => m.name).sort()
-  const wrong = notWell.reduce((sum, s) => sum + counts[s], 0)
-  const matching = search.state === 'wrong' ? wrong : states.find((s) => s === search.state) ? counts[search.state as State] : total(counts)
+  const countIn = (...states: string[]) => count(found.filter((r) => isIn(r, states)).length)
   const whole = !next && !search.after // what is sorted by the browser is on one page
   const columns = useMemo(() => ([
-    { key: 'endpoint', title: 'Endpoint', width: 'minmax(160px, 1.2fr)', wrap: true, sort: (r) => r.id, text: waits ? searched : undefined, cell: (r) => <EndpointLink id={r.e.endpoint} addresses={r.e.addresses} fw={600} /> },
-    { key: 'state', title: 'State', width: '128px', sort: (r) => endpointUrgency(r.e), cell: (r) => <StatusBadge state={r.e.state} word={endpointWord(r.e)} /> },
-    { key: 'why', title: 'Reason', wrap: true, width: 'minmax(160px, 2fr)', cell: (r) => { const why = reason(r.e); return why && <Text span size="xs" c="dimmed">{why}</Text> } },
-    ...(roles ? [{ key: 'role', title: 'Role', width: 'minmax(120px, 0.8fr)', sort: (r) => roleText(r.e), cell: (r) => <Text span size="xs" title={roleText(r.e)}>{roleText(r.e)}</Text> } satisfies Column<Row>] : []),
-    { key: 'region', title: 'Region', width: 'minmax(100px, 0.8fr)', sort: (r) => r.e.region, cell: (r) => <span className="mono">{r.e.region}</span> },
-    { key: 'since', title: 'Since', width: '132px', sort: (r) => sinceOf(r.e) ?? '', cell: (r) => sinceOf(r.e) && <Time at={sinceOf(r.e)} /> },
-    ...names.split('\n').filter(Boolean).map((v): Column<Row> => ({
-      key: `v ${v}`, title: v, width: 'minmax(104px, 0.5fr)', sort: (r) => r.cells.get(v)?.ms ?? -1, cell: (r) => <View cell={r.cells.get(v)} vantage={v} endpoint={r.id} />,
-    })),
-    { key: 'act', title: '', width: '70px', align: 'right', cell: (r) => <DrainOrLift target={r.e.endpoint} covering={r.e.controls} /> },
-  ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles, waits])
+    { key: 'server', title: 'Server', width: 'minmax(130px, 1.2fr)', wrap: true, sort: (r) => r.server.name, cell: (r) => <EndpointLink id={worstOf(r)} addresses={r.details[0]?.addresses ?? r.server.addresses} fw={600} /> },
+    { key: 'state', title: 'State', width: '136px', sort: (r) => r.urgency, cell: (r) => <StatusBadge state={r.state} word={r.word} /> },
+    { key: 'region', title: 'Region', width: 'minmax(116px, 0.8fr)', sort: (r) => r.server.region, cell: (r) => <span className="mono">{r.server.region}</span> },
+    { key: 'services', title: 'Services', wrap: true, width: 'minmax(170px, 1.6fr)', cell: (r) => <Text size="xs">{some(servicesOf(r.server.endpoints)) || 'none'}</Text> },
+    { key: 'why', title: 'Reason', wrap: true, width: 'minmax(130px, 1.6fr)', cell: (r) => r.why && <Text size="xs" c="dimmed">{scopeOf(r, servicesOf)}{r.why}</Text> },
+    ...(roles ? [{ key: 'role', title: 'Role', width: 'minmax(120px, 0.8fr)', sort: role, cell: (r) => <Text span size="xs" title={role(r)}>{role(r)}</Text> } satisfies Column<Row>] : []),
+    { key: 'since', title: 'Since', width: '124px', sort: (r) => since(r) ?? '', cell: (r) => since(r) && <Time at={since(r)} /> },
+    ...names.split('\n').filter(Boolean).map((v): Column<Row> => {
+      const cell = (r: Row) => cells(r.details, search.monitor).get(v)
+      return { key: `v ${v}`, title: v, width: 'minmax(100px, 0.5fr)', sort: (r) => cell(r)?.ms ?? -1, cell: (r) => r.details.length > 0 && <View cell={cell(r)} vantage={v} endpoint={r.server.name} /> }
+    }),
+    { key: 'act', title: '', width: '70px', align: 'right', wrap: true, cell: (r) => <Actions row={r} /> },
+  ] satisfies Column<Row>[]).map((c: Column<Row>) => (whole ? c : { ...c, sort: undefined })), [names, whole, roles, servicesOf, search.monitor])
   return (
     <>
-      {all.length > most && <Text size="sm" c="dimmed">Showing {most} of {all.length} probing nodes. Open an endpoint to see the results from all of them.</Text>}
-      <Hints><DataTable label="Endpoints by vantage" rows={rows} total={matching} columns={columns} id={(r) => r.id} sortBy={whole ? { key: 'state' } : undefined} height={whole ? undefined : 'calc(100dvh - 300px)'}
-        open={(r) => { const [pool, name] = r.id.split('/'); void navigate({ to: '/health/$pool/$name', params: { pool: pool!, name: name! } }) }}
-        filter={{ value: search.q ?? '', set: (q) => set({ q: q || undefined }), placeholder: 'Endpoint, address, region, reason' }}
-        none={waits ? 'Loading…' : search.state === 'wrong' && !search.q ? 'All endpoints are up.' : 'No endpoints match these filters.'}
+      {all.length > most && <Text size="sm" c="dimmed">Showing {most} of {all.length} probing nodes. Open a server to see the results from all of them.</Text>}
+      <Hints><DataTable label="Servers" rows={rows} total={matching} columns={columns} id={(r) => r.id} sortBy={whole ? { key: 'state' } : undefined} height={whole ? undefined : 'calc(100dvh - 300px)'}
+        open={(r) => { const [pool, name] = bare(worstOf(r)).split('/'); void navigate({ to: '/health/$pool/$name', params: { pool: pool!, name: name! } }) }}
+        filter={{ value: search.q ?? '', set: (q) => set({ q: q || undefined }), placeholder: 'Address, service, region, reason' }}
+        none={search.state === 'wrong' && !search.q ? 'All servers are up.' : 'No servers match these filters.'}
         tools={(
           <Group gap="xs">
             <SegmentedControl size="xs" aria-label="Filter by state" value={search.state ?? ''} onChange={(v) => set({ state: v || undefined })}
-              data={[{ value: '', label: 'All' }, { value: 'wrong', label: `Not up (${wrong})` }, { value: 'down', label: `Down (${counts.down})` }, { value: 'drained', label: `Drained (${counts.drained})` }]} />
+              data={[{ value: '', label: 'All' }, { value: 'wrong', label: `Not up (${countIn(...notUp)})` }, { value: 'down', label: `Down (${countIn('down')})` }, { value: 'drained', label: `Drained (${countIn('drained')})` }]} />
             {monitors.length > 1 && <Select size="xs" w={150} aria-label="Monitor" placeholder="Any monitor" clearable searchable limit={80} data={monitors} value={search.monitor ?? null} onChange={(v) => set({ monitor: v ?? undefined })} clearButtonProps={{ 'aria-label': 'Any monitor' }} />}
             {(search.q || search.state || search.monitor) && <Button size="compact-xs" variant="subtle" onClick={() => set({ q: undefined, state: undefined, monitor: undefined })}>Clear</Button>}
           </Group>
         )} /></Hints>
       {!whole && (
-        <Group justify="space-between" component="nav" aria-label="Pages of endpoints">
-          <Text size="xs" c="dimmed" role="status">{items.length} of {matching.toLocaleString('en')} endpoints{search.after ? <> after <span className="mono">{bare(search.after)}</span></> : ''}{next ? '' : ' (last page)'}</Text>
+        <Group justify="space-between" component="nav" aria-label="Pages of servers">
+          <Text size="xs" c="dimmed" role="status">{rows.length} of {matching.toLocaleString('en')} servers{next ? '' : ' (last page)'}</Text>
           <Group gap="xs">
             <Button size="compact-sm" variant="default" disabled={!search.after} onClick={() => set({})}>First</Button>
             <Button size="compact-sm" variant="default" disabled={!search.after} onClick={() => router.history.back()}>Back</Button>
-            <Button size="compact-sm" variant="default" disabled={!next} loading={waits} rightSection={<IconChevronRight size={14} />} onClick={() => void navigate({ search: (old) => ({ ...old, after: next }) })}>Next {pageSize}</Button>
+            <Button size="compact-sm" variant="default" disabled={!next} rightSection={<IconChevronRight size={14} />} onClick={() => void navigate({ search: (old) => ({ ...old, after: next }) })}>Next {pageSize}</Button>
           </Group>
         </Group>
       )}
@@ -114,8 +100,19 @@ function Matrix({ list, waits }: { list: Schemas['HealthList']; waits: boolean }
   )
 }
 
+/** A server that is drained for only some of its services can be drained for the rest, too. */
+function Actions({ row }: { row: Row }) {
+  const partly = row.state !== 'drained' && isIn(row, ['drained'])
+  return (
+    <Group gap={4} justify="flex-end">
+      <DrainOrLift target={worstOf(row)} covering={row.controls} />
+      {partly && <DrainAction target={row.id} button={{ size: 'compact-xs' }} />}
+    </Group>
+  )
+}
+
 function View({ cell, vantage, endpoint }: { cell?: Cell; vantage: string; endpoint: string }) {
-  if (!cell) return <Text span size="xs" c="dimmed" title={`${vantage} does not probe this endpoint`}>–</Text>
+  if (!cell) return <Text span size="xs" c="dimmed" title={`${vantage} does not probe this server`}>–</Text>
   return (
     <button type="button" className={css.cell} aria-label={`${endpoint} from ${vantage}: ${stateWord[cell.state]}. ${cell.text}`} data-hint={`${vantage}\n${cell.text}`}>
       <StateIcon state={cell.state} size={11} /><span className="num">{cell.state === 'down' || cell.ms === undefined ? stateWord[cell.state] : msText(cell.ms)}</span>

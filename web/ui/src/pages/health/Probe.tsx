@@ -24,7 +24,7 @@ export function Probe({ id, monitors, vantages }: { id: string; monitors: string
   const probe = useWrite(() => write('post', '/health/{endpoint}/probe', { params: { path: { endpoint: id } }, body } as never), [])
   const result = probe.data?.body as Schemas['ProbeResult'] | undefined
   return (
-    <Panel title="Probe now" note="runs the health check once, without changing whether the endpoint counts as up or down"
+    <Panel title="Probe now" note="runs the health check once, without changing whether the server counts as up or down"
       actions={<CopyAs curl={{ method: 'POST', path: `/health/${id}/probe`, body }} cli={`probe ${shell(id)}${vantage ? ` --vantage ${shell(vantage)}` : ''}${monitors.length > 1 ? ` --monitor ${shell(monitor)}` : ''}`} json={result} />}>
       <Stack gap="sm">
         <Group gap="xs" align="flex-end">

@@ -28,7 +28,7 @@ export function Timeline({ id, range }: { id: string; range: (typeof ranges)[num
   })
   const body = history.data?.body
   if (!body && history.error) {
-    if (problemOf(history.error).status === 404) return <Text size="sm" c="dimmed">This node has no history for this endpoint.</Text>
+    if (problemOf(history.error).status === 404) return <Text size="sm" c="dimmed">This node has no history for this server.</Text>
     return <ErrorBox error={history.error} retry={() => void history.refetch()} />
   }
   if (!body) return <Skeleton height={220} />
@@ -49,7 +49,7 @@ function Of({ check, from, to, step, many }: { check: History['checks'][number];
   return (
     <div>
       <Text size="xs" c="dimmed" mb={4}>{many && <><span className="mono">{check.monitor}</span>: </>}{known > 0 ? `Up ${(100 * (1 - down / known)).toFixed(2)} % of the monitored time` : 'No data yet'} · resolution {span(step).replaceAll(' ', '\u00a0')}</Text>
-      <div className={css.strip} role="img" aria-label={`Verdicts from ${from} to ${to}: ${check.changes.length} changes`}>
+      <div className={css.strip} role="img" aria-label={`Health from ${from} to ${to}: ${check.changes.length} changes`}>
         {stepsOf(check).map((p) => {
           const at = (new Date(p.at).getTime() - begin) / (end - begin)
           return <i key={p.at} title={`${fullTime(new Date(p.at), zone)}: ${p.loss ? lossText(p.loss) : stateWord[p.status]}${p.down > 0 && p.down < 1 ? `, ${Math.round(p.down * 100)} % of this interval` : ''}`} style={{ left: `min(${Math.max(at, 0) * 100}%, 100% - 2px)`, width: `${(step / (end - begin)) * 100}%`, background: stateColor[p.status] }} />
@@ -59,18 +59,18 @@ function Of({ check, from, to, step, many }: { check: History['checks'][number];
       {times.length > 1 && lines.some((l) => l.latency.some((v) => v !== null)) && (
         <>
           <Text size="sm" fw={600} mt="sm">Probe latency</Text>
-          <Chart label={`Latency of ${check.monitor} by vantage`} times={times} height={170} format={msText}
+          <Chart label={`Latency of ${check.monitor} by node`} times={times} height={170} format={msText}
             lines={lines.map((l, i) => ({ label: l.vantage, color: `var(--m-cat-${i % 10})`, values: l.latency }))} />
         </>
       )}
       {times.length > 1 && lines.some((l) => l.loss.some((v) => v)) && (
         <>
           <Text size="sm" fw={600} mt="sm">Probe loss</Text>
-          <Chart label={`Loss of ${check.monitor} by vantage`} times={times} height={110} most={1} format={(v) => `${Math.round(v * 100)} %`}
+          <Chart label={`Loss of ${check.monitor} by node`} times={times} height={110} most={1} format={(v) => `${Math.round(v * 100)} %`}
             lines={lines.map((l, i) => ({ label: l.vantage, color: `var(--m-cat-${i % 10})`, values: l.loss, fill: 'var(--m-down)' }))} />
         </>
       )}
-      {check.changes.length > 0 && <details className="reasons"><summary>{check.changes.length} verdict change{check.changes.length === 1 ? '' : 's'}</summary><Edges list={check.changes} none="" /></details>}
+      {check.changes.length > 0 && <details className="reasons"><summary>{check.changes.length} change{check.changes.length === 1 ? '' : 's'}</summary><Edges list={check.changes} none="" /></details>}
     </div>
   )
 }

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest'
 
 import type { EndpointHealth } from '../../api/standing'
-import { cells, expiry, msText, rowsOf, vantages } from './matrix'
+import { cells, expiry, msText, vantages } from './matrix'
 
 const voice = (vantage: string, status: string, more: object = {}) => ({ vantage, status, fresh: true, age: '1s', ...more })
 const check = (monitor: string, ...reports: object[]) => ({ check: `p/a@${monitor}`, monitor, verdict: { status: 'up', ballots: [] }, reports })
@@ -14,15 +14,15 @@ describe('the matrix', () => {
   )
   it('has nodes by number, then signals', () => expect(vantages([e])).toEqual(['ns2', 'ns10', 'signal/lb']))
   it('shows the worst check of a vantage, with what all say', () => {
-    const cell = cells(e).get('ns2')!
+    const cell = cells([e]).get('ns2')!
     expect(cell.state).toBe('down')
     expect(cell.ms).toBe(12)
     expect(cell.text).toBe('web: up, 12 ms; 1 s old\ntcp: down, connection refused; 1 s old')
   })
-  it('takes what is stale for unknown', () => expect(cells(e).get('ns10')!.state).toBe('unknown'))
+  it('takes what is stale for unknown', () => expect(cells([e]).get('ns10')!.state).toBe('unknown'))
   it('can be of one monitor', () => {
-    expect(rowsOf([e], 'web')[0]!.cells.get('ns2')!.state).toBe('up')
-    expect(rowsOf([e], 'other')[0]!.cells.size).toBe(0)
+    expect(cells([e], 'web').get('ns2')!.state).toBe('up')
+    expect(cells([e], 'other').size).toBe(0)
   })
 })
 

@@ -1,5 +1,4 @@
 import type { Schemas } from '../../api/client'
-import { bare } from '../../api/names'
 import type { EndpointHealth } from '../../api/standing'
 import { type State, urgency } from '../../shared/Status'
 import { age, parseDuration } from '../../shared/Time'
@@ -8,6 +7,8 @@ type Voice = Schemas['HealthVoice']
 
 /** What one vantage says of one endpoint: the worst of its checks. */
 export interface Cell { state: State; ms?: number; text: string }
+
+const longestHint = 400 // characters
 
 const rank: Record<State, number> = { down: 4, degraded: 3, unknown: 2, drained: 1, up: 0 }
 
@@ -41,17 +42,17 @@ export function vantages(list: readonly EndpointHealth[]): string[] {
   return [...names].sort((a, b) => Number(a.startsWith('signal/')) - Number(b.startsWith('signal/')) || a.localeCompare(b, undefined, { numeric: true }))
 }
 
-/** A row of the matrix, by vantage. */
-export function cells(e: EndpointHealth): Map<string, Cell> {
+/** A row of the matrix, by vantage, from the checks of one monitor or of all. */
+export function cells(endpoints: readonly EndpointHealth[], monitor?: string): Map<string, Cell> {
   const row = new Map<string, Cell>()
-  for (const check of e.checks) {
+  for (const check of endpoints.flatMap((e) => e.checks).filter((c) => !monitor || c.monitor === monitor)) {
     for (const v of check.reports) {
       const state = voiceState(v)
       const text = `${check.monitor}: ${voiceText(v)}`
       const ms = v.latency ? parseDuration(v.latency) : undefined
       const had = row.get(v.vantage)
       if (!had) row.set(v.vantage, { state, ms, text })
-      else row.set(v.vantage, { state: rank[state] > rank[had.state] ? state : had.state, ms: ms === undefined ? had.ms : Math.max(ms, had.ms ?? 0), text: `${had.text}\n${text}` })
+      else row.set(v.vantage, { state: rank[state] > rank[had.state] ? state : had.state, ms: ms === undefined ? had.ms : Math.max(ms, had.ms ?? 0), text: had.text.length < longestHint ? `${had.text}\n${text}` : had.text })
     }
   }
   return row
@@ -64,19 +65,6 @@ export const endpointWord = (e: EndpointHealth) => (unmonitored(e) ? 'not monito
 
 /** Orders endpoints with failures first. Having no monitor is not a failure. */
 export const endpointUrgency = (e: EndpointHealth) => (unmonitored(e) ? urgency.drained + 0.5 : urgency[e.state])
-
-/** A page of endpoints together with failures from other pages, each once and the most urgent first. */
-export function failuresFirst(...lists: (readonly EndpointHealth[] | undefined)[]): EndpointHealth[] {
-  const byId = new Map(lists.flatMap((list) => list ?? []).map((e) => [e.endpoint, e]))
-  return [...byId.values()].sort((a, b) => endpointUrgency(a) - endpointUrgency(b))
-}
-
-export interface Row { e: EndpointHealth; cells: Map<string, Cell>; id: string }
-
-/** The matrix's rows, by the checks of one monitor or of all. */
-export function rowsOf(list: readonly EndpointHealth[], monitor?: string): Row[] {
-  return list.map((e) => ({ e, cells: cells(monitor ? { ...e, checks: e.checks.filter((c) => c.monitor === monitor) } : e), id: bare(e.endpoint) }))
-}
 
 /** The soonest end of the certificates that were seen, and by whom. */
 export function expiry(check: Schemas['CheckHealth']): { at: string; issued?: string; vantage: string } | undefined {

@@ -3,15 +3,16 @@ import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 
 import type { Schemas } from '../../api/client'
-import { type Control, controlName, drains, useControls } from '../../api/controls'
+import { type Control, controlKind, drains, useControls } from '../../api/controls'
 import { useCluster } from '../../api/guard'
+import { type Servers, useServers } from '../../api/servers'
 import { Actor } from '../../shared/Actor'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { Countdown } from '../../shared/Countdown'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { LiftAction } from '../../shared/Drain'
 import { EmptyState } from '../../shared/EmptyState'
-import { AddressedLink } from '../../shared/EndpointLink'
+import { EndpointLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
 import { targetText } from '../../shared/kinds'
 import { Loaded, Page } from '../../shared/Page'
@@ -40,12 +41,22 @@ const nodeColumns: Column<Schemas['NodeWindow']>[] = [
   { key: 'closes', title: 'Expiry of cached answers', cell: (n) => (n.closesAt ? <Time at={n.closesAt} /> : '–') },
 ]
 
-const endpointColumns: Column<Schemas['CoveredEndpoint']>[] = [
+type Covered = Schemas['CoveredEndpoint'] & { withPool: boolean }
+
+/** One row for each server, or for each of its endpoints where they differ. */
+function byServer(endpoints: Schemas['CoveredEndpoint'][], servers: Servers): Covered[] {
+  return [...Map.groupBy(endpoints, (e) => servers.of(e.endpoint) ?? e).values()].flatMap((parts) => {
+    const withPool = new Set(parts.map((e) => `${e.measured} ${e.overriddenBy}`)).size > 1
+    return (withPool ? parts : parts.slice(0, 1)).map((e) => ({ ...e, withPool }))
+  })
+}
+
+const endpointColumns: Column<Covered>[] = [
   {
     key: 'endpoint',
-    title: 'Endpoint',
+    title: 'Server',
     wrap: true,
-    cell: (e) => <AddressedLink id={e.endpoint} />,
+    cell: (e) => <EndpointLink id={e.endpoint} withPool={e.withPool} />,
   },
   { key: 'health', title: 'Health checks', cell: (e) => <StatusBadge state={e.measured} /> },
   {
@@ -68,7 +79,7 @@ function FailureElsewhere({ control }: { control: string }) {
   const failure = failureBeside(useQuery(statusQuery).data?.body.problems ?? [], control)
   if (!failure) return null
   return (
-    <Alert color="yellow" variant="light" title="You may need these endpoints again">
+    <Alert color="yellow" variant="light" title="You may need these servers again">
       {failure.summary}. Check the{' '}
       <Go to="/" className="underlined">
         overview
@@ -84,7 +95,7 @@ function NodesInRegion({ target }: { target: string }) {
   if (nodes.length === 0) return null
   return (
     <Text size="xs" c="dimmed" mt="xs">
-      This applies to the region’s endpoints only. Meridian itself still answers DNS queries there, on{' '}
+      This applies to the region’s servers only. Meridian itself still answers DNS queries there, on{' '}
       {nodes.map((m) => `node ${m.node}`).join(', ')}.
     </Text>
   )
@@ -93,11 +104,12 @@ function NodesInRegion({ target }: { target: string }) {
 /** One control: its countdown, who set it, each node's progress and the endpoints it covers. */
 export default function ControlPage() {
   const { id } = route.useParams()
+  const servers = useServers()
   const controls = useControls()
   const c = controls.data?.body.items.find((control) => control.id === id)
   if (!c)
     return (
-      <Page title={`Control ${id}`}>
+      <Page title={`Drain ${id}`}>
         <Loaded of={controls}>{() => <Ended />}</Loaded>
       </Page>
     )
@@ -110,7 +122,7 @@ export default function ControlPage() {
   )
   return (
     <Page
-      title={`${controlName(c)}: ${targetText(c.target)}`}
+      title={`${controlKind(c)} of ${targetText(c.target, servers)}`}
       lead={<span className="anywhere">{c.reason}</span>}
       actions={actions}
     >
@@ -119,7 +131,7 @@ export default function ControlPage() {
         {drains(c) && !c.tail && (
           <Text size="xs" c="dimmed" mt="xs">
             The countdown assumes that resolvers respect TTLs. Clients that keep a connection open, or that cache the
-            address themselves, may keep using these endpoints for longer.
+            address themselves, may keep using these servers for longer.
           </Text>
         )}
         {drains(c) && <NodesInRegion target={c.target} />}
@@ -137,15 +149,15 @@ export default function ControlPage() {
         <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />
       )}
       <DataTable
-        label="Endpoints"
-        rows={covered}
+        label="Servers"
+        rows={byServer(covered, servers)}
         columns={endpointColumns}
         id={(e) => e.endpoint}
-        none="This manual override covers no endpoints, so no traffic is affected."
+        none="It covers no servers, so no traffic is affected."
       />
       {c.covers && c.covers.count > covered.length && (
         <Text size="xs" c="dimmed">
-          Showing {covered.length} of {c.covers.count} endpoints.
+          It may cover further servers.
         </Text>
       )}
     </Page>
@@ -219,7 +231,7 @@ function NodeStatus({ node }: { node: Schemas['NodeWindow'] }) {
 function Ended() {
   return (
     <EmptyState
-      title="This control is not active"
+      title="This drain is not active"
       action={
         <>
           <Go to="/">Go to the overview</Go>
@@ -227,8 +239,7 @@ function Ended() {
         </>
       }
     >
-      This manual override may have expired, or someone may have ended it. It is also possible that the ID in the link
-      is wrong.
+      It has expired or been lifted, or the link is wrong.
     </EmptyState>
   )
 }

@@ -7,8 +7,8 @@ import { type LiveEvent, useLive } from '../../api/events'
 import { Actor } from '../../shared/Actor'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
+import { ChangeText } from '../../shared/Named'
 import { count } from '../../shared/number'
-import { changeText } from '../../shared/kinds'
 import { Loaded } from '../../shared/Page'
 import { Time, fullTime, spoken } from '../../shared/Time'
 import { useZone } from '../../shared/prefs'
@@ -39,14 +39,14 @@ export const Changes = memo(function Changes() {
   return (
     <Loaded of={revisions}>
       {({ body }) => body.items.length === 0
-        ? <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a control (such as a drain) creates a revision that records who made it and why.</EmptyState>
+        ? <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a drain creates a revision that records who made it and why.</EmptyState>
         : (
           <Stack gap={0} component="ul" className="plainlist">
             {alike(body.items).slice(0, 8).map(({ first: r, oldest, count: times }) => (
               <li key={r.revision} className="change" data-revision>
                 <Text span size="xs" c="dimmed" className="num">{times > 1 ? `${oldest}–${r.revision}` : r.revision}</Text>
                 <div>
-                  <Text size="sm" lh={1.35}><Go to="/changes/history/$revision" params={{ revision: String(r.revision) }} c="inherit">{changeText(r)}</Go>{aside(r, times)}</Text>
+                  <Text size="sm" lh={1.35}><Go to="/changes/history/$revision" params={{ revision: String(r.revision) }} c="inherit"><ChangeText change={r} /></Go>{aside(r, times)}</Text>
                   <Text size="xs" c="dimmed" lineClamp={1}><Actor id={r.actor} name={r.actorName} />{r.reason && ` · ${r.reason}`}</Text>
                 </div>
                 <Text size="xs" c="dimmed"><Time at={r.at} /></Text>

@@ -8,6 +8,7 @@ import { useControls } from '../../api/controls'
 import { useCluster } from '../../api/guard'
 import { runningDrills } from '../../api/lists'
 import { get } from '../../api/queries'
+import { countingServers, useServerHealth } from '../../api/serverHealth'
 import { groupBy, standing } from '../../api/standing'
 import { Sparkline } from '../../shared/chart'
 import { CopyAs } from '../../shared/CopyAs'
@@ -53,7 +54,8 @@ export default function Overview() {
   const shares = useMemo(() => new Map(answers.data?.body.regions.map((r) => [r.region, r.probability])), [answers.data])
   const texts = useMemo(() => worldShares(answers.data?.body), [answers.data])
   const regionOf = useMemo(() => new Map(pools.data?.body.items.flatMap((p) => p.endpoints.map((e) => [`endpoint/${p.name}/${e.name}`, e.region || p.region || '']))), [pools.data])
-  const standings = useMemo(() => groupBy(groups ?? [], (g) => g.region, 'regionState'), [groups])
+  const servers = useServerHealth().list
+  const standings = useMemo(() => countingServers(groupBy(groups ?? [], (g) => g.region, 'regionState'), servers), [groups, servers])
   const partly = useMemo(() => movingRegions(controls.data?.body.items ?? []), [controls.data])
   const shade = useShade(answers.data?.body, color, groups)
   const arcs = useArcs(answers.data?.body, points, regionOf)

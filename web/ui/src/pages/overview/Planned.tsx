@@ -1,23 +1,17 @@
 import { Button } from '@mantine/core'
 import { useState } from 'react'
 
-import { type Control, controlName } from '../../api/controls'
+import { type Control, controlKind } from '../../api/controls'
 import { Actor } from '../../shared/Actor'
 import { Countdown } from '../../shared/Countdown'
+import { LiftAction } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
-import { targetText } from '../../shared/kinds'
+import { TargetName } from '../../shared/Named'
 import { Panel } from '../../shared/Panel'
+import { RowName } from '../../shared/rowName'
 import { Time } from '../../shared/Time'
 
 const most = 12
-
-function ControlLink({ control }: { control: Control }) {
-  return (
-    <Go to="/controls/$id" params={{ id: control.id }}>
-      {controlName(control)}
-    </Go>
-  )
-}
 
 /** The controls that people and drills have set, newest first. Those set by automation are listed as problems. */
 export function Planned({ controls }: { controls: readonly Control[] }) {
@@ -30,12 +24,18 @@ export function Planned({ controls }: { controls: readonly Control[] }) {
         {(all ? list : list.slice(0, most)).map((c) => (
           <li key={c.id} className="work">
             <div>
-              <b className="mono">{targetText(c.target)}</b>
-              <ControlLink control={c} />
+              <Go to="/controls/$id" params={{ id: c.id }} fw={600}>
+                <TargetName target={c.target} />
+              </Go>
+              {!c.local && !c.drill && (
+                <RowName value={c.id}>
+                  <LiftAction id={c.id} what={c.target} button={{ size: 'compact-xs' }} />
+                </RowName>
+              )}
             </div>
             <Countdown control={c} />
             <small>
-              {c.reason} · <Actor id={c.actor} name={c.actorName} />
+              {controlKind(c)}: {c.reason} · <Actor id={c.actor} name={c.actorName} />
               {c.expiresAt && !c.problem && !c.drill && (
                 <>
                   {' '}

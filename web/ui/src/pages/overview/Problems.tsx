@@ -28,7 +28,7 @@ export function Problems({ title, list, unlisted = 0 }: { title: string; list: T
       )}
       {all && unlisted > 0 && (
         <Go to="/health" search={{ state: 'wrong' }}>
-          {count(unlisted)} more are not listed. Health has all endpoints that are not up.
+          {count(unlisted)} more are not listed. Health has all servers that are not up.
         </Go>
       )}
     </Panel>

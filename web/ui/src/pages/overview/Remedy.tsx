@@ -3,8 +3,9 @@ import type { ReactNode } from 'react'
 
 import { bare } from '../../api/names'
 import { get } from '../../api/queries'
+import { useServers } from '../../api/servers'
 import { DrainOrLift, LiftAction } from '../../shared/Drain'
-import { AddressedLink, EndpointLink } from '../../shared/EndpointLink'
+import { EndpointLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
 import { ManualLink } from '../../shared/ManualLink'
 import { count } from '../../shared/number'
@@ -13,7 +14,7 @@ import { Time } from '../../shared/Time'
 import { commandLink } from './commandLink'
 import type { Trouble } from './troubles'
 
-const most = 3 // endpoints
+const most = 3 // servers
 
 // The state of the endpoints that each kind of problem is about.
 const endpointStates: Record<string, string> = {
@@ -84,21 +85,23 @@ function Fact({ name, children }: { name: string; children: ReactNode }) {
 
 function Endpoints({ trouble: { kind, target = '', region } }: { trouble: Trouble }) {
   const state = endpointStates[kind]
-  const single = target.startsWith('endpoint/')
-  const pool = single || target.startsWith('pool/') ? target.split('/')[1] : undefined
-  const query = { state, region, pool, ...(single ? { q: target, limit: 100 } : { limit: most }) }
-  const body = useQuery(get('/health', { params: { query } })).data?.body
-  const shown = body?.items.filter((e) => !single || e.endpoint === target) ?? []
+  const servers = useServers()
+  const single = /^(endpoint|address)\//.test(target)
+  const pool = target.startsWith('pool/') ? bare(target) : undefined
+  const query = { state, region, pool, limit: 100 }
+  const body = useQuery({ ...get('/health', { params: { query } }), enabled: !single }).data?.body
+
+  const endpoints = single ? [target] : (body?.items.map((e) => e.endpoint) ?? [])
+  const shown = [...Map.groupBy(endpoints, (id) => servers.of(id) ?? id).values()].map(([first]) => first!)
   if (shown.length === 0) return null
+
   return (
-    <Fact name={single ? 'Endpoint' : 'Endpoints'}>
+    <Fact name={shown.length === 1 ? 'Server' : 'Servers'}>
       <span className="spaced">
-        {shown.map((e) => (
-          <span key={e.endpoint}>
-            <EndpointLink id={e.endpoint} addresses={e.addresses} />
-          </span>
+        {shown.slice(0, most).map((id) => (
+          <EndpointLink key={id} id={id} />
         ))}
-        {!single && body?.next && (
+        {!single && (body?.next || shown.length > most) && (
           <Go to="/health" search={{ q: pool ?? region, state }}>
             and more
           </Go>
@@ -128,7 +131,7 @@ function Actions({ trouble: { kind, target, command, control: id }, linked }: { 
   if (['down', 'unreliable', 'failing-requests'].includes(kind)) {
     return target && <DrainOrLift target={target} button={{}} />
   }
-  if (kind === 'certificate' || kind.startsWith('address-')) return target && <AddressedLink id={target} />
+  if (kind === 'certificate' || kind.startsWith('address-')) return target && <EndpointLink id={target} />
   if (linked) return null
 
   switch (kind) {

@@ -15,7 +15,31 @@ const links: [RegExp, (first: string, second: string) => ReactNode][] = [
     /^get health ([\w.-]+)\/([\w.-]+)$/,
     (pool, name) => (
       <Go to="/health/$pool/$name" params={{ pool, name }}>
-        open the endpoint
+        open the server
+      </Go>
+    ),
+  ],
+  [
+    /^get health '?(\w[\w.:-]*|::[\w.:]+)'?$/,
+    (q) => (
+      <Go to="/health" search={{ q }}>
+        open Health
+      </Go>
+    ),
+  ],
+  [
+    /^server list$/,
+    () => (
+      <Go to="/health" search={{}}>
+        open Health
+      </Go>
+    ),
+  ],
+  [
+    /^drain '?([\d.]+|[\da-f]*:[\da-f:.]+)'?(?: --reason (?:"[^"]*"|'[^']*'|\S+))?$/,
+    (address) => (
+      <Go to="/" search={{ drain: `address/${address}` }}>
+        preview the drain
       </Go>
     ),
   ],

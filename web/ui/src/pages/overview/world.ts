@@ -47,7 +47,7 @@ export function useShade(answers: Answers | undefined, color: (region: string) =
       const texts = percents(list.map(([, share]) => share))
       const title = list.slice(0, 5).map(([r], i) => `${r} ${texts[i]}`).join('\n') + (list.length > 5 ? `\nand ${list.length - 5} more` : '')
       const broken = c.distribution.filter(dead).reduce((sum, s) => sum + s.probability, 0)
-      const warning = broken > 0 ? `\n${percent(broken)} of its clients are sent to endpoints that are down.` : ''
+      const warning = broken > 0 ? `\n${percent(broken)} of its clients are sent to servers that are down.` : ''
       of.set(c.country, first ? { fill: color(first[0]), opacity: 0.35 + 0.6 * first[1], title: title + warning, broken } : { fill: 'var(--m-down)', title: 'Its clients get no answer.', broken: 1 })
     }
     return (country: string) => of.get(country)
@@ -63,7 +63,7 @@ export function markers(points: readonly Schemas['RegionPoint'][], standings: Ma
     const going = moving?.get(p.region)
     return {
       id: p.region, lat: p.lat, lon: p.lon, label: p.region, state: going && s?.up && !s.count.down ? 'drained' : s?.state ?? 'unknown', color: share > 0 ? color(p.region) : undefined,
-      title: `${p.region}\n${s ? `${s.up} of ${s.all} endpoints are up` : 'It has no endpoints'}${going ? `\n${movingText(going)}` : ''}\nIt serves ${texts.get(p.region) ?? '0 %'} of clients`,
+      title: `${p.region}\n${s?.servers ? `${s.servers.up} of ${s.servers.all} servers are up` : s ? `It is ${s.state}` : 'It has no servers'}${going ? `\n${movingText(going)}` : ''}\nIt serves ${texts.get(p.region) ?? '0 %'} of clients`,
     }
   })
 }

@@ -112,7 +112,7 @@ export default function SafetyRules() {
             />
           ) : (
             <EmptyState title="No safety rules yet" action={create}>
-              Meridian always refuses to drain the last endpoint of a service. Add a rule for stricter limits, such as
+              Meridian always refuses to drain the last server of a service. Add a rule for stricter limits, such as
               keeping two regions in service or allowing no drains at night.
             </EmptyState>
           )

@@ -6,7 +6,7 @@ import { Actor } from '../../shared/Actor'
 import { Countdown } from '../../shared/Countdown'
 import { DrainAction, LiftAction } from '../../shared/Drain'
 import { Go } from '../../shared/Go'
-import { targetText } from '../../shared/kinds'
+import { TargetName } from '../../shared/Named'
 import { Panel } from '../../shared/Panel'
 import { RowName } from '../../shared/rowName'
 import { Time } from '../../shared/Time'
@@ -19,18 +19,13 @@ export function Controls({ endpoints, service }: { endpoints: readonly EndpointH
   const regions = [...new Set(endpoints.map((e) => e.region).filter(Boolean))].sort()
   return (
     <Panel title="Drains" note={own.length ? String(own.length) : undefined}>
-      {items && own.length === 0 && (
-        <Text size="sm" c="dimmed">
-          No drains or overrides affect this service.
-        </Text>
-      )}
       <ul className="plainlist">
         {own.map((c) => (
           <li key={c.id} className="work">
             <div>
               <span>
                 <Go to="/controls/$id" params={{ id: c.id }} fw={600} className="mono">
-                  {targetText(c.target)}
+                  <TargetName target={c.target} />
                 </Go>
               </span>
               <RowName value={c.id}>

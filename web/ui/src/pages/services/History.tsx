@@ -14,11 +14,11 @@ const most = 20 // of more, half
 export function History({ endpoints, all, over, set }: { endpoints: readonly EndpointHealth[]; all: number; over: Span; set: (s: Span) => void }) {
   const shown = endpoints.length > most ? endpoints.toSorted((a, b) => urgency[a.state] - urgency[b.state]).slice(0, most / 2) : endpoints
   return (
-    <Panel title="Health over time" note="uptime per endpoint" actions={<SegmentedControl size="xs" value={over} onChange={(v) => set(v as Span)} data={Object.keys(spans).map((s) => ({ value: s, label: s.replace(/\d+/, '$& ') }))} aria-label="Time range" />}>
+    <Panel title="Health over time" note="uptime" actions={<SegmentedControl size="xs" value={over} onChange={(v) => set(v as Span)} data={Object.keys(spans).map((s) => ({ value: s, label: s.replace(/\d+/, '$& ') }))} aria-label="Time range" />}>
       <div className="strips">
         {shown.map((e) => <div key={e.endpoint} className="stripline"><EndpointLink id={e.endpoint} /><HealthStrip endpoint={e.endpoint} over={over} /></div>)}
       </div>
-      {all > most && <Text size="xs" c="dimmed" mt={6}>Showing {shown.length} of {count(all)} endpoints, beginning with those that are not up. The Health page lists all of them.</Text>}
+      {all > most && <Text size="xs" c="dimmed" mt={6}>Showing {shown.length} of {count(all)} servers, beginning with those that are not up. The Health page lists all of them.</Text>}
     </Panel>
   )
 }

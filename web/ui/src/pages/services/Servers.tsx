@@ -3,6 +3,7 @@ import { useMemo, useState } from 'react'
 
 import { useAddresses } from '../../api/addresses'
 import { bare } from '../../api/names'
+import { useServers } from '../../api/servers'
 import { type EndpointHealth, reason, sinceOf } from '../../api/standing'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { DrainOrLift } from '../../shared/Drain'
@@ -30,6 +31,8 @@ export function latency(e: EndpointHealth): string {
 interface Row {
   e: EndpointHealth
   addresses: string[]
+  name: string
+  repeated: boolean // the server is in several of the service's pools
   share: number
   percent: string
 }
@@ -58,6 +61,7 @@ export function Servers({
   shares: Map<string, number>
   service: string
 }) {
+  const servers = useServers()
   const addresses = useAddresses()
   const rows = useMemo<Row[]>(() => {
     // With several endpoints in one answer, the probabilities add up to more than 1.
@@ -72,13 +76,16 @@ export function Servers({
         a.region.localeCompare(b.region) ||
         endpointUrgency(a) - endpointUrgency(b),
     )
+    const byServer = Map.groupBy(endpoints, (e) => servers.of(e.endpoint))
     return [...Map.groupBy(urgent, (e) => e.region).values()].flat().map((e) => ({
       e,
+      name: servers.name(e.endpoint),
+      repeated: byServer.get(servers.of(e.endpoint))!.length > 1,
       addresses: addresses.get(e.endpoint) ?? [],
       share: shares.get(e.endpoint) ?? 0,
       percent: percents.get(e.endpoint) ?? '0 %',
     }))
-  }, [endpoints, shares, addresses])
+  }, [endpoints, shares, addresses, servers])
   const owned = useOwnedEndpoints()
   const [q, setQ] = useState('')
   const columns = useMemo<Column<Row>[]>(
@@ -88,9 +95,9 @@ export function Servers({
         title: 'Server',
         width: 'minmax(150px, 2.2fr)',
         wrap: true,
-        sort: (r) => r.e.endpoint,
+        sort: (r) => r.name,
         text: (r) => `${r.e.endpoint} ${r.e.region} ${r.e.addresses?.join(' ') ?? ''}`,
-        cell: (r) => <EndpointLink id={r.e.endpoint} addresses={r.e.addresses} fw={600} />,
+        cell: (r) => <EndpointLink id={r.e.endpoint} addresses={r.e.addresses} withPool={r.repeated} fw={600} />,
       },
       {
         key: 'region',
@@ -160,7 +167,7 @@ export function Servers({
               params={{ kind: 'pool', name: r.e.pool }}
               search={{ endpoint: bare(bare(r.e.endpoint)), service }}
               size="xs"
-              aria-label={`Edit ${bare(r.e.endpoint)}`}
+              aria-label={`Edit ${r.name}`}
             >
               Edit
             </Go>

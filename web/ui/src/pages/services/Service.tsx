@@ -7,7 +7,8 @@ import type { Schemas } from '../../api/client'
 import type { Explained } from '../../api/explain'
 import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
-import { type Standing, poolsOf, ratioText } from '../../api/standing'
+import { useServers } from '../../api/servers'
+import { poolsOf, ratioText } from '../../api/standing'
 import { ClientSelect, clientText } from '../../shared/ClientSelect'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { countryName } from '../../shared/Effect'
@@ -81,9 +82,9 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
       {groups && (s.all === 0 || list.length > 0)
         ? <Servers endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
         : <Skeleton height={180} role="status" aria-busy="true" aria-label="Loading" />}
-      {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} endpoints. The Health page lists all of them.</Text>}
+      {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} servers. The Health page lists all of them.</Text>}
       {list.length > 0 && <Controls endpoints={list} service={name} />}
-      <Facts service={service} ttl={x?.ttl} s={groups && s} />
+      <Facts service={service} ttl={x?.ttl} />
       <Availability name={name} />
       <Panel title="Steering" actions={<ClientSelect value={client} set={(c) => void navigate({ search: { ...search, client: c }, replace: true })} label="" />}>
         {explain.error && !x ? <ErrorBox error={explain.error} /> : null}
@@ -103,6 +104,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
 }
 
 function Outcome({ x, client, name }: { x: Explained; client: string; name: string }) {
+  const servers = useServers()
   const texts = topPercents(x.distribution.map((d) => d.probability), 8)
   return (
     <div className="outcome">
@@ -112,7 +114,7 @@ function Outcome({ x, client, name }: { x: Explained; client: string; name: stri
       </tbody></table>
       {x.distribution.length > 8 && <Text size="xs" c="dimmed">and {x.distribution.length - 8} more ({texts.at(-1)})</Text>}
       <Text size="xs" c="dimmed" mt={8}>TTL {x.ttl} s. {/^(country|city)\//.test(client) ? '' : x.place?.located ? `Client location: ${countryName(x.place.country ?? '')}${x.place.city ? `, ${x.place.city}` : ''} (source: ${x.place.source}).` : 'The client’s location is unknown.'} {x.tier && `Chosen from ${x.tier}.`}</Text>
-      <details className="reasons"><summary>Why this answer?</summary><ol>{told(x.reasons).map((r, i) => <li key={i}>{r.text}</li>)}</ol></details>
+      <details className="reasons"><summary>Why this answer?</summary><ol>{told(x.reasons, undefined, servers).map((r, i) => <li key={i}>{r.text}</li>)}</ol></details>
       <Group gap="sm" mt={8}>
         <CopyAs curl={{ path: `/explain?name=${encodeURIComponent(name)}&client=${encodeURIComponent(client)}` }} cli={`explain ${shell(name)} A --client ${shell(client)}`} json={x} what="this answer" />
         <Go to="/what-if" search={{ name, client } as never} size="sm">What if…</Go>
@@ -121,15 +123,14 @@ function Outcome({ x, client, name }: { x: Explained; client: string; name: stri
   )
 }
 
-function Facts({ service, ttl, s }: { service: Schemas['Service']; ttl?: number; s?: Standing }) {
+function Facts({ service, ttl }: { service: Schemas['Service']; ttl?: number }) {
   const last = service.lastResort ?? service.steer.lastResort
   const facts: [string, ReactNode][] = [
     ['TTL', <>{ttlText(service.ttl)}{ttl !== undefined && typeof service.ttl === 'object' && <Text span size="xs" c="dimmed"> now {ttl} s</Text>}</>],
-    ['Each answer has', `${service.answers ?? 1} endpoint${(service.answers ?? 1) === 1 ? '' : 's'}`],
+    ['Each answer has', `${service.answers ?? 1} server${(service.answers ?? 1) === 1 ? '' : 's'}`],
     ['Sticky', service.sticky ? (typeof service.sticky === 'string' ? 'by client network' : `/${service.sticky.ipv4 ?? 24}, /${service.sticky.ipv6 ?? 56}`) : 'no'],
     ['IPv4 and IPv6', service.families === 'independent' ? 'steered independently' : 'steered together'],
-    ['Last resort', typeof last === 'object' ? 'a separate branch' : { all: 'all endpoints', responsive: 'slow endpoints before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
-    ['Endpoints', !s ? '–' : s.regions.length === 0 ? count(s.all) : `${count(s.all)} in ${s.regions.length} region${s.regions.length === 1 ? '' : 's'}`],
+    ['Last resort', typeof last === 'object' ? 'a separate branch' : { all: 'all servers', responsive: 'slow servers before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
   ]
   if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])
   return <dl className="facts">{facts.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>

@@ -26,7 +26,7 @@ const columns: Column<ServiceRow>[] = [
   { key: 'name', title: 'Service', width: 'minmax(180px, 2fr)', sort: (r) => r.name, text: (r) => [r.name, readable(r.name), ...(r.service.names ?? [])].join(' '),
     cell: (r) => <><Go to="/services/$name" params={{ name: r.name }} size="sm" fw={600} className="mono">{r.name}</Go><Readable name={r.name} />{(r.service.names?.length ?? 0) > 1 && <Text span size="xs" c="dimmed"> and {r.service.names!.length - (r.service.name ? 0 : 1)} more names</Text>}</> },
   { key: 'state', title: 'State', width: '184px', sort: (r) => urgency[r.standing.state], cell: (r) => <StatusBadge state={r.standing.sign ?? r.standing.state} word={r.standing.word} /> },
-  { key: 'health', title: 'Endpoints up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
+  { key: 'health', title: 'Servers up', width: '116px', align: 'right', sort: (r) => (r.standing.all ? r.standing.up / r.standing.all : -1), cell: (r) => !unmonitoredWord(r.standing) && <Ratio good={r.standing.up} all={r.standing.all} state={r.standing.state} /> },
   { key: 'since', title: 'Since', width: '128px', cell: (r) => r.standing.since ? <Time at={r.standing.since} /> : '' },
   { key: 'steer', title: 'Steering', width: 'minmax(160px, 2.3fr)', long: true, sort: (r) => summary(r.service.steer), text: (r) => `${summary(r.service.steer)} ${r.pools.join(' ')}`, cell: (r) => <Steering of={r.service} /> },
   { key: 'regions', title: 'Regions', width: 'minmax(120px, 1.4fr)', wrap: true, text: (r) => r.standing.regions.join(' '), sort: (r) => r.standing.regions.length, cell: (r) => <span style={{ color: 'var(--m-dim)' }} title={r.standing.regions.join(', ')}>{r.standing.regions.length > 3 ? `${r.standing.regions.length} regions` : r.standing.regions.join(', ')}</span> },
@@ -50,13 +50,13 @@ export default function Services() {
   const troubled = useMemo(() => rows?.filter(needsAttention).length ?? 0, [rows])
   const create = <EditLink to="/new/service">New service</EditLink>
   return (
-    <Page title="Services" lead="The hostnames whose traffic Meridian directs, and the health of their endpoints"
+    <Page title="Services"
       actions={<>{!!rows?.length && create}<CopyAs curl={{ path: '/services' }} cli="get services" json={services.data?.body} /></>}>
       <Saved />
       <Loaded of={services} lines={10}>
         {() => rows?.length === 0 ? (
           <EmptyState title="No services yet" command="meridian apply -f service.yaml" action={create}>
-            A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, called endpoints. Meridian chooses among the endpoints by priority, weight, distance, latency or client location.
+            A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers, chosen by priority, weight, distance, latency or client location.
           </EmptyState>
         ) : (
           <DataTable label="Services" rows={shown ?? []} columns={withOwners(columns, rows, (r) => r.service)} id={(r) => r.name} sortBy={{ key: 'name' }}

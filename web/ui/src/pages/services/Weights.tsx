@@ -49,7 +49,7 @@ export function weighable(service: string, node: SteerNode, siblings: number): S
   if (node.pool && siblings > 1) {
     const name = node.pool
     return {
-      title: `Endpoint weights of ${name}`, name, kind: 'pool',
+      title: `Server weights of ${name}`, name, kind: 'pool',
       load: () => read('/pools/{name}', { params: { path: { name } } }),
       names: (p) => (p as Schemas['Pool']).endpoints.map((e) => ({ name: e.name, weight: e.weight ?? 1 })),
       change: (p, weights) => { const next = copy(p as Schemas['Pool']); next.endpoints.forEach((e, i) => { e.weight = weights[i] }); return next },

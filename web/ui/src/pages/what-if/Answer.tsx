@@ -1,6 +1,7 @@
 import { Group, Text } from '@mantine/core'
 
 import { type Explained, usedState } from '../../api/explain'
+import { useServers } from '../../api/servers'
 import type { EndpointHealth } from '../../api/standing'
 import { DrainOrLift } from '../../shared/Drain'
 import { countryName } from '../../shared/Effect'
@@ -42,7 +43,7 @@ export function Answer({ title, x, other }: { title: string; x: Explained; other
           return (
             <tr key={i}>
               <th scope="row"><span className={`mono ${css.data}`}>{d.answers.join(' ')}</span></th>
-              <td className="mono">{d.regions?.join(', ') || d.endpoints?.join(', ')}</td>
+              <td className="mono">{d.regions?.join(', ')}</td>
               <td className="num">{shares[i]}{by && <Text span size="xs" c="dimmed"> {by}</Text>}</td>
             </tr>
           )
@@ -58,7 +59,7 @@ export function Answer({ title, x, other }: { title: string; x: Explained; other
 export function Reasons({ x, other }: { x: Explained; other?: Explained }) {
   return (
     <ol className={css.reasons}>
-      {told(x.reasons, other && new Set(other.reasons)).map((r, i) => <li key={i} data-new={r.fresh || undefined}>{r.fresh && <span className="visually-hidden">Only with your assumptions: </span>}{r.text}</li>)}
+      {told(x.reasons, other && new Set(other.reasons), useServers()).map((r, i) => <li key={i} data-new={r.fresh || undefined}>{r.fresh && <span className="visually-hidden">Only with your assumptions: </span>}{r.text}</li>)}
     </ol>
   )
 }
@@ -67,6 +68,7 @@ const most = 16
 
 /** Endpoints as they entered the decision; of many, those that are not well first. */
 export function Standings({ x, health }: { x: Explained; health: readonly EndpointHealth[] }) {
+  const servers = useServers()
   const all = x.endpoints ?? []
   if (all.length === 0) return null
   const degraded = new Set(health.filter((e) => e.state === 'degraded').map((e) => e.endpoint)) // the explanation calls these up
@@ -76,7 +78,7 @@ export function Standings({ x, health }: { x: Explained; health: readonly Endpoi
   return (
     <div className={css.standings}>
       {list.slice(0, most).map(({ e, state }) => {
-        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{e.endpoint.replace(/^endpoint\//, '')}</span>{e.addresses && <span className="mono">{e.addresses.join(', ')}</span>}<span className={css.state}>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} vantages`].filter(Boolean).join(', ')}</span>{!x.assumed?.length && <DrainOrLift target={e.endpoint} covering={controls.get(e.endpoint)} />}</div>
+        return <div key={e.endpoint}><StateIcon state={state} size={11} /><span className="mono">{servers.name(e.endpoint)}</span><span className={css.state}>{[state === 'degraded' ? 'up but degraded' : e.status, e.cause, e.drained && `drained by ${e.drained}`, e.forced && `forced by ${e.forced}`, e.why, !e.why && !e.drained && e.quorum && `decided by ${e.quorum} nodes`].filter(Boolean).join(', ')}</span>{!x.assumed?.length && <DrainOrLift target={e.endpoint} covering={controls.get(e.endpoint)} />}</div>
       })}
       {list.length > most && <Text size="xs" c="dimmed">and {count(list.length - most)} more</Text>}
     </div>

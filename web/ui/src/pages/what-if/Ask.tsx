@@ -64,7 +64,7 @@ function Assume({ list, set }: { list: string[]; set: (l: string[]) => void }) {
   return (
     <>
       <Group gap="xs" align="flex-end">
-        <Select label="Assume that" placeholder="a region, provider, pool or endpoint" data={offered} value={target} onChange={setTarget} searchable searchValue={typed} onSearchChange={setTyped} size="sm" style={{ flex: '1 1 240px', maxWidth: 340 }} nothingFoundMessage="No matches." />
+        <Select label="Assume that" placeholder="a region, provider, pool or server" data={offered} value={target} onChange={setTarget} searchable searchValue={typed} onSearchChange={setTyped} size="sm" style={{ flex: '1 1 240px', maxWidth: 340 }} nothingFoundMessage="No matches." />
         <Select aria-label="Assumed state" data={verbs.map((v) => ({ value: v, label: verbText[v] }))} value={verb} onChange={(v) => setVerb((v ?? 'down') as Verb)} allowDeselect={false} size="sm" w={150} />
         {verb === 'share' && <NumberInput aria-label="Percent" suffix=" %" min={0} max={100} value={percent} onChange={(v) => setPercent(Number(v) || 0)} size="sm" w={90} />}
         <Button size="sm" variant="default" leftSection={<IconPlus size={15} />} onClick={add} disabled={!target}>Assume</Button>

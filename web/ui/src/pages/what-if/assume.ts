@@ -1,5 +1,7 @@
 import type { Schemas } from '../../api/client'
 import { serviceName } from '../../api/names'
+import { Servers } from '../../api/servers'
+import { machineTargets } from '../../shared/targets'
 
 export const verbs = ['down', 'up', 'drain', 'share', 'force-up', 'force-down'] as const
 export type Verb = (typeof verbs)[number]
@@ -31,11 +33,12 @@ export function assumptionText(text: string): string {
 
 /** What can be assumed of: what of the world can fail or be drained. */
 export function targets(regions: Schemas['Region'][], providers: { name: string }[], pools: Schemas['Pool'][]): { group: string; items: string[] }[] {
+  const servers = new Servers(pools)
   return [
     { group: 'Regions', items: regions.map((r) => `region/${r.name}`) },
     { group: 'Providers', items: providers.map((p) => `provider/${p.name}`) },
     { group: 'Pools', items: pools.map((p) => `pool/${p.name}`) },
-    { group: 'Endpoints', items: pools.flatMap((p) => p.endpoints.map((e) => `endpoint/${p.name}/${e.name}`)) },
+    { group: 'Servers', items: [...new Set(servers.all.flatMap((s) => machineTargets(s.endpoints[0]!, servers)))] },
   ].filter((g) => g.items.length > 0)
 }
 

@@ -74,7 +74,7 @@ export default memo(function WorldMap({ label, shade, markers = [], arcs = [], p
         ))}
         {pinned && <path d="M0 0L-5-9A6 6 0 1 1 5-9Z" className={css.pin} transform={`translate(${pinned}) scale(${scale})`} />}
       </svg>
-      {broken.length > 0 && <p className={css.key}><i />In the striped countries, some or all clients get no answer or are sent to endpoints that are down.</p>}
+      {broken.length > 0 && <p className={css.key}><i />In the striped countries, some or all clients get no answer or are sent to servers that are down.</p>}
       {tip && <div className={css.tip} style={{ left: tip.x, top: tip.y }} role="presentation">{tip.text}</div>}
     </div>
   )

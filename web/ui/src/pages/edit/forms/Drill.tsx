@@ -71,8 +71,8 @@ function scenario(c: Choices): VariantSpec {
         start: (o) => simulate(o, { down: chosen(o) }),
       },
       {
-        label: 'Lose a vantage',
-        help: 'The drill ignores the health check results from one Meridian node (a vantage), as if that node had failed.',
+        label: 'Lose a node’s probes',
+        help: 'The drill ignores the health check results from one Meridian node, as if that node had failed.',
         fields: [node('simulate/vantage', c)],
         is: has('simulate/vantage'),
         start: (o) => simulate(o, { vantage: '' }),

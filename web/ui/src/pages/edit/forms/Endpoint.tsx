@@ -85,7 +85,7 @@ function useSpecs(pool: string, index: number): { at: string; main: FieldSpec[];
   return {
     at,
     main: [
-      { key: 'name', label: 'Endpoint name', required: true },
+      { key: 'name', label: 'Server name', required: true },
       { ...address, required: !endpoint.records },
       { key: 'weight', label: 'Weight', type: 'number', hint: '1' },
     ],
@@ -108,7 +108,7 @@ function useSpecs(pool: string, index: number): { at: string; main: FieldSpec[];
         label: 'Remove when down for',
         type: 'duration',
         hint: 'Never',
-        help: 'Meridian then deletes the endpoint. Time counts only while another endpoint of the pool is up.',
+        help: 'Meridian then deletes the server. Time counts only while another server of the pool is up.',
       },
       { key: 'labels', label: 'Labels', type: 'labels', help: 'One key=value per line' },
     ],
@@ -120,7 +120,7 @@ export function EndpointFields({ pool, index }: { pool: string; index: number })
   return (
     <>
       <Grid at={at} specs={main} />
-      <More label="Endpoint options" at={at} specs={options} />
+      <More label="Server options" at={at} specs={options} />
       <More label="Other records" at={at} specs={records} />
     </>
   )
@@ -153,10 +153,10 @@ function DrainRow({ pool, name }: { pool: string; name: string }) {
 function Row({ pool, index }: { pool: string; index: number }) {
   const { at, main, options } = useSpecs(pool, index)
   const more = useDisclosure(at, [...options, ...records])
-  const name = `endpoint ${index + 1}`
+  const name = `server ${index + 1}`
   const endpoint = valueAt(useForm().doc, at)
   return (
-    <li aria-label={`Endpoint ${index + 1}`}>
+    <li aria-label={`Server ${index + 1}`}>
       <div className="edit-endpoint">
         <Fields at={at} specs={main} />
         <div className="edit-tools">
@@ -204,7 +204,7 @@ export function EndpointList({ pool }: { pool: string }) {
       </ul>
       <Errors at={at} />
       <Group gap="xs">
-        <Add onClick={add}>Add endpoint</Add>
+        <Add onClick={add}>Add server</Add>
         {hidden.length > 0 && (
           <Button variant="default" size="compact-sm" onClick={() => setHiddenUpTo(0)}>
             Show {hidden.length} more

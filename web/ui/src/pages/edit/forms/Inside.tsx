@@ -38,7 +38,7 @@ export function InsideSection({ at }: { at: string }) {
     <Section title="Inside answers" at={inside}>
       <Checkbox
         label="Give my own networks different answers"
-        description="Use this for private addresses (split-horizon DNS). Other networks never get these addresses, even if every public endpoint is down. Zone transfers leave them out too."
+        description="Use this for private addresses (split-horizon DNS). Other networks never get these addresses, even if every public server is down. Zone transfers leave them out too."
         checked={on}
         onChange={(e) => turn(e.currentTarget.checked)}
       />

@@ -8,7 +8,7 @@ import { type Json, isObject, objectOf, only, valueAt } from '../model/json'
 import { checks } from './checks'
 
 export const probeTarget: FieldSpec[] = [
-  { key: 'address', label: 'Probe address', hint: 'The endpoint’s address' },
+  { key: 'address', label: 'Probe address', hint: 'The server’s address' },
   { key: 'port', label: 'Probe port', type: 'number', hint: 'The monitor’s port' },
 ]
 
@@ -29,7 +29,7 @@ const timing: Spec[] = [
     label: 'Maximum failure rate',
     type: 'percent',
     hint: 'Off',
-    help: 'Clients leave an endpoint or pool that fails more than this share of its health checks, if they have a clearly better place to go.',
+    help: 'Clients leave a server or pool that fails more than this share of its health checks, if they have a clearly better place to go.',
   },
 ]
 
@@ -41,7 +41,7 @@ const recovery: Spec[] = [
     key: 'invert',
     label: 'Invert the result',
     type: 'flag',
-    help: 'The endpoint counts as up when the check fails, and as down when the check succeeds.',
+    help: 'The server counts as up when the check fails, and as down when the check succeeds.',
   },
 ]
 
@@ -50,20 +50,20 @@ const voting: Spec[] = [
     label: 'Probe from',
     keys: ['vantages'],
     variants: [
-      { label: 'All vantages', is: (o) => !o.vantages || o.vantages === 'all', start: () => ({}) },
+      { label: 'All nodes', is: (o) => !o.vantages || o.vantages === 'all', start: () => ({}) },
       {
-        label: 'The endpoint’s region',
+        label: 'The server’s region',
         is: (o) => o.vantages === 'sameRegion',
         start: () => ({ vantages: 'sameRegion' }),
       },
       {
-        label: 'The nearest vantages',
+        label: 'The nearest nodes',
         is: (o) => isObject(o.vantages),
         start: () => ({ vantages: { nearest: 3 } }),
         fields: under('vantages', [
           { key: 'nearest', label: 'Nearest in any region', type: 'number', hint: '0', keep: 'vantages' },
           { key: 'others', label: 'Nearest in other regions', type: 'number', hint: '0', keep: 'vantages' },
-          { key: 'sameRegion', label: 'Include the endpoint’s region', type: 'flag', keep: 'vantages' },
+          { key: 'sameRegion', label: 'Include the server’s region', type: 'flag', keep: 'vantages' },
         ]),
       },
     ],
@@ -74,7 +74,7 @@ const voting: Spec[] = [
     label: 'Votes to mark down',
     type: 'number',
     hint: 'majority',
-    help: 'How many nodes must see a failure before the endpoint is marked down. Enter majority, all, any or a number.',
+    help: 'How many nodes must see a failure before the server is marked down. Enter majority, all, any or a number.',
   },
   ...['regions', 'providers', 'continents'].map((key): Spec => ({
     key: `quorum/${key}`,
@@ -84,7 +84,7 @@ const voting: Spec[] = [
     hint: '0',
   })),
   ...under('target', probeTarget),
-  { key: 'exclusive', label: 'Allow only one endpoint per pool to be up', type: 'flag' },
+  { key: 'exclusive', label: 'Allow only one server per pool to be up', type: 'flag' },
 ]
 
 const topKeys = (specs: Spec[]) => specs.flatMap(keysIn).map((key) => key.split('/')[0]!)
@@ -124,7 +124,7 @@ export function MonitorFields({ at, compact }: { at: string; compact?: boolean }
         <More key={label} label={label} at={`${at}/${kind}`} specs={specs} />
       ))}
       <More label="Recovery" at={at} specs={recovery} />
-      {probed && <More label="Vantages and quorum" at={at} specs={voting} />}
+      {probed && <More label="Nodes and quorum" at={at} specs={voting} />}
     </>
   )
   return (

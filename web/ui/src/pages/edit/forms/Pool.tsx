@@ -21,17 +21,17 @@ const main: Spec[] = [
 const options: Spec[] = [
   {
     key: 'minAvailable',
-    label: 'Minimum available endpoints',
+    label: 'Minimum available servers',
     type: 'number',
     hint: '1',
-    help: 'Enter a number or a percentage. If the pool has fewer available endpoints than this, clients are sent to another pool.',
+    help: 'Enter a number or a percentage. If the pool has fewer available servers than this, clients are sent to another pool.',
   },
   {
     key: 'panicThreshold',
     label: 'Panic threshold',
     type: 'percent',
     hint: 'Off',
-    help: 'If the share of healthy endpoints falls below this percentage, Meridian puts the failed endpoints back into DNS answers. This keeps the few healthy endpoints from being overloaded with all the traffic.',
+    help: 'If the share of healthy servers falls below this percentage, Meridian puts the failed servers back into DNS answers. This keeps the few healthy servers from being overloaded with all the traffic.',
   },
   ...capacity,
   {

@@ -39,7 +39,7 @@ const options: Spec[] = [
     label: 'Continent',
     type: 'choice',
     options: continents,
-    help: 'A monitor can require that nodes on several continents agree before it marks an endpoint down',
+    help: 'A monitor can require that nodes on several continents agree before it marks a server down',
   },
   { key: 'azs', label: 'Availability zones', type: 'words', help: 'Separate with commas' },
   {
@@ -47,14 +47,14 @@ const options: Spec[] = [
     label: 'Region is down at',
     type: 'percent',
     hint: 'Off',
-    help: 'The whole region counts as down once this percentage of its endpoints is down',
+    help: 'The whole region counts as down once this percentage of its servers is down',
   },
   {
     key: 'downWhen/az',
     label: 'Availability zone is down at',
     type: 'percent',
     hint: 'Off',
-    help: 'A whole availability zone counts as down once this percentage of its endpoints is down',
+    help: 'A whole availability zone counts as down once this percentage of its servers is down',
   },
   ...capacity,
 ]

@@ -8,12 +8,12 @@ import { RegionFields } from './Region'
 const sections = [
   {
     list: 'pools',
-    about: 'A pool is a group of endpoints (servers or load balancers) that serve the same content.',
+    about: 'A pool is a group of servers or load balancers that serve the same content.',
     fields: (at: string) => <PoolFields at={at} />,
   },
   {
     list: 'monitors',
-    about: 'Endpoints that fail this health check are removed from DNS answers.',
+    about: 'Servers that fail this health check are removed from DNS answers.',
     fields: (at: string) => <MonitorFields at={at} compact />,
   },
   {

@@ -19,7 +19,7 @@ const minimum: Spec[] = under('atLeast', [
     hint: 'No minimum',
     help: 'A percentage of the total capacity',
   },
-  { key: 'healthy', label: 'Count only endpoints that are up', type: 'flag' },
+  { key: 'healthy', label: 'Count only servers that are up', type: 'flag' },
 ])
 
 const period: Spec[] = [
@@ -105,7 +105,7 @@ export function SafetyRuleForm() {
       hint: 'Operators and drills',
       wide: true,
       options: { operator: 'Operators', drill: 'Drills', automation: 'Automation' },
-      help: 'Choose whose actions the rule limits. “Automation” means the fallback answer that Meridian gives when all of a client’s endpoints are down. If that answer would break this rule, Meridian instead returns all undrained endpoints. The rule never delays a failover.',
+      help: 'Choose whose actions the rule limits. “Automation” means the fallback answer that Meridian gives when all of a client’s servers are down. If that answer would break this rule, Meridian instead returns all undrained servers. The rule never delays a failover.',
     },
     {
       key: 'overall',

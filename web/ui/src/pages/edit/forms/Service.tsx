@@ -26,9 +26,9 @@ const options: Spec[] = [
     label: 'Minimum TTL',
     type: 'duration',
     hint: 'Same as the TTL',
-    help: 'A shorter TTL that Meridian uses while endpoints are failing or recovering',
+    help: 'A shorter TTL that Meridian uses while servers are failing or recovering',
   },
-  { key: 'answers', label: 'Endpoints per answer', type: 'number', hint: '1' },
+  { key: 'answers', label: 'Servers per answer', type: 'number', hint: '1' },
   {
     key: 'families',
     label: 'IPv4 and IPv6',
@@ -44,7 +44,7 @@ const options: Spec[] = [
       { label: 'Off', is: lacks('sticky'), start: () => ({}) },
       {
         label: 'By client network',
-        help: 'Clients in the same /24 (IPv4) or /56 (IPv6) network keep getting the same endpoint.',
+        help: 'Clients in the same /24 (IPv4) or /56 (IPv6) network keep getting the same server.',
         is: (o) => o.sticky === 'client',
         start: () => ({ sticky: 'client' }),
       },

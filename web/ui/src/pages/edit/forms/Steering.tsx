@@ -21,11 +21,11 @@ export const lastResort: VariantSpec = {
       label: 'Use the default',
       is: lacks('lastResort'),
       start: () => ({}),
-      help: 'By default, if every endpoint is down, Meridian answers as if all of them were up.',
+      help: 'By default, if every server is down, Meridian answers as if all of them were up.',
     },
     ...Object.entries({
-      all: 'Serve all endpoints',
-      responsive: 'Prefer slow endpoints to dead ones',
+      all: 'Serve all servers',
+      responsive: 'Prefer slow servers to dead ones',
       lastGood: 'Serve the last good answer',
       nodata: 'Return no records',
     }).map(([value, label]) => ({
@@ -93,7 +93,7 @@ const ownOptions: Spec[] = [
     key: 'role',
     label: 'Database role',
     type: 'choice',
-    hint: 'Any endpoint',
+    hint: 'Any server',
     when: (o) => branchKind(o) === 'pool',
     options: { primary: 'The primary', replica: 'Replicas' },
   },

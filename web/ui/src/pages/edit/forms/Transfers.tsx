@@ -148,7 +148,7 @@ export function ZoneTransferForm() {
       key: 'followHealth',
       label: 'Pass failovers and drains on to the secondaries',
       type: 'flag',
-      help: 'If you leave this off, secondary nameservers keep sending clients to endpoints that are down or drained.',
+      help: 'If you leave this off, secondary nameservers keep sending clients to servers that are down or drained.',
     },
   ]
   return (

@@ -59,7 +59,7 @@ const web = (label: string, standard: number, more: Check['more']): Check => ({
     {
       key: 'host',
       label: 'Host header',
-      hint: 'The endpoint’s address',
+      hint: 'The server’s address',
       help: 'The name that clients use, such as www.example.com',
     },
   ],
@@ -289,14 +289,14 @@ export const checks: Record<string, Check> = {
   },
   signal: {
     label: 'External signal',
-    about: 'Meridian sends no probes. Instead, your own monitoring tells the Meridian API whether the endpoint is up.',
+    about: 'Meridian sends no probes. Instead, your own monitoring tells the Meridian API whether the server is up.',
     main: [
       { key: 'name', label: 'Signal name', required: true },
       {
         key: 'whenStale',
         label: 'If the signal is stale',
         type: 'choice',
-        hint: 'Keep the last verdict',
+        hint: 'Keep the last state',
         options: { up: 'Treat as up', down: 'Treat as down', unknown: 'Treat as unknown' },
       },
     ],

@@ -124,7 +124,7 @@ export const stepKinds = (c: Choices, restorable: string[] = []): StepKind[] => 
   },
   {
     key: 'ignoreVantage',
-    label: 'Ignore a vantage',
+    label: 'Ignore a node',
     help: 'Ignores the health check results from one probing node.',
     start: '',
     fields: [node('ignoreVantage', c)],

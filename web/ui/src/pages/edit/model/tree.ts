@@ -4,13 +4,13 @@ export const branchKinds = {
   pool: { label: 'Pool', about: '' },
   failover: {
     label: 'Failover',
-    about: 'Clients go to the first branch (pool or rule) in the list below that has available endpoints.',
+    about: 'Clients go to the first branch (pool or rule) in the list below that has available servers.',
   },
   weighted: {
     label: 'Weighted',
     about: 'Clients are split between the available branches (pools or rules) in proportion to their weights.',
   },
-  nearest: { label: 'Nearest', about: 'Clients go to the nearest branch (pool or rule) that has available endpoints.' },
+  nearest: { label: 'Nearest', about: 'Clients go to the nearest branch (pool or rule) that has available servers.' },
   latency: {
     label: 'Lowest latency',
     about:

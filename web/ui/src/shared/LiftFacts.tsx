@@ -1,0 +1,47 @@
+import { useQuery } from '@tanstack/react-query'
+import { useMemo } from 'react'
+
+import type { Control } from '../api/controls'
+import { get } from '../api/queries'
+import { useServers } from '../api/servers'
+import { Actor } from './Actor'
+import { some } from './number'
+import { servicesAt } from './targets'
+import { Time } from './Time'
+
+/** What some controls that were set together cover, who set them and why. */
+export default function LiftFacts({ controls }: { controls: Control[] }) {
+  const servers = useServers()
+  const config = useQuery(get('/config')).data?.body
+  const services = useMemo(() => servicesAt(config ?? {}, ...controls.map((c) => c.target)), [config, controls])
+  const [first] = controls
+  if (!first) return null
+
+  const endpoints = controls.flatMap((c) => c.covers?.endpoints ?? [])
+  const names = [...new Set(endpoints.map((e) => servers.name(e.endpoint)))]
+  const partial = !servers.of(first.target) && (first.covers?.count ?? 0) > endpoints.length
+
+  return (
+    <dl className="remedy">
+      <div>
+        <dt>Covers</dt>
+        <dd>
+          {partial ? `${names.slice(0, 5).join(', ')} and any others there` : some(names, 5) || 'no server'}
+          {services.length > 0 && `, for ${some(services, 5)}`}
+        </dd>
+      </div>
+      <div>
+        <dt>Set by</dt>
+        <dd>
+          <span>
+            <Actor id={first.actor} name={first.actorName} />, <Time at={first.createdAt} />
+          </span>
+        </dd>
+      </div>
+      <div>
+        <dt>Why</dt>
+        <dd>{first.reason}</dd>
+      </div>
+    </dl>
+  )
+}
