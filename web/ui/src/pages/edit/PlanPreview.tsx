@@ -6,6 +6,7 @@ import { Advice } from '../../shared/Advice'
 import { Effects, countryName } from '../../shared/Effect'
 import { percent } from '../../shared/Share'
 import { Diff } from '../changes/Diff'
+import { readdresses } from './trial'
 import './edit.css'
 
 /** A new service has no clients to move, so this shows where the largest groups will go. */
@@ -77,7 +78,6 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
   const warnings = [...(advice?.warnings ?? []), ...relevant]
   const notes = advice?.notes ?? result.notes ?? []
   const byPlace = created.some((e) => /"(nearest|latency|geo|template)":/.test(e.new ?? ''))
-  const readdressed = edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
   const changesAnswers = moving.length > 0 || !!result.rechecked || !!result.others?.length
   const diff = <Diff edits={edits} more={result.more} />
   if (changes.length === 0) return <Text size="sm">This matches the current configuration.</Text>
@@ -102,7 +102,7 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
       {first.slice(0, 3).map((e) => (
         <FirstAnswers key={e.service + e.type + e.inside} effect={e} byPlace={byPlace} />
       ))}
-      {readdressed && moving.length > 0 && (
+      {readdresses(edits) && moving.length > 0 && (
         <Text size="sm">
           Clients of the changed servers get the new address or records as their cached answers expire.
         </Text>

@@ -78,7 +78,9 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
           onChange={(e) => editor.setReplaceRecords(e.currentTarget.checked)}
         />
       )}
-      {editor.objection && <TrialAlert objection={editor.objection} saveAnyway={() => save('apply', true)} />}
+      {editor.objection && (
+        <TrialAlert objection={editor.objection} plan={plan.result} saveAnyway={() => save('apply', true)} />
+      )}
       {denied && (
         <p className="edit-note" role="status">
           {denied}

@@ -10,6 +10,10 @@ const refusals = ['invalid', 'stale', 'forbidden', 'unsafe', 'not-found']
 // A mistyped further address would be served unchecked, so the user is asked about it too.
 const isFailedAddress = (c: Schemas['TrialCheck']) => c.result === 'failed' && c.check.includes('#')
 
+/** Whether some edits change what an existing endpoint answers with. That is served before its first probe. */
+export const readdresses = (edits: Schemas['Edit'][]): boolean =>
+  edits.some((e) => /\]\.(address|hostname|resolve|records)/.test(e.field ?? ''))
+
 /** Has the nodes try the new and changed health checks of a batch. */
 export async function tryChecks(changes: Schemas['ChangeItem'][]): Promise<{ note?: string; objection?: Objection }> {
   try {

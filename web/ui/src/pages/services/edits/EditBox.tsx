@@ -97,7 +97,11 @@ export function EditBox({ edit, title, submit, fields = [], danger, incomplete, 
           {(edit.objection || edit.failure) && (
             <div ref={reveal}>
               {edit.objection && (
-                <TrialAlert objection={edit.objection} saveAnyway={() => edit.save('anyway', reason)} />
+                <TrialAlert
+                  objection={edit.objection}
+                  plan={preview?.plan}
+                  saveAnyway={() => edit.save('anyway', reason)}
+                />
               )}
               <ErrorBox error={edit.failure} />
             </div>
