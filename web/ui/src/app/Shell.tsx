@@ -1,4 +1,4 @@
-import { Link, Outlet } from '@tanstack/react-router'
+import { Outlet } from '@tanstack/react-router'
 import { useCallback, useEffect, useRef, useState } from 'react'
 import { flushSync } from 'react-dom'
 
@@ -8,9 +8,9 @@ import { later } from '../shared/later'
 import { Footer } from './Footer'
 import { Header } from './Header'
 import { useKeys } from './Keys'
+import { Navigation } from './Navigation'
 import { Palette } from './Palette'
 import { StaleBanner } from './StaleBanner'
-import { pages } from './nav'
 
 const KeyHelp = later(() => import('./KeyHelp'))
 
@@ -36,17 +36,7 @@ export function Shell() {
     <div className="shell" data-menu={menu || undefined}>
       <a className="skip" href="#content" onClick={(e) => { e.preventDefault(); main.current?.focus() }}>Skip to the content</a>
       <header className="header"><Header menu={menu} toggle={() => setMenu(!menu)} help={() => setHelp(true)} goTo={goTo} /></header>
-      <nav className="navbar" aria-label="Pages">
-        {[...Map.groupBy(pages, (p) => p.group)].map(([group, list]) => (
-          <div key={group} role="group" aria-labelledby={`nav-${group}`}>
-            <p className="navgroup" id={`nav-${group}`}>{group}</p>
-            {list.map((p) => (
-              <Link key={p.to} to={p.to} className="navitem" onClick={() => setMenu(false)} activeOptions={{ exact: p.to === '/', includeSearch: false }}><p.icon size={17} stroke={1.6} />{p.label}</Link>
-            ))}
-          </div>
-        ))}
-        <p className="keyhint"><a href="/docs" target="_blank" rel="noreferrer">Manual</a><span className="from-sm"> · <kbd>?</kbd> shortcuts</span></p>
-      </nav>
+      <Navigation chosen={() => setMenu(false)} />
       <main className="main" id="content" ref={main} tabIndex={-1}>
         <StaleBanner />
         <Outlet />

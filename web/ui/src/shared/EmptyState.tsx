@@ -6,7 +6,7 @@ export function EmptyState({ title, children, command, action }: { title: string
   return (
     <Paper withBorder className="empty">
       <Stack gap="sm" maw={620}>
-        <Title order={3} size="h4">{title}</Title>
+        <Title order={2} size="h4">{title}</Title>
         <Text size="sm" c="dimmed">{children}</Text>
         {command && <Command text={command} />}
         {action && <Group>{action}</Group>}

@@ -34,6 +34,12 @@ export function findCountries(text: string): typeof countries {
 /** Whether a text is worth a city search. That search ignores symbols, so it would find "Sector 1" for "#1". */
 export const mayBeCity = (text: string): boolean => /^['‘’]?\p{L}[^<>[\]:]+$/u.test(visible(text))
 
+/** A client in the country of the browser's language, to start with. */
+export function homeClient(): string {
+  const code = /-([A-Z]{2})\b/.exec(navigator.language)?.[1]
+  return `country/${countries.some((c) => c.code === code) ? code : 'US'}`
+}
+
 /** Reads a country, "City, Country", an AS number, an address or a prefix as /explain takes it. */
 export function readClient(text: string): string | undefined {
   const t = visible(text)

@@ -46,4 +46,6 @@ const audit = createRoute({
   component: lazyRouteComponent(() => import('./Audit')),
 })
 
-export const routes = [drafts, fresh, draft, history, revision, audit] as const
+const events = createRoute({ getParentRoute: () => appRoute, path: '/changes/events', component: lazyRouteComponent(() => import('./Events')) })
+
+export const routes = [drafts, fresh, draft, history, revision, audit, events] as const

@@ -3,25 +3,24 @@ import { useQuery } from '@tanstack/react-query'
 import { memo } from 'react'
 
 import type { Schemas } from '../../api/client'
-import { type LiveEvent, useLive } from '../../api/events'
 import { Actor } from '../../shared/Actor'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { ChangeText } from '../../shared/Named'
 import { count } from '../../shared/number'
 import { Loaded } from '../../shared/Page'
-import { Time, fullTime, spoken } from '../../shared/Time'
-import { useZone } from '../../shared/prefs'
+import { Time } from '../../shared/Time'
 import { latestQuery } from './ask'
 
 type Revision = Schemas['Revision']
 
 /** Changes of one kind that a node made one after the other are told as one: the steps of a ramp would push out all else. */
-export function alike(list: readonly Revision[]): { first: Revision; oldest: number; count: number }[] {
-  const out: { first: Revision; oldest: number; count: number }[] = []
+export function alike(list: readonly Revision[]): { first: Revision; count: number }[] {
+  const out: { first: Revision; count: number }[] = []
   for (const r of list) {
     const last = out.at(-1)
-    if (last && r.actor?.startsWith('node/') && last.first.kind === r.kind && last.first.actor === r.actor && last.first.object === r.object) { last.oldest = r.revision; last.count++ } else out.push({ first: r, oldest: r.revision, count: 1 })
+    if (last && r.actor?.startsWith('node/') && last.first.kind === r.kind && last.first.actor === r.actor && last.first.object === r.object) last.count++
+    else out.push({ first: r, count: 1 })
   }
   return out
 }
@@ -42,9 +41,8 @@ export const Changes = memo(function Changes() {
         ? <EmptyState title="No changes yet" command="meridian apply -f meridian.yaml">Every change to the configuration, a zone or a drain creates a revision that records who made it and why.</EmptyState>
         : (
           <Stack gap={0} component="ul" className="plainlist">
-            {alike(body.items).slice(0, 8).map(({ first: r, oldest, count: times }) => (
-              <li key={r.revision} className="change" data-revision>
-                <Text span size="xs" c="dimmed" className="num">{times > 1 ? `${oldest}–${r.revision}` : r.revision}</Text>
+            {alike(body.items).slice(0, 5).map(({ first: r, count: times }) => (
+              <li key={r.revision} className="change">
                 <div>
                   <Text size="sm" lh={1.35}><Go to="/changes/history/$revision" params={{ revision: String(r.revision) }} c="inherit"><ChangeText change={r} /></Go>{aside(r, times)}</Text>
                   <Text size="xs" c="dimmed" lineClamp={1}><Actor id={r.actor} name={r.actorName} />{r.reason && ` · ${r.reason}`}</Text>
@@ -55,25 +53,5 @@ export const Changes = memo(function Changes() {
           </Stack>
         )}
     </Loaded>
-  )
-})
-
-const moment = /\d{4}-\d\d-\d\dT\d\d:\d\d:\d\dZ/g // in a text
-
-/** What happens, as it happens. */
-export const Happenings = memo(function Happenings() {
-  const events = useLive((l) => l.events)
-  const [zone] = useZone()
-  if (events.length === 0) return <Text size="sm" c="dimmed">No events since you opened this page. Health changes, drains, edits and leader elections appear here.</Text>
-  return (
-    <Stack gap={0} component="ul" className="plainlist" aria-live="polite">
-      {events.slice(0, 8).map((e: LiveEvent) => (
-        <li key={`${e.node}:${e.seq}`} className="change">
-          <Text span size="xs" c="dimmed">{e.type}</Text>
-          <Text size="sm" lh={1.35} lineClamp={5}>{spoken(e.text.replace(moment, (at) => fullTime(new Date(at), zone)))}</Text>
-          <Text size="xs" c="dimmed"><Time at={e.at} /></Text>
-        </li>
-      ))}
-    </Stack>
   )
 })

@@ -1,16 +1,14 @@
 import { Skeleton } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { useNavigate } from '@tanstack/react-router'
-import { memo, useCallback, useMemo } from 'react'
+import { useCallback, useMemo } from 'react'
 
 import type { Schemas } from '../../api/client'
 import { useControls } from '../../api/controls'
-import { useCluster } from '../../api/guard'
 import { runningDrills } from '../../api/lists'
 import { get } from '../../api/queries'
 import { countingServers, useServerHealth } from '../../api/serverHealth'
-import { groupBy, standing } from '../../api/standing'
-import { Sparkline } from '../../shared/chart'
+import { groupBy } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { later } from '../../shared/later'
@@ -21,13 +19,10 @@ import { weightedBy } from '../../shared/sources'
 import { colors } from '../../shared/map/colors'
 import { count } from '../../shared/number'
 import { ShareBar } from '../../shared/Share'
-import { type State, StateIcon, stateWord } from '../../shared/Status'
-import { parseDuration, span } from '../../shared/Time'
-import { total } from '../../shared/traffic'
 import WorldMap from '../../shared/map/WorldMap'
-import { statsQuery, statusQuery } from './ask'
+import { statusQuery } from './ask'
 import { Asked } from './Asked'
-import { Changes, Happenings } from './Latest'
+import { Changes } from './Latest'
 import { Planned } from './Planned'
 import { type RegionRow, Regions } from './Regions'
 import { isSettingUp } from './setup'
@@ -92,7 +87,6 @@ export default function Overview() {
       <Asked controls={controls.data.body.items} />
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">
-        <Counters groups={groups} services={services.data?.body.items.length} />
         <div>
           <Panel title="Traffic by region" note={body && mapNote(body, !!loads, arcs.length > 0)}>
             {answers.error && !body && <ErrorBox error={answers.error} retry={() => void answers.refetch()} />}
@@ -108,7 +102,6 @@ export default function Overview() {
             </div>
           </Panel>
           <Regions rows={rows} loads={!!loads} />
-          <Panel title="Live events"><Happenings /></Panel>
         </div>
         <div>
           <Planned controls={controls.data.body.items} />
@@ -129,31 +122,4 @@ function mapNote({ services, leftOut, sources }: Schemas['Answers'], loads: bool
     leftOut > 0 && `The map covers ${count(services)} of ${count(services + leftOut)} services.`,
     moving ? 'Curved lines show moves until cached answers expire.' : 'Click a place to see its DNS answer.',
   ].filter(Boolean).join(' ')
-}
-
-const Counters = memo(function Counters({ groups, services }: { groups?: Parameters<typeof standing>[0]; services?: number }) {
-  const cluster = useCluster().data?.body
-  const s = groups && standing(groups)
-  const word = (state: State) => (state === 'up' ? `endpoint${s?.count.up === 1 ? '' : 's'} up` : stateWord[state])
-  const counter = (state: State) => <Counter key={state} value={s?.count[state]} label={<><StateIcon state={state} size={11} />{word(state)}</>} />
-  const stats = useQuery(statsQuery).data?.body
-  const voters = cluster?.members.filter((m) => m.voter) ?? []
-  return (
-    <div className="counters">
-      <div className="counter" data-wide><b>{stats ? rate(stats.queries) : '–'}</b><small>queries per second</small>{stats && <Sparkline values={total(stats)} label="Queries per second in the last 10 minutes" width={100} height={24} />}</div>
-      {(['up', 'degraded', 'down', 'drained', 'unknown'] as const).map(counter)}
-      <Counter value={services} label={`service${services === 1 ? '' : 's'}`} />
-      <Counter value={cluster && `${voters.filter((m) => m.reachable).length}/${voters.length}`} label={cluster?.leader ? <>nodes, leader <span className="mono">{cluster.leader}</span></> : 'nodes, no leader'} />
-      <Counter value={cluster && span(parseDuration(cluster.stateAge))} label="since the last sync" plain />
-    </div>
-  )
-})
-
-/** A rate of a second with no more digits than mean something. */
-function rate(v: number): string {
-  return v < 10 ? v.toFixed(1).replace(/\.0$/, '') : Math.round(v).toLocaleString('en')
-}
-
-function Counter({ value, label, plain }: { value?: number | string; label: React.ReactNode; plain?: boolean }) {
-  return <div className="counter" data-zero={value === 0 || plain ? true : undefined}><b>{typeof value === 'number' ? count(value) : value ?? '–'}</b><small>{label}</small></div>
 }

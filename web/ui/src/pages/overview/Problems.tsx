@@ -11,15 +11,26 @@ import type { Trouble } from './troubles'
 
 const most = 6
 
+interface Props {
+  title: string
+  list: Trouble[]
+  unlisted?: number
+  openFirst?: boolean // unless it is only advice
+}
+
 /** One line for each problem, worst first. A line opens to show the cause and the next step. */
-export function Problems({ title, list, unlisted = 0 }: { title: string; list: Trouble[]; unlisted?: number }) {
+export function Problems({ title, list, unlisted = 0, openFirst }: Props) {
   const [all, setAll] = useState(false)
   const shown = all ? list : list.slice(0, most)
   const keys = shown.map((t) => [t.kind, t.control ?? t.target ?? t.summary.replace(/\d+/g, '')].join(' ')) // figures change while a line is open
   return (
     <Panel title={title} note={count(list.length + unlisted)} aria-label="Problems">
       {shown.map((t, i) => (
-        <Line key={keys.indexOf(keys[i]!) === i ? keys[i] : i} trouble={t} />
+        <Line
+          key={keys.indexOf(keys[i]!) === i ? keys[i] : i}
+          trouble={t}
+          opened={!!openFirst && i === 0 && !t.advice}
+        />
       ))}
       {shown.length < list.length && (
         <Button size="compact-sm" variant="default" mt="xs" onClick={() => setAll(true)}>
@@ -35,10 +46,10 @@ export function Problems({ title, list, unlisted = 0 }: { title: string; list: T
   )
 }
 
-function Line({ trouble }: { trouble: Trouble }) {
-  const [open, setOpen] = useState(false)
+function Line({ trouble, opened }: { trouble: Trouble; opened: boolean }) {
+  const [open, setOpen] = useState(opened)
   return (
-    <details className="trouble" onToggle={(e) => setOpen(e.currentTarget.open)}>
+    <details className="trouble" open={opened} onToggle={(e) => setOpen(e.currentTarget.open)}>
       <summary>
         <StateIcon state={trouble.tone} size={13} />
         <span>

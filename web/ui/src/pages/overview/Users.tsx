@@ -46,24 +46,22 @@ export function Users() {
           {report.headline}
         </h2>
         {lead && <Remedy trouble={lead} />}
-        <Text size="sm">
-          {!stale && !lead && others.length === 0 && 'No problems. '}
-          {services && (
-            <>
-              <Go to="/services" search={{}} className="underlined">
-                Services
-              </Go>
-              : {services}.{' '}
-            </>
-          )}
-          <Go to="/cluster" className="underlined">
-            Cluster
-          </Go>
-          : {report.cluster.summary}.
-        </Text>
+        {services && (
+          <Text size="sm">
+            <Go to="/services" search={{}} className="underlined">
+              Services
+            </Go>
+            : {services}.
+          </Text>
+        )}
       </section>
       {others.length > 0 && (
-        <Problems title={lead ? 'Other problems' : 'Problems'} list={others} unlisted={report.moreProblems} />
+        <Problems
+          title={lead ? 'Other problems' : 'Problems'}
+          list={others}
+          unlisted={report.moreProblems}
+          openFirst={!lead && !stale}
+        />
       )}
     </>
   )

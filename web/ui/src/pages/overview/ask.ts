@@ -4,6 +4,5 @@ import { get } from '../../api/queries'
 export const answersQuery = (service?: string, inside?: true) => get('/answers', { params: { query: service ? { service, inside } : {} } })
 
 export const statusQuery = { ...get('/status'), refetchInterval: 5_000 } as const
-export const statsQuery = { ...get('/stats'), refetchInterval: 5_000 } as const
 
 export const latestQuery = get('/revisions', { params: { query: { limit: 40 } } })

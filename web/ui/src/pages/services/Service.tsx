@@ -9,6 +9,7 @@ import { serviceName } from '../../api/names'
 import { get } from '../../api/queries'
 import { useServers } from '../../api/servers'
 import { poolsOf, ratioText } from '../../api/standing'
+import { homeClient } from '../../shared/clients'
 import { ClientSelect, clientText } from '../../shared/ClientSelect'
 import { CopyAs, shell } from '../../shared/CopyAs'
 import { countryName } from '../../shared/Effect'
@@ -61,7 +62,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
   const s = useMemo(() => serviceStanding(service, templates, Map.groupBy(groups ?? [], (g) => g.pool), clients), [service, templates, groups, clients])
   const { list, byPool } = useEndpoints(pools)
   const tree = useMemo(() => readTree(service.steer, templates), [service, templates])
-  const client = search.client ?? `country/${body?.countries[0]?.country || 'US'}`
+  const client = search.client ?? homeClient()
   const asked = name.replace(/^\*/, 'any') // a wildcard is asked for by a name that it is for
   const explain = useQuery({ ...get('/explain', { params: { query: { name: asked, client } } }), placeholderData: (old) => old })
   const x = explain.data?.body as Explained | undefined
@@ -83,8 +84,8 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
         ? <Servers endpoints={list} shares={new Map(body?.endpoints?.map((e) => [e.endpoint ?? '', e.probability]))} service={name} />
         : <Skeleton height={180} role="status" aria-busy="true" aria-label="Loading" />}
       {s.all > list.length && list.length > 0 && <Text size="sm" c="dimmed">Showing the first {count(list.length)} of {count(s.all)} servers. The Health page lists all of them.</Text>}
+      {list.length > 0 && <History endpoints={list} all={s.all} over={search.over ?? '24h'} set={(over) => void navigate({ search: { ...search, over }, replace: true })} />}
       {list.length > 0 && <Controls endpoints={list} service={name} />}
-      <Facts service={service} ttl={x?.ttl} />
       <Availability name={name} />
       <Panel title="Steering" actions={<ClientSelect value={client} set={(c) => void navigate({ search: { ...search, client: c }, replace: true })} label="" />}>
         {explain.error && !x ? <ErrorBox error={explain.error} /> : null}
@@ -98,7 +99,7 @@ function Service({ service, name }: { service: Schemas['Service']; name: string 
       </Panel>
       {service.inside && <Inside inside={service.inside} explained={x?.side === 'inside' ? x : undefined} endpoints={byPool} />}
       <Traffic name={name} answers={answers} pools={pools} located={byLocation(insideOnly(service) ? service.inside : { ...service, inside: undefined }, templates)} />
-      {list.length > 0 && <History endpoints={list} all={s.all} over={search.over ?? '24h'} set={(over) => void navigate({ search: { ...search, over }, replace: true })} />}
+      <Facts service={service} ttl={x?.ttl} />
     </Page>
   )
 }
