@@ -11,7 +11,7 @@ const fail = () => Promise.reject(new Error('failed'))
 /** Polls two paths as a page does, and returns their handlers. */
 async function openPage() {
   const client = new QueryClient()
-  const node = { cluster: vi.fn(respond), status: vi.fn(respond) }
+  const node = { cluster: vi.fn<typeof respond>(respond), status: vi.fn<typeof respond>(respond) }
   onTestFinished(watchFreshness(client, () => {}))
 
   for (const [path, handler] of Object.entries(node)) {

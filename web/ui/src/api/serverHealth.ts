@@ -13,24 +13,16 @@ export interface ServerHealth {
   parts: Schemas['ServerSummary'][] // several if its endpoints differ in their further addresses
 }
 
-/** Adds the number of servers to the standings of regions, whose own counts are of endpoints. */
-export function countingServers(standings: Map<string, Standing>, list: ServerHealth[] = []): Map<string, Standing> {
-  const byRegion = Map.groupBy(list, (health) => health.server.region)
-  return new Map(
-    [...standings].map(([region, standing]) => {
-      const own = byRegion.get(region)
-      const servers = own && { all: own.length, up: own.filter((s) => ['up', 'degraded'].includes(s.state)).length }
-      return [region, { ...standing, servers }]
-    }),
-  )
+/** Polls a long list less often. Events still refresh it at once. */
+function pollEvery(items: Schemas['ServerSummary'][] = []): number {
+  const size = items.reduce((sum, item) => sum + item.endpoints.length + item.services.length, 0)
+  return size < 5_000 ? 5_000 : 30_000
 }
 
-const many = 2_000 // servers, from which the list is polled less often; events still refresh it
-
 /** Every server with its state. `list` is undefined until that has loaded. */
-export function useServerHealth() {
+export function useServerHealth(enabled = true) {
   const servers = useServers()
-  const query = useQuery({ ...get('/servers'), refetchInterval: servers.all.length < many ? 5_000 : 30_000 })
+  const query = useQuery({ ...get('/servers'), enabled, refetchInterval: (q) => pollEvery(q.state.data?.body.items) })
   const items = query.data?.body.items
 
   const list = useMemo(() => {
@@ -43,4 +35,20 @@ export function useServerHealth() {
     })
   }, [items, servers])
   return { query, list }
+}
+
+/** Adds the number of servers to the standings of regions, whose own counts are of endpoints. */
+export function useServerCounts(standings: Map<string, Standing>): Map<string, Standing> {
+  const shared = useServers().all.some((server) => server.endpoints.length > 1)
+  const { list } = useServerHealth(shared)
+
+  return useMemo(() => {
+    const byRegion = Map.groupBy(list ?? [], (health) => health.server.region)
+    const counts = (own?: ServerHealth[]) =>
+      own && { all: own.length, up: own.filter((s) => ['up', 'degraded'].includes(s.state)).length }
+
+    return new Map(
+      [...standings].map(([region, s]) => [region, { ...s, servers: shared ? counts(byRegion.get(region)) : s }]),
+    )
+  }, [standings, list, shared])
 }

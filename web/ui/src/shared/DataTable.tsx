@@ -126,7 +126,7 @@ export function DataTable<T>({ label, rows, columns, id, open, filter, tools, no
                       <button type="button" className={css.sort} onClick={() => setSort({ key: c.key, desc: sort?.key === c.key ? !sort.desc : false })}>
                         {c.title}{sort?.key === c.key && (sort.desc ? <IconChevronDown size={12} /> : <IconChevronUp size={12} />)}
                       </button>
-                    ) : c.title}
+                    ) : c.title || <span className="visually-hidden">Actions</span>}
                   </div>
                 ))}
               </div>

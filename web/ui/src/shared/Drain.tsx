@@ -28,8 +28,9 @@ const touches = ['/controls', '/health', '/servers', '/pool-health', '/safety', 
 export function DrainAction({ target, service, button }: { target: string; service?: string; button?: ButtonProps }) {
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
   const controls = useQuery(get('/controls')).data?.body.items
-  const there = machineTargets(target, useServers()).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
-  const unsafe = outlook && !outlook.allowed ? outlook.problems.join('; ') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
+  const servers = useServers()
+  const there = machineTargets(target, servers).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
+  const unsafe = outlook && !outlook.allowed ? servers.inText(outlook.problems.join('; '), 'partName') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
   return <ControlAction label="Drain" target={target} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
 }
 

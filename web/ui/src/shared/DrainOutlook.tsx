@@ -6,6 +6,7 @@ import { useEffect } from 'react'
 import { type Schemas, write } from '../api/client'
 import { serverTime } from '../api/clock'
 import { problemOf } from '../api/problem'
+import { useServers } from '../api/servers'
 import { ControlOptions, type OptionProps } from './ControlOptions'
 import { type ControlPlan, type Request, requestOf } from './controlPlan'
 import { DrainMoves } from './DrainMoves'
@@ -75,6 +76,8 @@ function useRehearsal(targets: string[], plan: ControlPlan) {
 export default function DrainOutlook({ targets, service, plan, change, mistakes, setRejected }: Props) {
   const { result, error, assume, rejected } = useRehearsal(targets, plan)
   useEffect(() => setRejected(rejected), [rejected, setRejected])
+  const servers = useServers()
+  const named = (text: string) => servers.inText(text, 'partName')
   const outages = result?.outages ?? []
   const forecast = result?.capacity
   const warnings = besidesLoads(result?.warnings ?? [], forecast).filter((w) => !outages.includes(w))
@@ -87,7 +90,7 @@ export default function DrainOutlook({ targets, service, plan, change, mistakes,
           p="xs"
           title={`Some clients have no other server after this ${plan.action === 'drain' ? 'drain' : 'change'}`}
         >
-          <Points of={outages} most={3} />
+          <Points of={outages.map(named)} most={3} />
         </Alert>
       )}
       <Text size="sm">{explanation(plan)}</Text>
@@ -95,7 +98,7 @@ export default function DrainOutlook({ targets, service, plan, change, mistakes,
       {forecast && <LoadLines forecast={forecast} />}
       {warnings.length > 0 && (
         <Alert color="yellow" variant="light" p="xs" aria-label="Warnings">
-          <Points of={warnings} />
+          <Points of={warnings.map(named)} />
         </Alert>
       )}
       <ControlOptions plan={plan} change={change} mistakes={mistakes} />

@@ -5,7 +5,7 @@ import { changeText } from './kinds'
 test.each([
   [{ kind: 'drill.step', object: 'drill/d19922' }, 'drill d19922 advanced'],
   [{ kind: 'control.put', action: 'drain', target: 'region/eu-central' }, 'drained eu-central'],
-  [{ kind: 'control.put', action: 'force-down', target: 'endpoint/web/a' }, 'forced endpoint web/a down'],
+  [{ kind: 'control.put', action: 'force-down', target: 'endpoint/web/a' }, 'forced server web/a down'],
   [{ kind: 'token.put', object: 'token/0a1b', objectName: 'ci $& %' }, 'created token ci $& %'],
   [
     { kind: 'batch', object: 'zone/a.test', summary: 'changed the NS records of a.test' },

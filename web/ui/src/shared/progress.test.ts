@@ -48,7 +48,7 @@ test.each<[Partial<Control>, string]>([
 test.each<[Partial<Control>, string]>([
   [{ window: { ...open, state: 'publishing' } }, 'every node'],
   [{ window: { state: 'incomplete', nodes: [{ node: 'ns2', id: '2', reachable: false }] } }, 'Cannot reach node ns2'],
-  [{ window: served }, 'web/a because a service has no other endpoint to use'],
+  [{ window: served }, 'web/a because a service has no other server to use'],
   [{ window: served, overriddenBy: ['c2'] }, 'overridden by c2'],
   [
     { window: closed, handovers: [{ pool: 'orders', from: 'pg1', control: 'c1', phase: 'waiting', at: at(0) }] },

@@ -7,10 +7,10 @@ test('what is said of many endpoints alike is said once', () => {
   const drop = (e: string, why: string) => `nearest[0].pool web drops endpoint/web/${e}: ${why}`
   const all = ['the client is in US', ...['a', 'b', 'c', 'd', 'e', 'f', 'g'].map((e) => drop(e, 'drained by control c7')), drop('h', 'down'), 'TTL 30 s']
   expect(told(all).map((t) => t.text)).toEqual([
-    'the client is in US', 'pool web drops 7 endpoints, a, b, c to g: drained by control c7', 'pool web drops endpoint/web/h: down', 'TTL 30 s',
+    'the client is in US', 'pool web drops 7 servers, a, b, c to g: drained by control c7', 'pool web drops endpoint/web/h: down', 'TTL 30 s',
   ])
   expect(told(all.slice(1, 4), new Set([all[1]!])).map((t) => [t.text, t.fresh])).toEqual([
-    ['pool web drops endpoint/web/a: drained by control c7', false], ['pool web drops 2 endpoints, b, c: drained by control c7', true],
+    ['pool web drops endpoint/web/a: drained by control c7', false], ['pool web drops 2 servers, b, c: drained by control c7', true],
   ])
 })
 

@@ -52,7 +52,7 @@ export default function Endpoint() {
   const state = merged([e, ...parts].map((part) => part.state))
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
-    <Page title={title} manual={advice} status={<StatusBadge state={state} word={state === e.state ? endpointWord(e) : undefined} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
+    <Page title={title} manual={advice} status={<StatusBadge state={state} word={state === e.state ? endpointWord(e) : e.state === 'up' ? undefined : `partly ${e.state}`} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
       actions={(
         <>
           <ConfirmAction label="Resume" title={`Resume ${title}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>

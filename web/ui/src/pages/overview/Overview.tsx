@@ -7,7 +7,7 @@ import type { Schemas } from '../../api/client'
 import { useControls } from '../../api/controls'
 import { runningDrills } from '../../api/lists'
 import { get } from '../../api/queries'
-import { countingServers, useServerHealth } from '../../api/serverHealth'
+import { useServerCounts } from '../../api/serverHealth'
 import { groupBy } from '../../api/standing'
 import { CopyAs } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
@@ -26,7 +26,7 @@ import { Changes } from './Latest'
 import { Planned } from './Planned'
 import { type RegionRow, Regions } from './Regions'
 import { isSettingUp } from './setup'
-import { Users } from './Users'
+import { SetUpAdvice, Users } from './Users'
 import { markers, movingRegions, useAnswers, useArcs, useRegionColors, useShade, worldShares } from './world'
 
 const RunningNow = later<{ drill: Schemas['Drill'] }>(() => import('../drills/Clock').then((m) => ({ default: m.RunningNow })))
@@ -49,8 +49,7 @@ export default function Overview() {
   const shares = useMemo(() => new Map(answers.data?.body.regions.map((r) => [r.region, r.probability])), [answers.data])
   const texts = useMemo(() => worldShares(answers.data?.body), [answers.data])
   const regionOf = useMemo(() => new Map(pools.data?.body.items.flatMap((p) => p.endpoints.map((e) => [`endpoint/${p.name}/${e.name}`, e.region || p.region || '']))), [pools.data])
-  const servers = useServerHealth().list
-  const standings = useMemo(() => countingServers(groupBy(groups ?? [], (g) => g.region, 'regionState'), servers), [groups, servers])
+  const standings = useServerCounts(useMemo(() => groupBy(groups ?? [], (g) => g.region, 'regionState'), [groups]))
   const partly = useMemo(() => movingRegions(controls.data?.body.items ?? []), [controls.data])
   const shade = useShade(answers.data?.body, color, groups)
   const arcs = useArcs(answers.data?.body, points, regionOf)
@@ -106,6 +105,7 @@ export default function Overview() {
         <div>
           <Planned controls={controls.data.body.items} />
           <Panel title="Recent changes"><Changes /></Panel>
+          <SetUpAdvice />
         </div>
       </div>
     </Page>

@@ -13,24 +13,21 @@ const most = 6
 
 interface Props {
   title: string
+  label?: string
   list: Trouble[]
   unlisted?: number
-  openFirst?: boolean // unless it is only advice
+  openFirst?: boolean
 }
 
 /** One line for each problem, worst first. A line opens to show the cause and the next step. */
-export function Problems({ title, list, unlisted = 0, openFirst }: Props) {
+export function Problems({ title, label = 'Problems', list, unlisted = 0, openFirst }: Props) {
   const [all, setAll] = useState(false)
   const shown = all ? list : list.slice(0, most)
   const keys = shown.map((t) => [t.kind, t.control ?? t.target ?? t.summary.replace(/\d+/g, '')].join(' ')) // figures change while a line is open
   return (
-    <Panel title={title} note={count(list.length + unlisted)} aria-label="Problems">
+    <Panel title={title} note={count(list.length + unlisted)} aria-label={label}>
       {shown.map((t, i) => (
-        <Line
-          key={keys.indexOf(keys[i]!) === i ? keys[i] : i}
-          trouble={t}
-          opened={!!openFirst && i === 0 && !t.advice}
-        />
+        <Line key={keys.indexOf(keys[i]!) === i ? keys[i] : i} trouble={t} opened={!!openFirst && i === 0} />
       ))}
       {shown.length < list.length && (
         <Button size="compact-sm" variant="default" mt="xs" onClick={() => setAll(true)}>
@@ -53,7 +50,6 @@ function Line({ trouble, opened }: { trouble: Trouble; opened: boolean }) {
       <summary>
         <StateIcon state={trouble.tone} size={13} />
         <span>
-          {trouble.advice && 'Set-up: '}
           {trouble.summary}
           {!open && !trouble.advice && trouble.cause && (
             <Text span inherit c="dimmed">

@@ -26,6 +26,12 @@ function servicesText(services: Schemas['StatusServices']): string {
     .join(', ')
 }
 
+/** Advice about the set-up, which can wait. */
+export function SetUpAdvice() {
+  const list = useTroubles().troubles?.others.filter((p) => p.advice) ?? []
+  return list.length > 0 && <Problems title="Set-up advice" label="Set-up advice" list={list} />
+}
+
 /** The answer to "are my users all right?", with the worst problem in full and one line for each of the others. */
 export function Users() {
   const { status, troubles } = useTroubles()
@@ -35,7 +41,8 @@ export function Users() {
     ) : (
       <Skeleton height={74} />
     )
-  const { report, tone, stale, lead, others } = troubles
+  const { report, tone, stale, lead } = troubles
+  const others = troubles.others.filter((p) => !p.advice)
   const services = servicesText(report.services)
   return (
     <>

@@ -51,6 +51,7 @@ const links: [RegExp, (first: string, second: string) => ReactNode][] = [
       </Go>
     ),
   ],
+  [/^undrain '?(endpoint\/[\w./-]+)'?$/, () => <Go to="/controls">lift the drain</Go>],
   [/^get pools$/, () => <Go to="/pools">open Pools</Go>],
   [/^capacity$/, () => <Go to="/capacity">open Capacity</Go>],
   [/^safety$/, () => <Go to="/safety-rules">open Safety rules</Go>],

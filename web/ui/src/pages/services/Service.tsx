@@ -19,7 +19,7 @@ import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Pipeline } from '../../shared/Pipeline'
 import { count } from '../../shared/number'
-import { told } from '../../shared/reasons'
+import { told, tierText } from '../../shared/reasons'
 import { topPercents } from '../../shared/shares'
 import { StatusBadge } from '../../shared/Status'
 import { byLocation, insideOnly, readTree } from '../../shared/steering'
@@ -114,7 +114,7 @@ function Outcome({ x, client, name }: { x: Explained; client: string; name: stri
         {x.distribution.slice(0, 8).map((d, i) => <tr key={i}><th scope="row" className="mono">{d.answers.join(' ')}</th><td className="mono">{d.regions?.join(', ')}</td><td className="num">{texts[i]}</td></tr>)}
       </tbody></table>
       {x.distribution.length > 8 && <Text size="xs" c="dimmed">and {x.distribution.length - 8} more ({texts.at(-1)})</Text>}
-      <Text size="xs" c="dimmed" mt={8}>TTL {x.ttl} s. {/^(country|city)\//.test(client) ? '' : x.place?.located ? `Client location: ${countryName(x.place.country ?? '')}${x.place.city ? `, ${x.place.city}` : ''} (source: ${x.place.source}).` : 'The client’s location is unknown.'} {x.tier && `Chosen from ${x.tier}.`}</Text>
+      <Text size="xs" c="dimmed" mt={8}>TTL {x.ttl} s. {/^(country|city)\//.test(client) ? '' : x.place?.located ? `Client location: ${countryName(x.place.country ?? '')}${x.place.city ? `, ${x.place.city}` : ''} (source: ${x.place.source}).` : 'The client’s location is unknown.'} {x.tier && `Chosen from ${tierText(x.tier)}.`}</Text>
       <details className="reasons"><summary>Why this answer?</summary><ol>{told(x.reasons, undefined, servers).map((r, i) => <li key={i}>{r.text}</li>)}</ol></details>
       <Group gap="sm" mt={8}>
         <CopyAs curl={{ path: `/explain?name=${encodeURIComponent(name)}&client=${encodeURIComponent(client)}` }} cli={`explain ${shell(name)} A --client ${shell(client)}`} json={x} what="this answer" />

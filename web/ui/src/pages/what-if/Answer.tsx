@@ -6,7 +6,7 @@ import type { EndpointHealth } from '../../api/standing'
 import { DrainOrLift } from '../../shared/Drain'
 import { countryName } from '../../shared/Effect'
 import { count } from '../../shared/number'
-import { told } from '../../shared/reasons'
+import { told, tierText } from '../../shared/reasons'
 import { percents, percentsBy, shift } from '../../shared/shares'
 import { StateIcon, urgency } from '../../shared/Status'
 import css from './WhatIf.module.css'
@@ -23,7 +23,7 @@ function notes({ place, tier, sticky, scope }: Explained): string {
   const where = [place?.city, place?.country && countryName(place.country)].filter(Boolean).join(', ')
   return [
     place && `Client location: ${where || (place.located ? `${place.lat}, ${place.lon}` : 'unknown')}.`,
-    tier && `Served from ${tier}.`,
+    tier && `Served from ${tierText(tier)}.`,
     sticky && `Sticky: ${sticky}.`,
     scope > 0 && `Resolvers may reuse this answer for every client in the same /${scope} network.`,
   ].filter(Boolean).join(' ')
