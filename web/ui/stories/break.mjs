@@ -2,11 +2,10 @@ import { settled } from './lib/places.mjs'
 
 /** A region breaks, and is healed: what the page that is always open shows of it. */
 export default {
-  title: 'a region breaks: map, counters and timeline', short: true, order: 3, variants: true, fresh: true,
+  title: 'a region breaks: map, regions and timeline', short: true, order: 3, variants: true, fresh: true,
   async run(s) {
     const page = await s.login()
     const us = page.locator('svg [role="link"][aria-label^="us-east"]')
-    const down = page.locator('.counter', { hasText: /^\d+down$/ }).or(page.locator('.counter').filter({ has: page.locator('small', { hasText: 'down' }) }))
     await s.go(page, '/', 'Overview')
     await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$=": up"]'))
     await s.step('a service that is never probed is grey, not red', async () => {
@@ -16,12 +15,11 @@ export default {
       await s.put('DELETE', '/services/unprobed.example.com')
       await s.put('DELETE', '/pools/unprobed?force=true')
     })
-    await s.step('the map, the counters and what is wrong follow, with nobody reloading', async () => {
+    await s.step('the map, the regions and what is wrong follow, with nobody reloading', async () => {
       await s.world.faults('break', 'us-east')
       await s.sees(page.locator('svg [aria-label^="us-east"][aria-label$="down"]'), 30_000)
-      await s.until('one is counted down', async () => { if (!/^1/.test(await down.innerText())) throw new Error(await down.innerText()) })
+      await s.sees(page.getByRole('row', { name: /us-east/ }).getByText('0/1'))
       await s.sees(page.getByRole('heading', { name: /^us-east is down/ }))
-      await s.sees(page.locator('.change', { hasText: 'us-east' }).filter({ hasText: /down/ }))
       await s.sees(page.getByRole('table', { name: 'Regions' }).getByRole('row', { name: /us-east/ }).getByText('down', { exact: true }))
       await s.look(page, 'overview with a region down')
     })
@@ -29,14 +27,14 @@ export default {
       await us.focus()
       await page.keyboard.press('Enter') // a marker leads to its region's endpoints
       await page.waitForURL(/\/health\?q=us-east/)
-      await page.getByRole('link', { name: 'web-us-east/a' }).click()
-      await s.sees(page.getByRole('heading', { level: 1, name: 'web-us-east/a' }))
+      await page.getByRole('link', { name: 'a (127.0.1.1)' }).click()
+      await s.sees(page.getByRole('heading', { level: 1, name: 'a (127.0.1.1)' }))
       await page.getByText('1 h', { exact: true }).click()
       await s.until('the timeline has a change', async () => {
-        const label = await page.getByRole('img', { name: /^Verdicts from/ }).getAttribute('aria-label')
+        const label = await page.getByRole('img', { name: /^Health from/ }).getAttribute('aria-label')
         if (!/: [1-9]\d* change/.test(label)) throw new Error(label)
       }, 40_000)
-      await page.getByText(/\d+ verdict changes?$/).click()
+      await page.getByText(/\d+ changes?$/).click()
       await s.until('two of three voted that it is down', async () => {
         const voters = await page.locator('details li', { hasText: /: down \(last error: / }).count()
         if (voters < 2) throw new Error(`${voters} did`)
@@ -55,8 +53,8 @@ export default {
       if (await us.count() !== 1) throw new Error('the marker of us-east is not alone')
     })
     await s.step('the probe from another vantage succeeds, with where its time went', async () => {
-      await s.go(page, '/health/web-us-east/a', 'web-us-east/a')
-      await s.sees(page.getByRole('img', { name: /^Verdicts from/ }))
+      await s.go(page, '/health/web-us-east/a', 'a (127.0.1.1)')
+      await s.sees(page.getByRole('img', { name: /^Health from/ }))
       await settled(s, page) // the history moves the field when it arrives
       await s.choose(page, s.field(page, 'From'), 'eu-central')
       await page.getByRole('button', { name: 'Probe now' }).click()

@@ -26,7 +26,7 @@ export default {
     await s.step("the service's bar leads to its incidents, which say where a country's clients went", async () => {
       await s.go(page, '/services/www.example.com', 'www.example.com')
       await s.sees(page.getByRole('img', { name: /^The last 90 days: .*on a fallback/ }))
-      await s.sees(page.getByRole('link', { name: 'web-ap-southeast/a' })) // the endpoints push the panel down
+      await s.sees(page.getByRole('link', { name: 'a (127.0.3.1)' })) // the endpoints push the panel down
       await s.sees(page.locator('dt:text-is("Clients sent to a failed pool") + dd b', { hasText: /^[1-9]/ }))
       await s.sees(page.locator('dt:text-is("Clients sent to single failed servers") + dd b', { hasText: /^0 s$/ }))
       await s.look(page, 'availability')
@@ -52,7 +52,7 @@ export default {
       await s.sees(timeline.locator('[data-kind=probe] ~ [data-kind=verdict] ~ [data-kind=recovery]'))
       const server = page.getByRole('table', { name: 'Failed servers' }).getByRole('row', { name: /refused/ })
       await server.getByRole('link').click()
-      await s.sees(page.getByRole('heading', { level: 1, name: 'web-ap-southeast/a' }))
+      await s.sees(page.getByRole('heading', { level: 1, name: 'a (127.0.3.1)' }))
     })
     await s.step('the overview, Health and the endpoint call a half-broken region unreliable', async () => {
       // The demo's monitor would also mark it down at random, and the history shows failed probes only while it is up.
@@ -66,13 +66,13 @@ export default {
       await s.go(page, '/health', 'Health')
       await s.sees(page.getByRole('row', { name: /web-us-east/ }).getByText(/unreliable/), 60_000)
       await s.look(page, 'health')
-      await page.getByRole('link', { name: 'web-us-east/a' }).click()
+      await page.getByRole('link', { name: 'a (127.0.1.1)' }).click()
       await s.sees(page.getByText('Failed probes'))
       await s.look(page, 'endpoint')
     })
     await s.step("the service's history shows that probes failed", async () => {
       await s.go(page, '/services/www.example.com?over=1h', 'www.example.com')
-      await s.sees(page.getByRole('img', { name: /^web-us-east\/a .* failed many probes$/ }), 120_000)
+      await s.sees(page.getByRole('img', { name: /^a \(127\.0\.1\.1\) .* failed many probes$/ }), 120_000)
       await s.look(page, 'service')
     })
   },

@@ -54,10 +54,7 @@ export default {
       id = (await s.put('GET', '/controls')).body.items[0].id
     })
     await s.step('the control page draws the traffic as it leaves', async () => {
-      await page
-        .getByRole('region', { name: 'Planned work' })
-        .getByRole('link', { name: `Drain ${id}` })
-        .click()
+      await page.getByRole('region', { name: 'Planned work' }).getByRole('link').click()
       const tail = panel('Traffic leaving')
       await s.sees(tail.locator('canvas'), 60_000)
       await s.sees(tail.getByText(/^after /).nth(2), 90_000)

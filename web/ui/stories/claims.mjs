@@ -90,10 +90,10 @@ export default {
     })
     await s.step('an endpoint links to its form and to the form of its monitor', async () => {
       for (const [link, url] of [
-        ['Edit endpoint', /\/edit\/pool\/web-us-east\?endpoint=a$/],
+        ['Edit server', /\/edit\/pool\/web-us-east\?endpoint=a$/],
         ['Edit monitor', /\/edit\/monitor\/web$/],
       ]) {
-        await s.go(page, '/health/web-us-east/a', 'web-us-east/a')
+        await s.go(page, '/health/web-us-east/a', 'a (127.0.1.1)')
         await page.getByRole('link', { name: link }).click()
         await page.waitForURL(url)
         await s.sees(page.getByRole('heading', { level: 1, name: /^Edit/ }))

@@ -13,7 +13,7 @@ export default {
     const controls = async () => (await s.put('GET', '/controls')).body.items
     const submit = (box) => box.locator('button[type=submit]')
     const begin = async (target) => {
-      const box = await s.open(page, 'New control')
+      const box = await s.open(page, 'New drain')
       await page.keyboard.type(target)
       await s.sees(page.locator('[data-combobox-selected]:visible').getByText(target))
       await page.keyboard.press('Enter')
@@ -27,13 +27,13 @@ export default {
       return (await controls()).at(-1)
     }
     const lift = async (fill) => {
-      await s.confirm(page, page.getByRole('table', { name: 'Controls' }).getByRole('button', { name: 'Lift' }), {
+      await s.confirm(page, page.getByRole('table', { name: 'Drains' }).getByRole('button', { name: 'Lift' }), {
         fill,
       })
       await s.sees(page.getByText('Nothing is drained'))
     }
     await s.step('a reason and Enter drain, and the drain does not lift itself', async () => {
-      await s.go(page, '/health/web-eu-central/a', 'web-eu-central/a')
+      await s.go(page, '/health/web-eu-central/a', 'a (127.0.2.1)')
       const box = await s.open(page, 'Drain')
       await s.sees(box.getByText(/% of all clients/))
       await s.look(page, 'plain drain')
@@ -47,7 +47,7 @@ export default {
     })
     await s.step('clients return gradually', async () => {
       await s.go(page, '/controls', 'Drains')
-      await s.confirm(page, page.getByRole('table', { name: 'Controls' }).getByRole('button', { name: 'Lift' }), {
+      await s.confirm(page, page.getByRole('table', { name: 'Drains' }).getByRole('button', { name: 'Lift' }), {
         async fill(box) {
           await f.select('Return clients', 'Gradually', box)
           await s.look(page, 'gradual lift')
@@ -62,12 +62,12 @@ export default {
     await s.step("a pool's form drains the pool and its stored endpoints", async () => {
       await s.go(page, '/edit/pool/web-us-east')
       await s.sees(page.getByRole('button', { name: 'Drain', exact: true }))
-      await page.getByRole('button', { name: 'Add endpoint' }).click()
-      const buttons = page.getByRole('listitem', { name: /^Endpoint/ }).getByRole('button', { name: /^Drain/ })
+      await page.getByRole('button', { name: 'Add server' }).click()
+      const buttons = page.getByRole('listitem', { name: /^Server/ }).getByRole('button', { name: /^Drain/ })
       assert.equal(await buttons.count(), (await f.stored('/pools/web-us-east')).endpoints.length)
       await s.look(page, 'pool form')
       await page.getByRole('button', { name: 'Undo' }).click()
-      assert.equal((await finish(await s.open(page, buttons.first()))).target, 'endpoint/web-us-east/a')
+      assert.equal((await finish(await s.open(page, buttons.first()))).target, 'address/127.0.1.1')
       await s.go(page, '/controls', 'Drains')
       await lift()
     })
@@ -78,7 +78,7 @@ export default {
       await s.sees(page.getByText(/still answers DNS queries there, on node us-east/))
       await s.go(page, '/edit/pool/web-us-east')
       await s.sees(page.getByRole('button', { name: 'Lift', exact: true }))
-      await s.sees(page.getByRole('listitem', { name: 'Endpoint 1' }).getByRole('button', { name: /^Lift/ }))
+      await s.sees(page.getByRole('listitem', { name: 'Server 1' }).getByRole('button', { name: /^Lift/ }))
       await s.go(page, '/controls', 'Drains')
       await lift()
     })

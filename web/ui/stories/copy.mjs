@@ -54,7 +54,7 @@ export default {
       })
     }
     await s.step('what a dialog is about to do, done by curl, is undone by the command line of the next', async () => {
-      await s.go(page, '/health/web-ap-southeast/a', 'web-ap-southeast/a')
+      await s.go(page, '/health/web-ap-southeast/a', 'a (127.0.3.1)')
       const drain = await s.open(page, 'Drain')
       await drain.getByLabel('Reason').fill("it's $HOME")
       called(await copied(drain.getByRole('button', { name: 'Copy as' }), 'curl'))

@@ -48,7 +48,7 @@ export default {
     })
     await s.step('the service page shows the drain too', async () => {
       await s.go(page, service, 'www.example.com')
-      const endpoint = page.getByRole('table', { name: 'Servers' }).getByRole('row', { name: /web-eu-central/ })
+      const endpoint = page.getByRole('table', { name: 'Servers' }).getByRole('row', { name: /eu-central/ })
       await s.sees(endpoint.getByText('drained: CHG-1, kernel upgrade'))
       const [{ createdAt }] = (await s.put('GET', '/controls')).body.items
       assert.equal(Date.parse(await endpoint.locator('time').getAttribute('datetime')), Date.parse(createdAt))
@@ -56,9 +56,9 @@ export default {
       await s.go(page, '/', 'Overview')
     })
     await s.step('the control links to its page, where it is lifted', async () => {
-      await planned.getByRole('link', { name: /^Drain c\d+$/ }).click()
+      await planned.getByRole('link', { name: 'eu-central' }).click()
       await s.sees(page.getByRole('table', { name: 'Nodes' }).getByText('applied').nth(2))
-      await s.sees(page.getByRole('link', { name: 'web-eu-central/a' }))
+      await s.sees(page.getByRole('link', { name: 'a (127.0.2.1)' }))
       await s.look(page, 'control')
       await s.confirm(page, 'Lift', { reason: 'it’s done, 完了', fill: () => s.look(page, 'lift') })
       await page.getByRole('link', { name: 'Go to the overview' }).click()

@@ -9,14 +9,14 @@ export default {
     await s.step('the overview names the endpoint, and offers a drain', async () => {
       await s.go(page, '/', 'Overview')
       await s.world.faults('errors', 'us-east')
-      await s.sees(users.getByRole('heading', { name: /web-us-east\/a fails most of its requests/ }), 60_000)
+      await s.sees(users.getByRole('heading', { name: /a \(127\.0\.1\.1\) fails most of its requests/ }), 60_000)
       await s.sees(users.getByRole('button', { name: /Drain/ }))
       await s.sees(page.getByRole('row', { name: /us-east/ }).getByText('degraded'))
       await s.look(page, 'overview')
     })
     await s.step("the endpoint's page gives the share of errors", async () => {
       await s.go(page, '/health', 'Health')
-      await page.getByRole('link', { name: 'web-us-east/a' }).click()
+      await page.getByRole('link', { name: 'a (127.0.1.1)' }).click()
       await s.sees(page.getByText(/% of .* recent requests/))
       await s.look(page, 'endpoint')
     })

@@ -30,7 +30,7 @@ export default {
     const f = forms(s, page)
     const path = '/pools/web-us-east'
     const pool = await f.stored(path)
-    const first = page.getByRole('listitem', { name: 'Endpoint 1' })
+    const first = page.getByRole('listitem', { name: 'Server 1' })
     await s.go(page, '/monitors', 'Monitors')
     for (const [kind, label, values] of monitors) {
       await s.step(`a ${label} monitor needs only its required fields`, async () => {
@@ -72,7 +72,7 @@ export default {
       await f.fill({ Weight: '7' }, first)
       await page.reload()
       await s.sees(page.getByText('Your unsaved changes were restored.'))
-      await f.button('Remove endpoint 1').click()
+      await f.button('Remove server 1').click()
       await f.button('Undo').click()
       await f.button('Keep editing', await s.open(page, 'Cancel')).click()
       assert.equal(await s.field(first, 'Weight').inputValue(), '7')

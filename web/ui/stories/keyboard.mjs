@@ -52,16 +52,16 @@ export default {
       const row = (name) => page.getByRole('row', { name })
       await keys.press('/')
       await keys.press('ArrowDown')
-      await focused(row('web-ap-southeast/a'))
+      await focused(row('a (127.0.3.1)'))
       await keys.press('ArrowUp')
       await focused(page.locator('input[data-filter]'))
       await keys.insertText('east')
       await keys.press('ArrowDown')
-      await focused(row('web-ap-southeast/a'))
+      await focused(row('a (127.0.3.1)'))
       await keys.press('ArrowDown')
-      await focused(row('web-us-east/a'))
+      await focused(row('a (127.0.1.1)'))
       await keys.press('Enter')
-      await s.sees(page.getByRole('heading', { level: 1, name: 'web-us-east/a' }))
+      await s.sees(page.getByRole('heading', { level: 1, name: 'a (127.0.1.1)' }))
     })
     await s.step('Ctrl-K drains a region from any page, and lifts the drain', async () => {
       await act('drain eu', 'CHG-9', 'drain')
@@ -74,7 +74,7 @@ export default {
       for (const [path, ready] of [
         ['/', 'Drain us-east'],
         ['/services/www.example.com', 'Drain us-east'],
-        ['/health', 'web-us-east/a from'],
+        ['/health', 'a (127.0.1.1) from'],
       ]) {
         await s.go(page, path)
         await s.sees(page.getByRole('button', { name: ready }))

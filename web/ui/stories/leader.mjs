@@ -69,6 +69,7 @@ export default {
       await s.gone(box)
       await s.refused(page, row.getByRole('button', { name: 'Drain' }), /This node has no leader/)
       await s.axe(page, 'overview with no leader')
+      await page.getByRole('button', { name: 'More', exact: true }).click()
       for (const [path, title] of [['/services', 'Services'], ['/health', 'Health'], ['/cluster', 'Cluster'], ['/zones', 'Zones'], ['/what-if', 'What-if']]) {
         await page.getByRole('navigation', { name: 'Pages' }).getByRole('link', { name: title }).click()
         await s.sees(page.getByRole('heading', { level: 1, name: title }))

@@ -56,18 +56,18 @@ export default {
       await f.button('Cancel').click()
     })
     await s.step('a hostname is drained in each pool', async () => {
-      await s.confirm(page, 'Drain endpoint one/a', {
-        reason: 'move',
-        fill: () => box.getByLabel('Include every').check(),
-      })
+      await s.confirm(page, page.getByRole('button', { name: /^Drain server a / }), { reason: 'move' })
       assert.deepEqual((await f.stored('/controls')).items.map((c) => c.target).sort(), [
         'endpoint/one/a',
         'endpoint/two/a',
       ])
+
+      await s.confirm(page, 'Lift')
+      await s.until('both are lifted', async () => assert.deepEqual((await f.stored('/controls')).items, []))
     })
     await s.step('the forms take removeAfter and secret headers', async () => {
       await s.go(page, '/edit/pool/web-us-east?endpoint=' + (await f.stored('/pools/web-us-east')).endpoints[0].name)
-      await f.open('Endpoint options')
+      await f.open('Server options')
       await f.fill({ 'Remove when down for': '10 min' })
       await f.save('Save changes')
       assert.match((await f.stored('/pools/web-us-east')).endpoints[0].removeAfter, /^10m/)

@@ -64,7 +64,7 @@ async function tell(s) {
     await page.keyboard.press('Space')
     await s.sees(box.locator('button[type=submit]:enabled'))
     await page.keyboard.press('Enter')
-    await s.sees(f.button('Save anyway'))
+    await s.sees(f.button('Send clients there anyway'))
     await s.look(page, 'failed probe')
 
     await f.fill({ 'New address': ip(5) })
@@ -90,8 +90,6 @@ async function tell(s) {
       await s.until(`${ip(n)} is up`, async () => assert.equal((await server(n)).state, 'up'))
     await s.go(page, `/services/${names[0]}`)
     await s.open(page, row(2).getByRole('button', { name: 'Drain' }))
-    await s.sees(box.getByText(others))
-    await box.getByLabel('Include every service').check()
     await s.sees(box.getByText(/blog\.example\.com: /))
     await f.fill({ Reason: 'kernel' })
     await overtake('/controls', register)

@@ -41,7 +41,7 @@ export default {
       assert.equal(await address(), '127.0.1.1')
     })
     await s.step('it can be saved anyway', async () => {
-      await f.button('Save anyway').click()
+      await f.button('Send clients there anyway').click()
       await s.sees(page.getByText(/Saved slips/))
       assert.equal(await address(), '127.0.11.1')
     })

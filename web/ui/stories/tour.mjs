@@ -42,7 +42,7 @@ export default {
     })
     await s.step('tables go by keys: arrows move, Enter opens', async () => {
       await s.go(page, '/health', 'Health')
-      const rows = page.getByRole('table', { name: 'Endpoints by vantage' }).getByRole('row')
+      const rows = page.getByRole('table', { name: 'Servers' }).getByRole('row')
       await rows.nth(1).focus()
       await page.keyboard.press('ArrowDown')
       await s.until('the second row has the focus', async () => { if (await page.evaluate(() => document.activeElement.getAttribute('data-index')) !== '1') throw new Error('it has not') })

@@ -17,7 +17,7 @@ function flaws() {
     }
   }
   if (labels.length < 3) found.push(`the map has only ${labels.length} labels`)
-  for (const el of document.querySelectorAll('.counter, .counter *, [role=cell], .legend span')) {
+  for (const el of document.querySelectorAll('[role=cell], .legend span')) {
     if (/\d/.test(el.textContent) && el.clientWidth > 0 && el.scrollWidth > el.clientWidth + 1)
       found.push(`"${el.textContent}" is cut off`)
   }
@@ -55,11 +55,11 @@ export default {
       await s.sees(page.getByText('Not up (0)'))
       await s.put('DELETE', '/services/static.example.com')
     })
-    await s.step('a service with only an inside, whose pool has no region, counts no regions', async () => {
+    await s.step('a service with only an inside, whose pool has no region, lists its server', async () => {
       await pool('office')
       await service('wiki.example.com', undefined, { inside: { sources: ['10.0.0.0/8'], steer: { pool: 'office' } } })
       await s.go(page, '/services/wiki.example.com', 'wiki.example.com')
-      await s.sees(page.locator('.facts > div', { hasText: /^Endpoints1$/ }))
+      await s.sees(page.getByRole('table', { name: 'Servers' }).getByText('127.0.2.9'))
       await s.put('DELETE', '/services/wiki.example.com')
       await s.put('DELETE', '/pools/office?force=true')
     })
@@ -106,16 +106,16 @@ export default {
       await s.put('DELETE', '/services/git.example.com')
     })
     await s.step('Health lists the failure first, even if its name belongs on a later page', async () => {
-      const first = page.getByRole('table', { name: 'Endpoints by vantage' }).locator('[role=row][data-index="0"]')
+      const first = page.getByRole('table', { name: 'Servers' }).locator('[role=row][data-index="0"]')
       await s.go(page, '/health', 'Health')
-      await s.sees(first.getByText('web-us-east/a'))
+      await s.sees(first.getByText('a (127.0.1.1)'))
       await s.look(page, 'health')
       await pool('many', 'eu-central', {
         endpoints: Array.from({ length: 210 }, (_, i) => ({ name: `e${i}`, address: `127.0.9.${i + 1}` })),
       })
       await s.go(page, '/health', 'Health')
       await s.sees(page.getByRole('button', { name: 'Next 200' }))
-      await s.sees(first.getByText('web-us-east/a'))
+      await s.sees(first.getByText('a (127.0.1.1)'))
       await s.put('DELETE', '/pools/many?force=true')
     })
     await s.step('labels of regions that are close together do not overlap, and no figure is cut off', async () => {

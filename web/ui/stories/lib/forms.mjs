@@ -37,7 +37,7 @@ export function forms(s, page) {
     async save(name) {
       await button(name).click()
       await s.until('the form is saved', async () => {
-        if (await button('Save anyway').isVisible()) await button('Save anyway').click()
+        if (await button(/ anyway$/).isVisible()) await button(/ anyway$/).click()
         assert.equal(await page.getByRole('region', { name: 'Save', exact: true }).count(), 0)
       })
     },

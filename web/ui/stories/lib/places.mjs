@@ -6,7 +6,7 @@ export async function places(s) {
     list('/services'), list('/zones'), list('/drafts'), list('/drill-plans'), list('/drills'), list('/reports'), list('/health'), list('/revisions?limit=30'), s.put('GET', '/cluster'), list('/controls'), list('/pools'),
   ])
   return [
-    '/', '/services', '/health', '/what-if', '/drills', '/drills/new', '/drills/new?what=steps', '/zones', '/changes', '/changes/new', '/changes/new?object=document', '/changes/history', '/changes/audit', '/cluster', '/queries',
+    '/', '/services', '/health', '/what-if', '/drills', '/drills/new', '/drills/new?what=steps', '/zones', '/changes', '/changes/new', '/changes/new?object=document', '/changes/history', '/changes/audit', '/changes/events', '/cluster', '/queries',
     '/incidents', '/notifications', '/capacity', '/controls', '/safety-rules', '/templates', ...['secondary', 'transfers', 'keys'].map((t) => `/zones?tab=${t}`),
     '/pools', '/monitors', '/regions', '/new/service', ...of('/edit/pool', pools.slice(0, 2).map((p) => p.name)),
     ...['users', 'tokens', 'roles', 'sign-on', 'geo'].map((t) => `/access?tab=${t}`), '/no/such/page',

@@ -22,7 +22,7 @@ function run(args, log) {
   const p = spawn(bin, args, { stdio: ['ignore', fd, fd], env: { ...process.env, MERIDIAN_TOKEN: token } })
   closeSync(fd)
   const over = new Promise((done) => p.once('exit', done))
-  return { alive: () => p.exitCode === null && p.signalCode === null, kill: async (signal = 'SIGTERM') => { p.kill(signal); await over } }
+  return { signal: (name) => p.kill(name), alive: () => p.exitCode === null && p.signalCode === null, kill: async (signal = 'SIGTERM') => { p.kill(signal); await over } }
 }
 
 /** A call of the API as no page makes it: by token, with its status and body. */
@@ -58,7 +58,7 @@ export async function demo() {
 }
 
 /** Three `meridian serve` on loopback, each a process of its own. */
-export async function cluster() {
+export async function cluster({ empty } = {}) {
   const dir = mkdtempSync(join(tmpdir(), 'meridian-stories-'))
   const backends = await Promise.all(regions.map((r) => new Promise((done, fail) => {
     const s = createServer((_, res) => res.end(r.name))
@@ -91,7 +91,7 @@ export async function cluster() {
       if (!body.leader || body.members.filter((m) => m.voter).length < 3) throw new Error(`leader ${body.leader}, ${body.members.length} members`)
     }, 120_000)
     await must(at, 'PUT', '/zones/example.com', '@ 300 IN SOA ns1 hostmaster 1 3600 900 1209600 60\n@ 300 IN NS ns1\nns1 300 IN A 127.0.0.1\n', { type: 'text/dns' })
-    await must(at, 'PUT', '/config', {
+    if (!empty) await must(at, 'PUT', '/config', {
       regions: regions.map(({ name, iata, provider }) => ({ name, provider, place: { iata } })),
       monitors: [{ name: 'web', http: { port: 8000, path: '/' }, interval: '1s', timeout: '500ms', fall: 3, rise: 2 }],
       pools: regions.map((r) => ({ name: `web-${r.name}`, region: r.name, monitor: 'web', endpoints: [{ name: 'a', address: r.address }] })),
@@ -102,5 +102,8 @@ export async function cluster() {
     await stop()
     throw err
   }
-  return { kind: 'cluster', addr: at, addrs: nodes.map((n) => n.addr), logs: nodes.map((n) => n.log), nodes, stop }
+  return { kind: 'cluster', addr: at, addrs: nodes.map((n) => n.addr), logs: nodes.map((n) => n.log), nodes, backends, stop }
 }
+
+/** Three nodes with a zone, but no services. */
+export const emptyCluster = () => cluster({ empty: true })
