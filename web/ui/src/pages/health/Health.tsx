@@ -115,7 +115,7 @@ function View({ cell, vantage, endpoint }: { cell?: Cell; vantage: string; endpo
   if (!cell) return <Text span size="xs" c="dimmed" title={`${vantage} does not probe this server`}>–</Text>
   return (
     <button type="button" className={css.cell} aria-label={`${endpoint} from ${vantage}: ${stateWord[cell.state]}. ${cell.text}`} data-hint={`${vantage}\n${cell.text}`}>
-      <StateIcon state={cell.state} size={11} /><span className="num">{cell.state === 'down' || cell.ms === undefined ? stateWord[cell.state] : msText(cell.ms)}</span>
+      <StateIcon state={cell.state} size={11} /><span className="num">{cell.state === 'down' || cell.state === 'unknown' || cell.ms === undefined ? stateWord[cell.state] : msText(cell.ms)}</span>
     </button>
   )
 }

@@ -103,14 +103,15 @@ export function useArcs(answers: Answers | undefined, points: readonly Schemas['
   }, [answers, known, moving, shares])
   return useMemo(() => {
     if (moving === '') return none
-    const leaving = moving.split('\n')
+    const lost = (r: string) => !shares.get(r) || shares.get(r)! < (before?.get(r) ?? 0) - 0.001
+    const leaving = moving.split('\n').filter((r) => ramping.includes(r) || lost(r))
     const at = new Map(points.map((p) => [p.region, [p.lat, p.lon] as [number, number]]))
     const gained = [...shares].filter(([r, s]) => s > (before?.get(r) ?? 0) + 0.001 && !leaving.includes(r)).map(([r]) => r)
     return leaving.flatMap((from) => gained.flatMap((to) => {
       const a = at.get(from), b = at.get(to)
       return a && b ? [{ id: `${from}>${to}`, from: a, to: b, color: 'var(--m-arc)' }] : []
     }))
-  }, [moving, points, shares, before])
+  }, [moving, points, shares, before, ramping])
 }
 
 const none: Arc[] = []

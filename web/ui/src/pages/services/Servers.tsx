@@ -20,7 +20,7 @@ import { ChangeServer, EditButton } from './edits/Dialogs'
 export function latency(e: EndpointHealth): string {
   const ms = e.checks
     .flatMap((c) => c.reports)
-    .filter((r) => r.latency && r.status === 'up')
+    .filter((r) => r.latency && r.fresh && r.status === 'up')
     .map((r) => parseDuration(r.latency))
   if (ms.length === 0) return ''
   const f = (v: number) => (v < 10 ? v.toFixed(1) : v.toFixed(0))
