@@ -6204,9 +6204,11 @@ components:
         serviceCount: {type: integer, description: The number of affected services.}
         targets: {type: array, items: {type: string}, description: The first 100 targets that failed.}
         timeline: {type: array, items: {$ref: '#/components/schemas/IncidentEvent'}, description: 'Up to 200 events, oldest first. Operators'' actions come from the audit log, and last only as long as its entries.'}
-        servers: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'The first 100 servers that failed, in order of time. History from release 0.5.0 lacks those of whole pools.'}
-        serverCount: {type: integer, description: The number of servers that failed.}
-        moves: {type: array, items: {$ref: '#/components/schemas/IncidentMove'}, description: 'Who moved, with one entry for each pair of places, and the largest group first.'}
+        servers: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'The first 100 servers that failed, in order of time, and once for each of their pools. History from release 0.5.0 lacks those of whole pools.'}
+        serverCount: {type: integer, description: 'The number of servers that failed, counted as in `servers`.'}
+        machines: {type: array, items: {$ref: '#/components/schemas/IncidentServer'}, description: 'Like `servers`, but with one entry for each machine, however many pools it is in. `endpoint` is the first that failed.'}
+        machineCount: {type: integer, description: The number of machines that failed.}
+        moves: {type: array, items: {$ref: '#/components/schemas/IncidentMove'}, description: 'Who moved, with the largest group first. A pair of places has one entry for the clients of some countries, and one for those whose country played no part.'}
         effects: {type: array, items: {$ref: '#/components/schemas/IncidentEffect'}, description: 'What became of the clients, oldest first.'}
         reports: {type: array, items: {$ref: '#/components/schemas/Report'}, description: 'The reports of its failovers, which have the timings. They appear when a failover is over.'}
       examples: [{"id": "i20260102-030405", "node": "ns1", "title": "Region sa-east went down; clients of www.example.com went to eu-central", "state": "fallback", "summary": ["Region sa-east went down at 03:04:05 UTC: connection refused."], "began": "2026-01-02T03:04:05Z", "duration": "37s", "services": ["www.example.com"], "serviceCount": 1, "targets": ["pool/web-sa"]}]
@@ -6216,7 +6218,7 @@ components:
       required: [at, kind, text]
       properties:
         at: {type: string, format: date-time, description: When it happened.}
-        kind: {type: string, description: 'change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, recovery, end, or omitted (stands for the events that did not fit).'}
+        kind: {type: string, description: 'change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, node (one was lost, or returned), recovery, end, or omitted (stands for the events that did not fit).'}
         text: {type: string, description: 'One sentence, without the time.'}
         state: {type: string, description: 'For an effect, the state of its services.'}
         targets: {type: array, items: {type: string}, description: 'The first 10 objects that it is about, such as endpoint/web/a, pool/web or service/www.example.com.'}
@@ -6228,6 +6230,7 @@ components:
       required: [endpoint, condition, began, failures]
       properties:
         endpoint: {type: string, description: Its ID. It may have been deleted since.}
+        name: {type: string, description: 'What people called it at the time, such as "192.0.2.1" or "db1 (192.0.2.1)". It includes the pool if the machine worked in others.'}
         address: {type: string, description: 'The address that failed, if the endpoint had others that worked.'}
         region: {type: string, description: Its region.}
         condition: {type: string, description: 'How it first failed: down, unreliable or failing-requests.'}
@@ -6257,7 +6260,9 @@ components:
         from: {type: string, description: 'The region that they left, or "pool NAME".'}
         to: {type: string, description: 'The region that they went to, or "pool NAME".'}
         countries: {type: array, items: {type: string}, description: 'Their countries, largest first. Absent if location played no part.'}
-        share: {type: number, format: double, description: 'The share of the world''s addresses that is in those countries, from 0 to 1. Absent without countries.'}
+        share: {type: number, format: double, description: 'The share of the world''s addresses that is in those countries, from 0 to 1. Absent without countries. It is not the share of clients that moved.'}
+        services: {type: array, items: {type: string}, description: 'The first 100 services whose clients they are. Absent in an effect, which lists them itself.'}
+        serviceCount: {type: integer, description: The number of those services.}
       examples: [{"from": "sa-east", "to": "eu-central", "countries": ["BR", "AR"]}]
     Availability:
       type: object

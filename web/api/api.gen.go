@@ -4686,10 +4686,16 @@ type Incident struct {
 	// Id The incident ID, which is the time at which it began. It can change when a node returns with earlier records, but the old ID still works.
 	Id string `json:"id"`
 
+	// MachineCount The number of machines that failed.
+	MachineCount int `json:"machineCount,omitempty,omitzero"`
+
+	// Machines Like `servers`, but with one entry for each machine, however many pools it is in. `endpoint` is the first that failed.
+	Machines []IncidentServer `json:"machines,omitempty,omitzero"`
+
 	// Missing The nodes that could not be asked, and may know more. A list names them once, for all its incidents.
 	Missing []string `json:"missing,omitempty,omitzero"`
 
-	// Moves Who moved, with one entry for each pair of places, and the largest group first.
+	// Moves Who moved, with the largest group first. A pair of places has one entry for the clients of some countries, and one for those whose country played no part.
 	Moves []IncidentMove `json:"moves,omitempty,omitzero"`
 
 	// Node The first of `nodes`.
@@ -4707,10 +4713,10 @@ type Incident struct {
 	// Reports The reports of its failovers, which have the timings. They appear when a failover is over.
 	Reports []Report `json:"reports,omitempty,omitzero"`
 
-	// ServerCount The number of servers that failed.
+	// ServerCount The number of servers that failed, counted as in `servers`.
 	ServerCount int `json:"serverCount,omitempty,omitzero"`
 
-	// Servers The first 100 servers that failed, in order of time. History from release 0.5.0 lacks those of whole pools.
+	// Servers The first 100 servers that failed, in order of time, and once for each of their pools. History from release 0.5.0 lacks those of whole pools.
 	Servers []IncidentServer `json:"servers,omitempty,omitzero"`
 
 	// ServiceCount The number of affected services.
@@ -4768,7 +4774,7 @@ type IncidentEvent struct {
 	// At When it happened.
 	At time.Time `json:"at"`
 
-	// Kind change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, recovery, end, or omitted (stands for the events that did not fit).
+	// Kind change (a revision just before), probe (the first failed one), verdict, relapse (a verdict on something that had recovered), effect (what became of clients), answers (the nodes stopped returning the servers), caches (the TTL window closed), operator, node (one was lost, or returned), recovery, end, or omitted (stands for the events that did not fit).
 	Kind string `json:"kind"`
 
 	// Revision For a change or an operator's action, its revision, if it has one.
@@ -4808,7 +4814,13 @@ type IncidentMove struct {
 	// From The region that they left, or "pool NAME".
 	From string `json:"from"`
 
-	// Share The share of the world's addresses that is in those countries, from 0 to 1. Absent without countries.
+	// ServiceCount The number of those services.
+	ServiceCount int `json:"serviceCount,omitempty,omitzero"`
+
+	// Services The first 100 services whose clients they are. Absent in an effect, which lists them itself.
+	Services []string `json:"services,omitempty,omitzero"`
+
+	// Share The share of the world's addresses that is in those countries, from 0 to 1. Absent without countries. It is not the share of clients that moved.
 	Share float64 `json:"share,omitempty,omitzero"`
 
 	// To The region that they went to, or "pool NAME".
@@ -4836,6 +4848,9 @@ type IncidentServer struct {
 
 	// Failures How many times it failed.
 	Failures int `json:"failures"`
+
+	// Name What people called it at the time, such as "192.0.2.1" or "db1 (192.0.2.1)". It includes the pool if the machine worked in others.
+	Name string `json:"name,omitempty,omitzero"`
 
 	// Recovered When it last recovered. Absent if that was not seen during the incident.
 	Recovered time.Time `json:"recovered,omitempty,omitzero"`

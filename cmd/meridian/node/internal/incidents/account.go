@@ -6,18 +6,19 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/assess"
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // An account is an incident with what is needed to describe it.
 type account struct {
 	incident
-	story    *story
-	now      int64
-	shares   func() map[string]float64 // of countries
-	narrowed bool                      // a query has left out some of its services
+	story     *story
+	directory *directory
+	now       int64
+	shares    func() map[string]float64 // of countries
+	narrowed  bool                      // a query has left out some of its services
 
-	causes []*failure // oldest first, with those of other incidents that had a part in its effects
+	causes []*failure    // oldest first, with those of other incidents that had a part in its effects
+	lost   regionTargets // of the causes
 }
 
 // A failure is the time from one target's verdict to its recovery, as all nodes saw it.
@@ -25,6 +26,8 @@ type failure struct {
 	cause
 	span
 	target    string
+	server    string   // its name at the time
+	machine   *machine // nil unless the target is an endpoint or an address
 	last      *period
 	relapse   bool
 	confirmed bool // by a node that was up to date
@@ -32,8 +35,8 @@ type failure struct {
 }
 
 // account returns the account of an incident at a time.
-func (st *story) account(in *incident, now int64) *account {
-	a := &account{incident: *in, story: st, now: now, causes: failuresIn(in.failures)}
+func (st *story) account(in *incident, now int64, d *directory) *account {
+	a := &account{incident: *in, story: st, directory: d, now: now, causes: failuresIn(in.failures)}
 
 	a.shares = func() map[string]float64 { return nil }
 
@@ -61,6 +64,9 @@ func (st *story) account(in *incident, now int64) *account {
 		a.causes = append(a.causes, f)
 	}
 	slices.SortStableFunc(a.causes, func(f, g *failure) int { return cmp.Compare(f.Since, g.Since) })
+
+	a.findMachines()
+	a.lost = lostRegions(a.causes)
 	return a
 }
 
@@ -70,6 +76,9 @@ func failuresIn(periods []*period) (list []*failure) {
 	for _, p := range periods {
 		for _, target := range p.Targets {
 			f := latest[target]
+			if name := p.Servers[target]; f != nil && f.server != "" && name != "" && name != f.server && p.Since != f.Since {
+				f = nil // the endpoint has another server now
+			}
 			if f == nil || !f.last.isContinuedBy(p) {
 				f = &failure{cause: p.cause, span: p.span, target: target, last: p, relapse: f != nil}
 				latest[target] = f
@@ -108,6 +117,8 @@ func (f *failure) include(p *period) {
 	}
 
 	f.Why, f.Rate = cmp.Or(f.Why, p.Why), max(f.Rate, p.Rate)
+	f.server = cmp.Or(f.server, p.Servers[f.target])
+	f.Partly = f.Partly && p.Partly
 	f.confirmed = f.confirmed || !p.Behind
 }
 
@@ -173,7 +184,7 @@ func (a *account) witnesses() (nodes []string) {
 
 // unconfirmed returns the parts of the incident in which no node was up to date.
 func (a *account) unconfirmed() spans {
-	known := a.story.current.within(a.span)
+	known := append(a.story.current.within(a.span), a.story.earlier.within(a.span)...)
 	for _, p := range slices.Concat(a.failures, a.effects) {
 		if p.Incident != "" && !p.Partial {
 			known = append(known, p.span)
@@ -227,18 +238,52 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 // A phase gathers like effects that began and ended at about the same times.
 type phase struct {
 	period
+	parts     []*period
 	lastBegan int64
 	uneven    bool // it was shorter for some of the services
 }
 
-// phases returns up to limit phases of the incident in order, and how many milder or shorter ones it left out.
-func (a *account) phases(limit int) (list []*phase, omitted int) {
-	list = phasesOf(a.effects, second, true)
+// These functions reduce an effect to what the services of a phase must have in common.
+
+func withMoves(e effect) effect { return e }
+
+func withoutMoves(e effect) effect {
+	e.Moves = ""
+	return e
+}
+
+func withoutDetails(e effect) effect {
+	e.Held = ""
+	return withoutMoves(e)
+}
+
+// toldEffects returns the effects without the momentary fallbacks just before or after a lasting effect. Those occur
+// while places fail or recover one after another.
+func (a *account) toldEffects() []*period {
+	lasting := map[string]spans{} // by service
+	for _, p := range a.effects {
+		if p.length() <= skew {
+			continue
+		}
+		for _, service := range p.Services {
+			lasting[service] = append(lasting[service], p.span)
+		}
+	}
+
+	return slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool {
+		alone := func(service string) bool { return len(lasting[service].within(p.widened(skew))) == 0 }
+		return p.length() <= skew && !fails(p.State) && !slices.ContainsFunc(p.Services, alone)
+	})
+}
+
+// mainPhases is like phasesOf, but returns up to limit phases, and how many milder or shorter ones it left out.
+func mainPhases(effects []*period, tolerance int64, common func(effect) effect, limit int) (list []*phase, omitted int) {
+	list = phasesOf(effects, tolerance, common)
 	if len(list) > limit {
-		list = phasesOf(a.effects, gatherLimit, true)
+		list = phasesOf(effects, gatherLimit, common)
 	}
 	if len(list) > limit {
-		list = phasesOf(a.effects, gatherLimit, false)
+		list = phasesOf(effects, gatherLimit, withoutDetails)
 	}
 	if len(list) <= limit {
 		return list, 0
@@ -252,14 +297,10 @@ func (a *account) phases(limit int) (list []*phase, omitted int) {
 }
 
 // phasesOf gathers the effects that overlap, and whose times differ by no more than tolerance.
-func phasesOf(effects []*period, tolerance int64, detailed bool) (list []*phase) {
+func phasesOf(effects []*period, tolerance int64, common func(effect) effect) (list []*phase) {
 	recent := map[effect][]*phase{}
 	for _, p := range effects {
-		e := p.effect
-		if !detailed {
-			e.Moves, e.Held = "", ""
-		}
-
+		e := common(p.effect)
 		recent[e] = slices.DeleteFunc(recent[e], func(ph *phase) bool { return p.From-ph.From > tolerance || p.From >= ph.To })
 		i := slices.IndexFunc(recent[e], func(ph *phase) bool { return max(p.To-ph.To, ph.To-p.To) <= tolerance })
 		if i < 0 {
@@ -271,58 +312,12 @@ func phasesOf(effects []*period, tolerance int64, detailed bool) (list []*phase)
 		ph := recent[e][i]
 		ph.uneven = ph.uneven || p.From-ph.From > second || max(p.To-ph.To, ph.To-p.To) > second
 		ph.effect, ph.To, ph.lastBegan = e, max(ph.To, p.To), p.From
+		ph.parts = append(ph.parts, p)
 		ph.Services = append(ph.Services, p.Services...)
 	}
 
 	for _, ph := range list {
 		ph.Services = sortedSet(ph.Services)
 	}
-	return list
-}
-
-// mainMoves returns the moves of the incident. Unless there are no others, it leaves out those of the moments in which
-// places fail or recover one after another.
-func (a *account) mainMoves() []api.IncidentMove {
-	lasting := slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool { return p.length() <= skew })
-	if list := a.moved(lasting...); len(list) > 0 {
-		return shorten(list)
-	}
-	return shorten(a.moved(a.effects...))
-}
-
-// moved returns one move for each pair of places in the effects, with the largest group first.
-func (a *account) moved(effects ...*period) (list []api.IncidentMove) {
-	read, countries, everybody := map[moves]bool{}, map[[2]string][][]string{}, map[[2]string]bool{}
-	for _, p := range effects {
-		if read[p.Moves] {
-			continue
-		}
-
-		read[p.Moves] = true
-		for _, m := range p.Moves.decode() {
-			pair := [2]string{m.From, m.To}
-			countries[pair] = append(countries[pair], m.Countries)
-			everybody[pair] = everybody[pair] || len(m.Countries) == 0
-		}
-	}
-
-	for pair, lists := range countries {
-		m := api.IncidentMove{From: pair[0], To: pair[1], Countries: union(lists)}
-		slices.SortStableFunc(m.Countries, func(x, y string) int { return cmp.Compare(a.shares()[y], a.shares()[x]) })
-		for _, country := range m.Countries {
-			m.Share = min(1, m.Share+a.shares()[country])
-		}
-		list = append(list, m)
-	}
-
-	size := func(m api.IncidentMove) float64 {
-		if everybody[[2]string{m.From, m.To}] {
-			return 1
-		}
-		return m.Share
-	}
-	slices.SortFunc(list, func(m, n api.IncidentMove) int {
-		return cmp.Or(cmp.Compare(size(n), size(m)), cmp.Compare(m.From, n.From), cmp.Compare(m.To, n.To))
-	})
 	return list
 }

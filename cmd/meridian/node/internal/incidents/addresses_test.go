@@ -46,7 +46,7 @@ func TestDeadAddressIsAFailedServer(t *testing.T) {
 			w.judge(policy.Up, c.endpoint+"@m#"+c.address)
 			w.pass(20)
 
-			w.wantIncidents(unfiltered, c.incidents, "Server "+c.address+" of a/x went down", "lasted 45s")
+			w.wantIncidents(unfiltered, c.incidents, "Server x ("+c.address+") went down", "lasted 45s")
 			w.wantCost(0, c.cost)
 			w.wantReports(c.reports)
 			w.wantReports(0)

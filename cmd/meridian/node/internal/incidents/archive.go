@@ -33,7 +33,8 @@ type archive struct {
 	forgotten int64
 	until     map[string]int64     // by head, the latest observation that is known to have changed nothing
 	peers     map[string]peerState // by member
-	changes   int                  // counts what affects the story
+	contacts  []contact
+	changes   int // counts what affects the story
 	merged    *story
 }
 
@@ -217,6 +218,9 @@ func (a *archive) setPeer(id string, state peerState, until int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
+	if old := a.peers[id]; old.Run != state.Run || old.Head != state.Head {
+		a.addContact(old.Head)
+	}
 	if a.peers[id].Head != state.Head {
 		a.changes++
 	}
@@ -226,6 +230,20 @@ func (a *archive) setPeer(id string, state peerState, until int64) {
 	a.peers[id] = state
 }
 
+// addContact notes the last observation of a peer that has stopped or fallen silent. The caller must hold a.mu.
+func (a *archive) addContact(head string) {
+	if p := a.pages[head]; p != nil {
+		a.contacts = append(a.contacts, contact{p.Node, a.until[head]})
+		a.contacts = a.contacts[max(0, len(a.contacts)-maxContacts):]
+	}
+}
+
+func (a *archive) lastContacts() []contact {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return slices.Clone(a.contacts)
+}
+
 // keepLive ends the open periods of the peers that were not reached, until they answer again.
 func (a *archive) keepLive(reached map[string]bool) {
 	a.mu.Lock()
@@ -233,6 +251,7 @@ func (a *archive) keepLive(reached map[string]bool) {
 
 	for id, state := range a.peers {
 		if !reached[id] && state.Head != "" {
+			a.addContact(state.Head)
 			state.Head = ""
 			a.peers[id] = state
 			a.changes++

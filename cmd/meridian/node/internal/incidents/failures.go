@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 const (
@@ -35,6 +36,7 @@ func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 
 	fresh := t.beginFailures(o, v)
 	dateFailures(o, fresh, onset)
+	t.updatePartly(v)
 
 	served := map[servedKey]*entry{}
 	for target, e := range t.failures {
@@ -62,12 +64,28 @@ func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 	t.endFailures(o, v)
 }
 
+// updatePartly notes the servers that have now failed in all their pools.
+func (t *tracker) updatePartly(v *survey) {
+	works := map[*wording.Server]bool{}
+	for _, e := range t.failures {
+		if !e.Partly {
+			continue
+		}
+
+		if _, known := works[e.server]; !known {
+			works[e.server] = slices.ContainsFunc(e.server.Endpoints, func(id string) bool { return v.failed[id] == nil })
+		}
+		e.Partly = works[e.server]
+	}
+}
+
 // endFailures closes the periods of the targets that no longer fail as they did.
 func (t *tracker) endFailures(o *observation, v *survey) {
 	recovered := map[string]int64{}
 	for target, e := range t.failures {
 		s := v.failed[target]
-		if s != nil && s.Code == e.Code {
+		e.Replaced = e.server != nil && e.server.Address != o.servers.Of(withoutAddress(target)).Address
+		if s != nil && s.Code == e.Code && !e.Replaced {
 			continue
 		}
 
@@ -76,7 +94,7 @@ func (t *tracker) endFailures(o *observation, v *survey) {
 			at = o.now
 		}
 
-		e.Recovered = s == nil && (known || !isEndpoint(target))
+		e.Recovered = s == nil && !e.Replaced && (known || !isEndpoint(target))
 		if e.Recovered {
 			recovered[target] = at
 		} else if s != nil {
@@ -112,6 +130,12 @@ func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 
 		e := &entry{facts: t.begin(o, kindFailure, s.Since, delay), target: target}
 		e.cause, e.Since = s.cause, cmp.Or(s.Since, o.now)
+		if isEndpoint(target) {
+			e.server = o.servers.Of(withoutAddress(target))
+			e.name = serverName(o.servers, target)
+			e.Partly = !policy.IsAddressCheck(target)
+		}
+
 		if len(reasons) >= maxDetailed && !reasons[e.Why] {
 			e.Why = ""
 		}

@@ -78,6 +78,7 @@ func (r *Recorder) resume(old *page) {
 
 	r.archive.mu.Lock()
 	r.archive.own = old.Name
+	r.archive.contacts = slices.Clone(old.Head.Contacts)
 	r.archive.mu.Unlock()
 
 	next := &page{Name: old.Name, Node: old.Node, Version: old.Version + 1, Head: old.Head}

@@ -112,7 +112,7 @@ func (g *grouping) continued(p *period) *incident {
 
 // isContinuedBy reports whether a later period of the same target is about the same failure.
 func (p *period) isContinuedBy(later *period) bool {
-	return later.From < p.To || later.Since == p.Since || (!p.Recovered && later.From-p.To <= relapseWindow)
+	return later.From < p.To || later.Since == p.Since || (!p.Recovered && !p.Replaced && later.From-p.To <= relapseWindow)
 }
 
 // ofServices returns the latest incident of a failure's services, if they all had an effect within some time before it.

@@ -9,9 +9,12 @@ import (
 
 // A story is the history that the periods of all nodes add up to. Its lists are sorted by time.
 type story struct {
-	running  map[string]spans // by node
-	current  spans            // when some node was up to date
-	measured spans            // when some node was recording periods
+	running  map[string]spans   // by node
+	behind   map[string][]span  // by node, in any order
+	contacts map[string][]int64 // likewise
+	current  spans              // when some node was up to date
+	earlier  spans              // when one was under release 0.5.0
+	measured spans              // when some node was recording periods
 
 	recorded  []*period // all, as their nodes saw them
 	believed  []*period
@@ -23,7 +26,7 @@ type story struct {
 // merge merges pages by time. For each moment it believes the nodes that were up to date, or if none was, those that were
 // running. until says, by head, how long its open periods are known to have lasted.
 func merge(pages []*page, until map[string]int64) *story {
-	st := &story{running: map[string]spans{}}
+	st := &story{running: map[string]spans{}, behind: map[string][]span{}, contacts: map[string][]int64{}}
 	var complete []span // the incidents that release 0.5.0 saw while it was up to date
 	var earlier []span  // when it was up to date
 	for _, pg := range pages {
@@ -51,6 +54,7 @@ func merge(pages []*page, until map[string]int64) *story {
 	slices.SortFunc(st.recorded, comparePeriods)
 
 	confirmed := unite(append(complete, st.current...))
+	st.earlier = unite(earlier)
 	watched := unite(append(earlier, confirmed...))
 	for _, p := range st.recorded {
 		switch {
@@ -71,13 +75,15 @@ func merge(pages []*page, until map[string]int64) *story {
 	return st
 }
 
-// addWatches adds the watches in a head, the last of which lasted until end.
+// addWatches adds the watches in a head, the last of which lasted until end, and its contacts.
 func (st *story) addWatches(pg *page, end int64) {
 	for i, w := range pg.Head.Watches {
 		if i == len(pg.Head.Watches)-1 {
 			w.To = end
 		}
-		if !w.Behind {
+		if w.Behind {
+			st.behind[pg.Node] = append(st.behind[pg.Node], w.span)
+		} else {
 			st.current = append(st.current, w.span)
 		}
 
@@ -85,6 +91,10 @@ func (st *story) addWatches(pg *page, end int64) {
 		st.measured = append(st.measured, span{w.From - int64(time.Millisecond), w.To + saveInterval}) // states are saved at other times
 	}
 	st.running[pg.Node] = unite(st.running[pg.Node])
+
+	for _, c := range pg.Head.Contacts {
+		st.contacts[c.Node] = append(st.contacts[c.Node], c.At)
+	}
 }
 
 // outside returns the parts of a period that are not in a set.

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -96,7 +97,7 @@ func (v *view) pages(node string) []*page {
 // told returns the incidents of a story, without the names of nodes.
 func told(st *story) (list []api.Incident) {
 	for _, in := range st.incidents {
-		a := st.account(in, slotTime(slots+1))
+		a := st.account(in, slotTime(slots+1), newDirectory(policy.NewState()))
 		v := a.render()
 		v.Effects, v.Servers, v.Summary = a.renderEffects(), a.servers(), v.Summary[:len(v.Summary)-len(v.Notes)]
 		v.Node, v.Nodes, v.Notes = "", nil, nil

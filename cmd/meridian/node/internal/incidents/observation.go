@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -22,6 +23,7 @@ type observation struct {
 	// These are set if the assessment may have changed.
 	assessment *assess.Assessment
 	impacts    []*assess.Impact
+	servers    wording.Servers
 
 	countries map[snapshot.Clients][]string
 	names     map[*snapshot.ServiceRef][]string

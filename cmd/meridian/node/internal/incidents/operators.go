@@ -3,6 +3,7 @@ package incidents
 import (
 	"cmp"
 	"encoding/json"
+	"regexp"
 	"slices"
 	"sort"
 	"strings"
@@ -18,6 +19,9 @@ const (
 	changeWindow = 11 * minute
 	maxAuditRead = 16 << 20 // bytes, for one timeline
 )
+
+// defaultReason matches the reasons that the server commands supply, which only repeat the action.
+var defaultReason = regexp.MustCompile(`^(Add|Remove|Replace) server [^\s,]+((,| and| with| to) [^\s,]+( more)?)*$`)
 
 // operatorEvents returns the changes before the incident, and what operators did to its services while it lasted.
 func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
@@ -49,8 +53,12 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 
 		verb, objects := actionOf(&entry, controls)
 		if objects = slices.DeleteFunc(objects, func(id string) bool { return !concerns(id) }); len(objects) > 0 {
-			text := wording.Actor(s, entry.Actor) + " " + verb + " " + join(objects)
-			e := event(entry.Clock, "operator", strings.TrimSuffix(text+": "+entry.Reason, ": "), objects...)
+			text := wording.Actor(s, entry.Actor) + " " + a.actionText(&entry, verb, objects)
+			if entry.Reason != "" && !defaultReason.MatchString(entry.Reason) {
+				text += ": " + entry.Reason
+			}
+
+			e := event(entry.Clock, "operator", text, objects...)
 			e.Revision = int64(entry.Revision)
 			list = append(list, e)
 		}
@@ -58,20 +66,21 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 	return list
 }
 
+// auditEntry returns entry i of the audit log, and its size.
+func auditEntry(s *policy.State, i int) (auditlog.Entry, int) {
+	stored, _ := s.Audit.Get(auditlog.Key(s.AuditHead.First + uint64(i)))
+	e, _ := stored.Decode() // an unreadable entry concerns nothing
+	return e, len(stored.Entry)
+}
+
 // auditEntries returns the entries of the audit log from a time on, up to maxAuditRead.
 func auditEntries(s *policy.State, from int64) (list []auditlog.Entry) {
-	read := func(i int) (auditlog.Entry, int) {
-		stored, _ := s.Audit.Get(auditlog.Key(s.AuditHead.First + uint64(i)))
-		e, _ := stored.Decode() // an unreadable entry concerns nothing
-		return e, len(stored.Entry)
-	}
-
 	i := sort.Search(s.Audit.Len(), func(i int) bool {
-		e, _ := read(i)
+		e, _ := auditEntry(s, i)
 		return e.Clock >= from
 	})
 	for total := 0; i < s.Audit.Len() && total < maxAuditRead; i++ {
-		e, size := read(i)
+		e, size := auditEntry(s, i)
 		list, total = append(list, e), total+size
 	}
 	return list
@@ -107,14 +116,14 @@ func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb strin
 		}
 	}
 
-	action := cmp.Or(string(control.Action), "control")
+	action := cmp.Or(string(control.Action), "rule")
 	switch e.Kind {
 	case "control.put":
 		return "put a " + action + " on", []string{e.Object}
 	case "control.delete", "drill.abort":
 		return "lifted the " + action + " on", sortedSet(objects)
 	case "endpoint.expire":
-		return "deleted an endpoint of", sortedSet(objects)
+		return "removed a server of", sortedSet(objects)
 	case "verdict.resume":
 		return "resumed", []string{e.Object}
 	case "revision.rollback":
@@ -123,11 +132,46 @@ func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb strin
 	return "changed", sortedSet(objects)
 }
 
+// actionText says what an entry did to some sorted objects. It speaks of servers if the entry added or removed some.
+func (a *account) actionText(e *auditlog.Entry, verb string, objects []string) string {
+	var removed, added []string
+	for _, edit := range e.Edits {
+		if !isEndpoint(edit.Object) || !has(objects, edit.Whole()) {
+			continue
+		}
+
+		was := a.directory.at(edit.Object, e.Clock-1).Of(edit.Object)
+		is := a.directory.at(edit.Object, e.Clock).Of(edit.Object)
+		if was.Address != is.Address && was.Address != "" {
+			removed = append(removed, was.Name)
+		}
+		if was.Address != is.Address && is.Address != "" {
+			added = append(added, is.Name)
+		}
+	}
+
+	switch {
+	case len(removed) > 0 && len(added) > 0:
+		return "replaced " + joinKind("server", sortedSet(removed)) + " with " + join(sortedSet(added))
+	case len(removed) > 0:
+		return "removed " + joinKind("server", sortedSet(removed))
+	case len(added) > 0:
+		return "added " + joinKind("server", sortedSet(added))
+	}
+
+	var names []string
+	for _, id := range objects {
+		names = append(names, a.directory.name(id, e.Clock-1))
+	}
+	return verb + " " + join(sortedSet(names))
+}
+
 // scope returns a function that reports whether an object or target has to do with the incident's services.
 func (a *account) scope(s *policy.State) func(id string) bool {
 	known := map[string]bool{}
 	for _, f := range a.causes {
 		known[poolOf(f.target)] = true
+		known["address/"+addressIn(f.server)] = true // the server may have been removed since
 	}
 	for _, service := range a.services(severity...) {
 		known["service/"+service] = true

@@ -40,6 +40,8 @@ type head struct {
 	Forgotten int64   `json:"forgotten,omitempty"` // up to when the node has evicted periods
 	Earlier   spans   `json:"earlier,omitempty"`   // the last times in which it was up to date under release 0.5.0
 
+	Contacts []contact `json:"contacts,omitempty"` // oldest first
+
 	Ahead   int64            `json:"ahead,omitempty"`
 	Booting []string         `json:"booting,omitempty"`
 	Asked   map[string]int64 `json:"asked,omitempty"`
@@ -126,7 +128,7 @@ func isMalformed(p *period) bool {
 func (p *page) measure(data []byte) {
 	p.data = data
 	for _, one := range p.Periods {
-		p.size += 100 + len(one.Moves)/4 + 8*(len(one.Services)+len(one.Targets))
+		p.size += 100 + len(one.Moves)/4 + 8*(len(one.Services)+len(one.Targets)+len(one.Servers))
 		p.end, p.gravity = max(p.end, one.To), max(p.gravity, gravity(one.State))
 	}
 

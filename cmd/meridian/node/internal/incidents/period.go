@@ -39,6 +39,9 @@ type period struct {
 	LastAnswer int64      `json:"lastAnswer,omitempty"` // with the targets, for kindCached
 	Changes    []revision `json:"changes,omitempty"`    // that came just before
 
+	// Servers holds the names of the targets that are servers, for kindFailure. Older releases did not record them.
+	Servers map[string]string `json:"servers,omitempty"`
+
 	node string
 }
 
@@ -76,12 +79,14 @@ type cause struct {
 	Region   string      `json:"region,omitempty"`
 	Whole    bool        `json:"whole,omitempty"`    // the rest of their pools had failed too
 	Regional bool        `json:"regional,omitempty"` // and so had their region
+	Partly   bool        `json:"partly,omitempty"`   // their servers worked in other pools
 
 	First     int64 `json:"first,omitempty"`     // the first failed probe; 0 if unknown
 	Since     int64 `json:"since,omitempty"`     // the verdict
 	Needed    span  `json:"needed,omitzero"`     // when it was among the causes of an effect
 	Excused   int64 `json:"excused,omitempty"`   // since when they have been drained or unused
 	Recovered bool  `json:"recovered,omitempty"` // at the end of the period
+	Replaced  bool  `json:"replaced,omitempty"`  // or removed, likewise
 	// Onset marks the period in the answers or caches that followed the verdict. Clients got the targets before it too.
 	Onset bool `json:"onset,omitempty"`
 }

@@ -75,6 +75,7 @@ type Recorder struct {
 	states     *history.StateLog
 	suspension suspension
 	ahead      atomic.Int64 // the last known result of ClockAhead
+	directory  atomic.Pointer[directory]
 	loggedAt   atomic.Int64
 	reportAt   atomic.Pointer[time.Time] // until when Reports rests
 
@@ -229,6 +230,7 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 		Name: old.Name, Node: r.Node, Version: max(old.Version+1, t.until), Periods: old.Periods,
 		Head: &head{Until: t.until, Changed: old.Head.Changed, Forgotten: r.archive.forgottenUpTo(), Ahead: r.ahead.Load()},
 	}
+	head.Head.Contacts = r.archive.lastContacts()
 	if assessed || len(t.closed) > 0 {
 		head.Periods = pack(t.open())
 	}
@@ -236,7 +238,8 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 	due := t.until-old.Head.Until >= min(maxAge, second+(old.Version-old.Head.Changed)/10)
 	same := func(a, b *period) bool { return a == b || comparePeriods(a, b) == 0 }
 	switch {
-	case !slices.EqualFunc(head.Periods, old.Periods, same), t.watches[len(t.watches)-1].From >= old.Head.Until:
+	case !slices.EqualFunc(head.Periods, old.Periods, same), t.watches[len(t.watches)-1].From >= old.Head.Until,
+		!slices.Equal(head.Head.Contacts, old.Head.Contacts):
 		head.Head.Changed = head.Version
 	case len(t.closed) == 0 && len(t.booting) == len(old.Head.Booting) && !due:
 		r.archive.observed(t.until)
@@ -281,6 +284,7 @@ func (r *Recorder) assess(o *observation) map[string]string {
 	r.impacts, r.detected = impacts, a.DetectedKeys()
 	r.failing = logs.Failing
 	o.assessment, o.impacts = a, impacts
+	o.servers = r.directoryOf(o.snap.State).current
 
 	states := make(map[string]string, len(found))
 	for i, svc := range a.Services() {
@@ -303,6 +307,16 @@ func (r *Recorder) assess(o *observation) map[string]string {
 		}
 	}
 	return states
+}
+
+// directoryOf returns the directory of a state. States with the same pools share one.
+func (r *Recorder) directoryOf(s *policy.State) *directory {
+	d := r.directory.Load()
+	if d == nil || d.state.Pools.Sum() != s.Pools.Sum() {
+		d = newDirectory(s)
+		r.directory.Store(d)
+	}
+	return d
 }
 
 // survive logs a panic, so that no content of a page stops a node. It must be deferred.

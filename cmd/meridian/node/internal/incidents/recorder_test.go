@@ -73,7 +73,7 @@ func TestServiceSeesOnlyItsPartOfAnIncident(t *testing.T) {
 		w.set(policy.Down, "b/x", "c/x")
 		w.pass(5)
 
-		w.wantIncidents(unfiltered, 1, "was down: region sa and pools a, b and c", "Pools a, b and c went down between")
+		w.wantIncidents(unfiltered, 1, "was down: region sa and servers x", "z (192.0.2.12) went down between")
 		w.wantIncidents(api.ListIncidentsParams{Service: "geo.example.com"}, 1, "Region sa went down; clients of geo.example.com went to eu")
 	})
 }
@@ -84,7 +84,7 @@ func TestDeadServerDoesNotGatherLaterIncidents(t *testing.T) {
 		w.clockAhead = time.Hour // a wrong clock must not make the verdict look old
 		w.set(policy.Down, "a/x")
 		w.pass(100)
-		w.wantIncidents(unfiltered, 1, "Endpoint a/x went down; www.example.com stayed up")
+		w.wantIncidents(unfiltered, 1, "Server x (192.0.2.11) went down; www.example.com stayed up")
 
 		for range 2 { // the second time is a relapse
 			w.set(policy.Down, "a/z")
@@ -92,7 +92,7 @@ func TestDeadServerDoesNotGatherLaterIncidents(t *testing.T) {
 			w.set(policy.Up, "a/z")
 			w.pass(20)
 		}
-		w.wantIncidents(unfiltered, 2, "Pool a went down again", "on a fallback for 20s", "lasted 1m0s")
+		w.wantIncidents(unfiltered, 2, "Server z (192.0.2.12) went down again", "on a fallback for 20s", "lasted 1m0s")
 	})
 }
 
@@ -105,7 +105,7 @@ func TestFirstFailureOfAPoolIsNoRelapse(t *testing.T) {
 		w.set(policy.Down, "a/x", "a/z")
 		w.pass(20)
 
-		w.wantIncidents(unfiltered, 1, "Endpoint a/x went down", "Pool a went down")
+		w.wantIncidents(unfiltered, 1, "Server x (192.0.2.11) went down", "Servers x (192.0.2.11) and z (192.0.2.12) went down")
 		for _, e := range w.newest().Timeline {
 			if e.Kind == "relapse" {
 				t.Errorf("the timeline says: %s", e.Text)
@@ -154,7 +154,7 @@ func TestFailureThatEndsADrillIsAnIncident(t *testing.T) {
 		w.set(policy.Down, "b/x")
 		w.edit(func(s *policy.State) { s.Controls.Delete("c1") })
 		w.pass(5)
-		w.wantIncidents(unfiltered, 1, "Pool b went down", "and lasted 1s")
+		w.wantIncidents(unfiltered, 1, "Server x (192.0.2.21) went down", "and lasted 1s")
 	})
 }
 
@@ -244,7 +244,7 @@ func TestRelapseJoinsItsIncidentAndTimeline(t *testing.T) {
 			kinds += e.Kind + " "
 		}
 		w.wantText(kinds, "probe verdict effect answers caches recovery probe relapse effect answers recovery end")
-		if s := v.Servers[0]; v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" || v.Headline != "Pool a went down" {
+		if s := v.Servers[0]; v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" || v.Headline != "2 servers went down" {
 			w.Errorf("%q has the servers %+v", v.Headline, v.Servers)
 		}
 	})
@@ -257,7 +257,7 @@ func TestServerFailsWhileOtherClientsAreOnAFallback(t *testing.T) {
 		w.pass(100)
 		w.set(policy.Down, "a/x")
 		w.pass(5)
-		w.wantIncidents(unfiltered, 1, "Endpoint a/x went down")
+		w.wantIncidents(unfiltered, 1, "Server x (192.0.2.11) went down")
 	})
 }
 

@@ -209,7 +209,7 @@ func (a *reporter) explain(s *policy.State, v policy.EvacuationReport) policy.Ev
 		add.Incidents, add.Summary = []string{a.id}, told.Summary
 	}
 
-	for _, p := range shorten(phasesOf(a.unreported, gatherGap, false)) {
+	for _, p := range shorten(phasesOf(a.unreported, gatherGap, withoutDetails)) {
 		add.Outages = append(add.Outages, policy.DrillNote{At: p.From, Phase: drill.CodeOutage, Text: stateText(p.Services, p.State)})
 	}
 	return add.AddTo(v)

@@ -20,7 +20,7 @@ func TestFailoverThatBecomesAnOutageKeepsItsTimings(t *testing.T) {
 			w.edit(func(s *policy.State) { s.Feature = level })
 			w.set(policy.Down, "a/x", "a/z")
 			w.pass(20)
-			w.wantIncidents(unfiltered, 1, "Pool a went down; clients of www.example.com went to pool b", "connection refused", "had not ended")
+			w.wantIncidents(unfiltered, 1, "Servers x (192.0.2.11) and z (192.0.2.12) went down; clients of www.example.com went to pool b", "connection refused", "had not ended")
 
 			w.set(policy.Down, "b/x", "c/x")
 			w.pass(30)
@@ -31,7 +31,7 @@ func TestFailoverThatBecomesAnOutageKeepsItsTimings(t *testing.T) {
 
 			v := w.wantReports(1)
 			w.wantReports(0)
-			w.wantText(drill.Markdown(v), "# www.example.com was down: pools a, b and c went down")
+			w.wantText(drill.Markdown(v), "# www.example.com was down: servers x")
 			if total := drill.OutageOf(v).Total; v.Reached != 0 || total == nil || *total != (detection+11)*time.Second {
 				w.Errorf("level %d: want the timings of the failover, but no recovery time: %+v", level, v)
 			}
@@ -55,7 +55,7 @@ func TestOutageWithoutFailoverIsReportedOnce(t *testing.T) {
 		w.pass(7)
 		w.set(policy.Up, servers...)
 		w.pass(1)
-		w.wantText(drill.Markdown(w.wantReports(1)), "Pools b and c went down", "was down for 7s")
+		w.wantText(drill.Markdown(w.wantReports(1)), "Servers x (192.0.2.21) and x (192.0.2.31) went down", "was down for 7s")
 		w.wantReports(0)
 
 		w.set(policy.Down, servers...)
@@ -201,14 +201,14 @@ func TestLastingFailureWithALongTTLAndALaterFailure(t *testing.T) {
 		skip(7300)
 		w.wantReports(0)
 		skip(1800)
-		w.wantText(w.wantReports(1).Title, "Pool a went down")
+		w.wantText(w.wantReports(1).Title, "Servers x (192.0.2.11) and z (192.0.2.12) went down")
 
 		w.pass(10)
 		w.set(policy.Down, "b/x")
 		w.pass(120)
 		w.set(policy.Up, "b/x")
 		skip(7200)
-		if got, want := w.wantReports(1).Title, "Pool b went down; clients of www.example.com went to pool c"; got != want {
+		if got, want := w.wantReports(1).Title, "Server x (192.0.2.21) went down; clients of www.example.com went to pool c"; got != want {
 			w.Errorf("got the title %q, want %q", got, want)
 		}
 	})

@@ -80,6 +80,8 @@ func (q *Query) narrow(a *account, s *policy.State) {
 
 	if own := causesOf(a.causes, s, q.Service); len(own) > 0 {
 		a.causes = own
+		a.findMachines()
+		a.lost = lostRegions(own)
 	}
 }
 
@@ -155,7 +157,7 @@ func withPeriod(incidents []*incident, p *period) []*incident {
 
 // account returns the account of an incident as of now.
 func (r *Recorder) account(st *story, in *incident) *account {
-	a := st.account(in, r.now())
+	a := st.account(in, r.now(), r.directoryOf(r.State()))
 	if snap := r.Snapshot(); snap != nil {
 		a.shares = sync.OnceValue(snap.CountryShares)
 	}
@@ -194,6 +196,10 @@ func (r *Recorder) Local(_ string, q Query) []api.Incident {
 func (a *account) addDetails(v *api.Incident, s *policy.State) {
 	servers := a.servers()
 	v.Servers, v.ServerCount = shorten(servers), len(servers)
+
+	machines := a.machines()
+	v.Machines, v.MachineCount = shorten(machines), len(machines)
+
 	v.Timeline, v.Moves = a.timeline(s), a.mainMoves()
 }
 

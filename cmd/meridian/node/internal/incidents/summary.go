@@ -37,7 +37,7 @@ func (a *account) render() api.Incident {
 
 // renderEffects returns the incident's phases in their API form.
 func (a *account) renderEffects() (list []api.IncidentEffect) {
-	phases, _ := a.phases(maxEvents)
+	phases, _ := mainPhases(a.effects, second, withMoves, maxEvents)
 	if stayed := a.stayedUp(); len(stayed) > 0 {
 		phases = slices.Insert(phases, 0, &phase{period: period{facts: facts{span: a.span, effect: effect{State: assess.StateUp}}, Services: stayed}})
 	}
@@ -94,7 +94,7 @@ func (a *account) headline() string {
 	}
 
 	text := capitalize(subject(causes)) + " " + verbOf(causes)
-	if servers := len(a.servers()); len(text) > maxHeadline && servers > 1 {
+	if servers := len(a.machines()); len(text) > maxHeadline && servers > 1 {
 		return fmt.Sprint(servers, " servers ", verbOf(a.causes))
 	}
 	return text
@@ -105,16 +105,9 @@ func (a *account) title() string {
 	state, causes := a.state(), a.mainCauses()
 	services := a.services(state)
 
-	var destinations []string
-	for _, m := range a.mainMoves() {
-		if !slices.Contains(destinations, m.To) {
-			destinations = append(destinations, m.To)
-		}
-	}
-
 	outcome := stateText(services, state)
-	if state == assess.StateFallback && len(destinations) > 0 {
-		outcome = fmt.Sprintf("clients of %s went to %s", join(services), join(destinations))
+	if places := destinations(a.mainMoves()); state == assess.StateFallback && len(places) > 0 {
+		outcome = fmt.Sprintf("clients of %s went to %s", join(services), join(places))
 	}
 
 	switch {
@@ -130,19 +123,19 @@ func (a *account) title() string {
 func (a *account) summary(v *api.Incident) (list []string) {
 	verdicts := clusters(a.causes, func(f *failure) int64 { return f.Since })
 	for _, c := range verdicts[:min(len(verdicts), maxSentences)] {
-		list = append(list, causeText(c, " "+a.whenText(c[0].Since, c[len(c)-1].Since)))
+		list = append(list, a.causeText(c, " "+a.whenText(c[0].Since, c[len(c)-1].Since)))
 	}
 	if more := len(verdicts) - maxSentences; more > 0 {
 		list = append(list, fmt.Sprintf("Later failures are left out (%d), the last at %s", more, a.timeText(verdicts[len(verdicts)-1][0].Since)))
 	}
 
-	phases, omitted := a.phases(maxSentences)
+	phases, omitted := mainPhases(a.toldEffects(), gatherGap, withMoves, maxSentences)
 	for _, p := range phases {
 		when := "From " + a.timeText(p.From)
 		if p.lastBegan-p.From > second {
 			when = "Starting " + a.whenText(p.From, p.lastBegan)
 		}
-		list = append(list, when+", "+a.effectText(p))
+		list = append(list, when+", "+a.effectText(p, moveTexts(a.moved(&p.period))))
 	}
 	if omitted > 0 {
 		list = append(list, fmt.Sprintf("Milder or shorter periods are left out (%d)", omitted))
@@ -172,9 +165,8 @@ func (a *account) summary(v *api.Incident) (list []string) {
 
 // notes returns sentences about what is uncertain.
 func (a *account) notes() (list []string) {
-	nodes := join(a.witnesses())
 	if a.overruled {
-		return []string{nodes + " recorded this while cut off. The nodes that were up to date did not see it."}
+		return []string{join(a.witnesses()) + " recorded this while cut off. The nodes that were up to date did not see it."}
 	}
 
 	if gaps := a.unconfirmed(); len(gaps) > 0 {
@@ -190,7 +182,7 @@ func (a *account) notes() (list []string) {
 		case len(running) > 0:
 			text += "no node was up to date. What is known of that time comes from " + join(sortedSet(running)) + ", cut off or without a leader."
 		case slices.ContainsFunc(slices.Concat(a.failures, a.effects), func(p *period) bool { return p.Partial }):
-			text = "Each node that recorded this (" + nodes + ") was stopped or out of touch with the cluster for some of the time."
+			text += "the record may be incomplete."
 		default:
 			text += "every node was stopped, or its record is lost."
 		}
@@ -204,8 +196,8 @@ func (a *account) notes() (list []string) {
 }
 
 // causeText says what happened to the targets of like failures, and why.
-func causeText(c []*failure, when string) string {
-	text := capitalize(subject(c)) + " " + verbOf(c)
+func (a *account) causeText(c []*failure, when string) string {
+	text := capitalize(a.exactSubject(c)) + " " + verbOf(c)
 	if c[0].relapse {
 		text += " again"
 	}
@@ -235,7 +227,7 @@ func (a *account) durationText(partial bool) string {
 }
 
 // effectText says which clients were affected, what became of them and for how long.
-func (a *account) effectText(e *phase) string {
+func (a *account) effectText(e *phase, moved []string) string {
 	var details []string
 	if e.Outage != "" {
 		details = append(details, cmp.Or(e.Clients, "clients")+" "+cmp.Or(e.Outage.Kind().Past, string(e.Outage)))
@@ -243,20 +235,10 @@ func (a *account) effectText(e *phase) string {
 		details = append(details, "some clients were still sent to servers that were failing or overloaded")
 	}
 	if e.Held != "" && e.State == assess.StateDown {
-		details = append(details, e.Held+" worked, but was drained or forced down")
+		details = append(details, a.directory.name(e.Held, e.From)+" worked, but was drained or forced down")
 	}
 
-	moved := a.moved(&e.period)
-	for _, m := range moved[:min(len(moved), maxNamed)] {
-		clients := "clients"
-		if len(m.Countries) > 0 {
-			clients += " in " + joinCountries(m.Countries)
-		}
-		details = append(details, fmt.Sprintf("%s went from %s to %s", clients, m.From, m.To))
-	}
-	if len(moved) > maxNamed {
-		details = append(details, "others moved too")
-	}
+	details = append(details, moved...)
 
 	lasted := seconds(cmp.Or(e.Lasted, a.elapsed(e.span).length()))
 	switch {

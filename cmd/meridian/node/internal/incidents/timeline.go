@@ -1,10 +1,8 @@
 package incidents
 
 import (
-	"cmp"
 	"fmt"
 	"slices"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -22,9 +20,9 @@ func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
 
 // timeline returns the events of the incident in order. The state supplies what operators did.
 func (a *account) timeline(s *policy.State) []api.IncidentEvent {
-	list := slices.Concat(a.operatorEvents(s), a.failureEvents(), a.effectEvents(), a.answerEvents())
+	list := slices.Concat(a.operatorEvents(s), a.nodeEvents(), a.failureEvents(), a.effectEvents(), a.answerEvents())
 	if !a.isOpen() && !a.isCut() {
-		list = append(list, event(a.To, "end", "The incident ended after "+seconds(a.length())))
+		list = append(list, event(a.To, "end", "The incident ended"))
 	}
 
 	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
@@ -43,10 +41,10 @@ func (a *account) failureEvents() (list []api.IncidentEvent) {
 			first = earliest(first, f.First)
 		}
 		if first != 0 {
-			list = append(list, event(first, "probe", "The first probe of "+subject(c)+" failed", placesOf(c)...))
+			list = append(list, event(first, "probe", "The first probe of "+a.exactSubject(c)+" failed", placesOf(c)...))
 		}
 
-		e := event(c[0].Since, "verdict", causeText(c, ""), placesOf(c)...)
+		e := event(c[0].Since, "verdict", a.causeText(c, ""), placesOf(c)...)
 		if c[0].relapse {
 			e.Kind = "relapse"
 		}
@@ -56,11 +54,11 @@ func (a *account) failureEvents() (list []api.IncidentEvent) {
 	var recovered []*failure
 	for _, f := range a.causes {
 		if f.Recovered {
-			recovered = append(recovered, &failure{target: f.target, span: f.span})
+			recovered = append(recovered, &failure{target: f.target, machine: f.machine, span: f.span})
 		}
 	}
 	for _, c := range clusters(recovered, func(f *failure) int64 { return f.To }) {
-		list = append(list, event(c[len(c)-1].To, "recovery", capitalize(subject(c))+" recovered", placesOf(c)...))
+		list = append(list, event(c[len(c)-1].To, "recovery", capitalize(a.exactSubject(c))+" recovered", placesOf(c)...))
 	}
 	return list
 }
@@ -76,9 +74,13 @@ func (a *account) effectEvents() (list []api.IncidentEvent) {
 		list = append(list, e)
 	}
 
-	phases, _ := a.phases(maxEvents / 4)
+	phases, _ := mainPhases(a.toldEffects(), gatherGap, withoutMoves, maxEvents/4)
 	for _, p := range phases {
-		add(p.From, p.State, a.effectText(p), p.Services)
+		var moved []string
+		if places := destinations(a.moved(p.parts...)); len(places) > 0 {
+			moved = []string{"clients went to " + join(places)}
+		}
+		add(p.From, p.State, a.effectText(p, moved), p.Services)
 	}
 	if stayed := a.stayedUp(); len(stayed) > 0 {
 		add(a.From, assess.StateUp, a.stayedText(stayed), stayed)
@@ -107,7 +109,7 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 		}
 
 		what, targets := subject(w.failures), placesOf(w.failures)
-		text := fmt.Sprintf("%s left the answers (nodes: %s)", capitalize(what), join(sortedSet(nodes)))
+		text := fmt.Sprintf("%s left the answers of %s", capitalize(what), join(sortedSet(nodes)))
 		list = append(list, event(published, "answers", text, targets...))
 		if closes <= min(a.now, recovered) {
 			list = append(list, event(closes, "caches", "The earlier answers with "+what+" expired from caches", targets...))
@@ -127,29 +129,4 @@ func (a *account) wereDown(services []string, s span) bool {
 
 	down := union(lists)
 	return !slices.ContainsFunc(services, func(service string) bool { return !has(down, service) })
-}
-
-// servers returns the endpoints that failed, in order of time.
-func (a *account) servers() (list []api.IncidentServer) {
-	position := map[string]int{}
-	for _, f := range a.causes {
-		if !isEndpoint(f.target) {
-			continue
-		}
-		if _, ok := position[f.target]; !ok {
-			position[f.target] = len(list)
-			list = append(list, api.IncidentServer{Endpoint: withoutAddress(f.target), Region: f.Region, Condition: string(f.Code), Began: clockTime(f.Since)})
-		}
-
-		s := &list[position[f.target]]
-		if _, address := policy.SplitCheckID(f.target); address.IsValid() {
-			s.Address = address.String()
-		}
-		s.Failures++
-		s.Error, s.Recovered = cmp.Or(s.Error, f.Why), time.Time{}
-		if f.Recovered {
-			s.Recovered = clockTime(f.To)
-		}
-	}
-	return list
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 const (
@@ -20,7 +21,9 @@ const (
 type entry struct {
 	facts
 	target     string
-	services   [][]string // shared with other entries
+	server     *wording.Server // of a failed endpoint or address, as it was then
+	name       string          // see serverName
+	services   [][]string      // shared with other entries
 	lastAnswer int64
 	change     revision
 }
@@ -188,13 +191,16 @@ func pack(entries []*entry) (list []*period) {
 	}
 
 	for f, group := range alike {
-		p := &period{facts: f}
+		p := &period{facts: f, Servers: map[string]string{}}
 		var services [][]string
 		for _, e := range group {
 			services = append(services, e.services...)
 			p.LastAnswer = max(p.LastAnswer, e.lastAnswer)
 			if e.target != "" {
 				p.Targets = append(p.Targets, e.target)
+			}
+			if e.name != "" {
+				p.Servers[e.target] = e.name
 			}
 			if e.change.Text != "" {
 				p.Changes = append(p.Changes, e.change)

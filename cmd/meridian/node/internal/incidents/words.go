@@ -10,7 +10,6 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -32,46 +31,6 @@ func stateText(services []string, state assess.State) string {
 	return join(services) + " stayed up"
 }
 
-// subject names the targets of causes, such as "region us-east" or "pools a and b".
-func subject(causes []*failure) string {
-	lost := map[string]bool{}
-	for _, c := range causes {
-		lost[c.Region] = lost[c.Region] || c.Regional
-	}
-
-	var targets []string
-	for _, c := range causes {
-		if lost[c.Region] {
-			targets = append(targets, "region/"+c.Region)
-		} else {
-			targets = append(targets, c.place(c.target))
-		}
-	}
-	targets = sortedSet(targets)
-
-	byKind := map[string][]string{}
-	for _, target := range targets {
-		kind, name, _ := strings.Cut(target, "/")
-		switch endpoint, address := policy.SplitCheckID(name); {
-		case kind == "endpoint" && has(targets, poolOf(target)):
-		case !address.IsValid():
-			byKind[kind] = append(byKind[kind], name)
-		case !has(targets, withoutAddress(target)):
-			byKind["server"] = append(byKind["server"], address.String()+" of "+endpoint)
-		}
-	}
-
-	var parts []string
-	for _, kind := range []string{"region", "pool", "endpoint", "server"} {
-		if names := byKind[kind]; len(names) == 1 {
-			parts = append(parts, kind+" "+names[0])
-		} else if len(names) > 1 {
-			parts = append(parts, kind+"s "+join(names))
-		}
-	}
-	return join(parts)
-}
-
 // poolOf returns the pool of an endpoint as a target. It returns other targets unchanged.
 func poolOf(target string) string {
 	path, ok := strings.CutPrefix(target, "endpoint/")
@@ -81,6 +40,9 @@ func poolOf(target string) string {
 	pool, _, _ := strings.Cut(path, "/")
 	return "pool/" + pool
 }
+
+// poolName is like poolOf, but returns the bare name.
+func poolName(target string) string { return strings.TrimPrefix(poolOf(target), "pool/") }
 
 // timeText formats a time, with its date if the incident began on another day.
 func (in *incident) timeText(clock int64) string {
@@ -101,6 +63,17 @@ func join(names []string) string {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
 	}
 	return strings.Join(names[:last], ", ") + " and " + names[last]
+}
+
+// joinKind is like join, but begins with what the names are, as in "pools a and b".
+func joinKind(kind string, names []string) string {
+	switch len(names) {
+	case 0:
+		return ""
+	case 1:
+		return kind + " " + names[0]
+	}
+	return kind + "s " + join(names)
 }
 
 // joinCountries is like join, but replaces the codes of countries with their names.

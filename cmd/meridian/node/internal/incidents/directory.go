@@ -1,0 +1,98 @@
+package incidents
+
+import (
+	"encoding/json"
+	"slices"
+	"sort"
+	"strings"
+	"sync"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/wording"
+)
+
+// A directory finds the server that was behind an endpoint at some time, as far back as the audit log goes. It serves
+// the actions of operators, and the failures that older releases recorded without names. It is safe for concurrent use.
+type directory struct {
+	state   *policy.State
+	current wording.Servers
+	former  func() map[string][]version // by pool or endpoint, oldest first
+}
+
+// A version holds the servers that a pool or endpoint had until it was edited.
+type version struct {
+	until   int64
+	servers func() wording.Servers
+}
+
+// newDirectory returns the directory of a state. It keeps only the pools and the audit log, so the rest can be freed.
+func newDirectory(whole *policy.State) *directory {
+	s := &policy.State{Pools: whole.Pools, Audit: whole.Audit}
+	s.AuditHead = whole.AuditHead
+
+	former := sync.OnceValue(func() map[string][]version { return formerVersions(s) })
+	return &directory{state: s, current: wording.ServersOf(s), former: former}
+}
+
+// formerVersions reads the versions in the newest entries of the audit log, up to maxAuditRead.
+func formerVersions(s *policy.State) map[string][]version {
+	versions := map[string][]version{}
+	for i, total := s.Audit.Len()-1, 0; i >= 0 && total < maxAuditRead; i-- {
+		entry, size := auditEntry(s, i)
+		total += size
+
+		for _, edit := range entry.Edits {
+			if strings.HasPrefix(edit.Whole(), "pool/") {
+				servers := sync.OnceValue(func() wording.Servers { return serversBefore(edit) })
+				versions[edit.Object] = append(versions[edit.Object], version{entry.Clock, servers})
+			}
+		}
+	}
+
+	for _, list := range versions {
+		slices.Reverse(list)
+	}
+	return versions
+}
+
+// serversBefore returns the servers that a pool or endpoint had before an edit.
+func serversBefore(edit auditlog.Edit) wording.Servers {
+	var pool policy.Pool
+	var old any = &pool
+	if isEndpoint(edit.Object) {
+		pool.Endpoints = make([]policy.Endpoint, 1)
+		old = &pool.Endpoints[0]
+	}
+
+	s := policy.NewState()
+	if json.Unmarshal(edit.Before, old) == nil { // otherwise the edit created it
+		s.Pools.Set(poolName(edit.Object), policy.Object[policy.Pool]{Spec: pool})
+	}
+	return wording.ServersOf(s)
+}
+
+// at returns servers that describe an endpoint as it was just after a time.
+func (d *directory) at(endpoint string, clock int64) wording.Servers {
+	found := version{forever, func() wording.Servers { return d.current }}
+	for _, object := range []string{endpoint, poolOf(endpoint)} {
+		list := d.former()[object]
+		i := sort.Search(len(list), func(i int) bool { return list[i].until > clock })
+		if i < len(list) && list[i].until < found.until {
+			found = list[i]
+		}
+	}
+
+	if found.servers().Of(endpoint).Address == d.current.Of(endpoint).Address {
+		return d.current // which knows the server's other pools
+	}
+	return found.servers()
+}
+
+// name returns what people called a target or object at a time, such as "server 192.0.2.1" or "region eu".
+func (d *directory) name(id string, clock int64) string {
+	if isEndpoint(id) {
+		return d.at(id, clock).Target(id)
+	}
+	return strings.Replace(d.current.Target(id), "/", " ", 1)
+}

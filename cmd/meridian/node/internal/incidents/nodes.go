@@ -1,0 +1,76 @@
+package incidents
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// A contact is the last observation of a node before it fell silent. The head that it left may be a minute older.
+type contact struct {
+	Node string `json:"node"`
+	At   int64  `json:"at"`
+}
+
+// maxContacts limits the contacts that a node keeps.
+const maxContacts = 200
+
+// absences returns when a node, after its first start, was not recording or was behind another. It leaves out the few
+// seconds of a restart or an election.
+func (st *story) absences(node string) spans {
+	running := st.running[node]
+	if len(running) == 0 {
+		return nil
+	}
+
+	away := spans{{running[0].From, forever}}.without(running)
+	for _, at := range st.contacts[node] {
+		for i, s := range away {
+			if s.From < at && at < s.To {
+				away[i].From = at
+			}
+		}
+	}
+
+	for _, s := range st.behind[node] {
+		away = append(away, st.current.within(s)...)
+	}
+	return slices.DeleteFunc(unite(away), func(s span) bool { return s.length() <= gatherGap })
+}
+
+// nodeEvents returns the losses of nodes during the incident or just before it, and their returns.
+func (a *account) nodeEvents() []api.IncidentEvent {
+	during := span{a.From - gatherLimit, a.To}
+
+	var lost, returned []contact
+	for node := range a.story.running {
+		for _, s := range a.story.absences(node) {
+			if !s.overlaps(a.span) {
+				continue
+			}
+
+			if s.From >= during.From {
+				lost = append(lost, contact{node, s.From})
+			}
+			if s.To != forever && (s.From >= during.From || s.To <= during.To) {
+				returned = append(returned, contact{node, s.To})
+			}
+		}
+	}
+	return append(contactEvents(lost, "stopped or lost contact"), contactEvents(returned, "returned")...)
+}
+
+// contactEvents returns one event for all the nodes that did something within lateAfter.
+func contactEvents(contacts []contact, verb string) (list []api.IncidentEvent) {
+	slices.SortFunc(contacts, func(x, y contact) int { return cmp.Compare(x.At, y.At) })
+	for len(contacts) > 0 {
+		at := contacts[0].At
+		var nodes []string
+		for ; len(contacts) > 0 && contacts[0].At-at <= lateAfter; contacts = contacts[1:] {
+			nodes = append(nodes, contacts[0].Node)
+		}
+		list = append(list, event(at, "node", joinKind("Node", sortedSet(nodes))+" "+verb))
+	}
+	return list
+}
