@@ -57,7 +57,7 @@ func printAvailability(out io.Writer, v api.Availability) {
 		percent := math.Floor(*t.Available*1e5) / 1e3 // so that any downtime shows
 		fmt.Fprintf(out, "%s was available for %s%% of the known time (%s).\n", v.Service, formatFloat(percent), known)
 	}
-	printFailoverCost(out, t.Failovers)
+	printFailoverCost(out, t)
 
 	var bar []byte
 	for _, day := range v.Days {
@@ -81,27 +81,35 @@ func printAvailability(out io.Writer, v api.Availability) {
 	fmt.Fprintf(out, "For failures, run: meridian incidents %s. For drains and drills: meridian audit\n", ShellQuote(v.Service))
 }
 
-// printFailoverCost prints for how long clients were sent to failed servers. c is nil if that was not measured.
-func printFailoverCost(out io.Writer, c *api.FailoverCost) {
+// printFailoverCost prints for how long clients were sent to failed servers.
+func printFailoverCost(out io.Writer, t api.AvailabilityPeriod) {
+	c := t.Failovers
 	if c == nil {
 		fmt.Fprintln(out, "The time in which clients were sent to failed servers was not measured.")
 		return
 	}
 
-	text := func(seconds float64) string {
-		if c.AtLeast && seconds > 0 {
-			return "at least " + secondsText(seconds)
-		}
-		return secondsText(seconds)
+	text := secondsText
+	if c.AtLeast {
+		text = func(seconds float64) string { return "at least " + secondsText(seconds) }
 	}
-	if c.Pools+c.Servers == 0 {
-		fmt.Fprintln(out, "No clients were sent to a pool or server that was found down.")
-	} else {
-		fmt.Fprintf(out, "Some clients were sent to a failed pool for %s, and to single failed servers for %s.\n", text(c.Pools), text(c.Servers))
+
+	var parts []string
+	if c.Pools > 0 {
+		parts = append(parts, "a failed pool for "+text(c.Pools))
+	}
+	if c.Servers > 0 {
+		parts = append(parts, "a failed server for "+text(c.Servers))
+	}
+
+	sentence := "No clients were sent to a failed server"
+	if len(parts) > 0 {
+		sentence = "Some clients were sent to " + strings.Join(parts, ", and to ")
 	}
 	if c.NotMeasured > 0 {
-		fmt.Fprintf(out, "That was not measured for %s of the known time.\n", secondsText(c.NotMeasured))
+		sentence += " in the " + secondsText(max(c.Pools+c.Servers, t.Up+t.Fallback+t.Degraded+t.Down-c.NotMeasured)) + " measured"
 	}
+	fmt.Fprintln(out, sentence+".")
 }
 
 // daySign returns the sign of a day's worst known state.

@@ -21,6 +21,9 @@ var (
 	reportID   = regexp.MustCompile(`^[dfp][0-9]+$`)
 )
 
+// namesInSentence is how many names an event of the timeline gives in full.
+const namesInSentence = 4
+
 func incidentsCommand(g *globalFlags) *cobra.Command {
 	var params api.ListIncidentsParams
 	var since, until string
@@ -30,9 +33,8 @@ func incidentsCommand(g *globalFlags) *cobra.Command {
 		Long: `List the incidents of the last 90 days, newest first, including those that have not
 ended. Drains and drills are not incidents; meridian audit lists those.
 
-With an ID, print sentences for a post-mortem: what failed and why, which clients were
-affected, where they went, for how long, and which change came just before. A timeline
-and the failed servers follow.`,
+With an ID, print its timeline, who moved where, and the servers that failed. With
+-o json, the field summary has sentences for a post-mortem.`,
 		Example: `  meridian incidents
   meridian incidents www.example.com --since 2d --country BR
   meridian incidents i20260102-030405`,
@@ -82,13 +84,7 @@ func showIncident(cmd *cobra.Command, g *globalFlags, id string) error {
 func printIncidents(out io.Writer, list api.IncidentList) {
 	var rows [][]string
 	for _, v := range list.Items {
-		lasted := v.Duration
-		if v.Ended.IsZero() {
-			lasted += ", ongoing"
-		} else if v.Partial {
-			lasted = "at least " + lasted
-		}
-		rows = append(rows, []string{v.Id, formatTime(v.Began), lasted, v.Title})
+		rows = append(rows, []string{v.Id, formatTime(v.Began), lastedText(v), v.Title})
 	}
 
 	if len(rows) == 0 {
@@ -103,6 +99,17 @@ func printIncidents(out io.Writer, list api.IncidentList) {
 	printMissingRecords(out, list.Missing)
 }
 
+// lastedText says how long an incident lasted, or has lasted so far.
+func lastedText(v api.Incident) string {
+	switch {
+	case v.Ended.IsZero():
+		return v.Duration + ", ongoing"
+	case v.Partial:
+		return "at least " + v.Duration
+	}
+	return v.Duration
+}
+
 // printMissingRecords names the nodes that could not be asked for their history, if there are any.
 func printMissingRecords(out io.Writer, nodes []string) {
 	if len(nodes) > 0 {
@@ -110,7 +117,7 @@ func printMissingRecords(out io.Writer, nodes []string) {
 	}
 }
 
-// printTimeline prints the events of an incident under their dates, and its servers.
+// printTimeline prints the events of an incident under their dates.
 func printTimeline(out io.Writer, v api.Incident) {
 	var date string
 	for _, e := range v.Timeline {
@@ -120,40 +127,73 @@ func printTimeline(out io.Writer, v api.Incident) {
 		}
 		fmt.Fprintf(out, "  %s  %s\n", e.At.UTC().Format(time.TimeOnly), escape(e.Text))
 	}
+}
 
+// printIncidentMoves prints who moved in an incident.
+func printIncidentMoves(out io.Writer, moves []api.IncidentMove) {
 	var rows [][]string
-	for _, s := range v.Servers[:min(len(v.Servers), 20)] {
-		name := strings.TrimSpace(strings.TrimPrefix(s.Endpoint, "endpoint/") + " " + s.Address)
-		rows = append(rows, []string{name, orDash(s.Region), fmt.Sprint(s.Failures), orDash(s.Error)})
+	for _, m := range moves {
+		countries := cmp.Or(shortListOf(m.Countries, len(m.Countries)), "any country")
+		rows = append(rows, []string{m.From, m.To, orDash(shortListOf(m.Services, m.ServiceCount)), countries})
 	}
+
 	if len(rows) > 0 {
 		fmt.Fprintln(out)
-		printTable(out, []string{"SERVER", "REGION", "FAILURES", "ERROR"}, rows)
+		printTable(out, []string{"MOVED FROM", "TO", "CLIENTS OF", "IN"}, rows)
 	}
-	if v.ServerCount > len(rows) {
-		fmt.Fprintf(out, "and %d more\n", v.ServerCount-len(rows))
+}
+
+// printFailedServers prints the servers of an incident. It leaves out an error that all share and the timeline has.
+func printFailedServers(out io.Writer, v api.Incident) {
+	servers, total := v.Machines, v.MachineCount
+	if total == 0 { // the node is of an older release
+		servers, total = v.Servers, v.ServerCount
+	}
+	if len(servers) == 0 {
+		return
+	}
+
+	header := []string{"FAILED SERVER", "REGION", "ERROR"}
+	differ := slices.ContainsFunc(servers, func(s api.IncidentServer) bool { return s.Error != servers[0].Error })
+	told := slices.ContainsFunc(v.Timeline, func(e api.IncidentEvent) bool { return strings.Contains(e.Text, servers[0].Error) })
+	if told && !differ {
+		header = header[:2]
+	}
+
+	var rows [][]string
+	for _, s := range servers[:min(len(servers), 20)] {
+		row := []string{cmp.Or(s.Name, s.Address, strings.TrimPrefix(s.Endpoint, "endpoint/")), orDash(s.Region), orDash(s.Error)}
+		rows = append(rows, row[:len(header)])
+	}
+
+	fmt.Fprintln(out)
+	printTable(out, header, rows)
+	if total > len(rows) {
+		fmt.Fprintf(out, "and %d more\n", total-len(rows))
 	}
 }
 
 func printIncident(out io.Writer, v api.Incident) {
-	fmt.Fprintf(out, "%s (%s)\n\n", escape(v.Title), v.Id)
-	for _, sentence := range v.Summary {
+	fmt.Fprintf(out, "%s (%s, %s)\n", escape(cmp.Or(v.Headline, v.Title)), v.Id, lastedText(v))
+
+	sentences := v.Notes
+	if len(v.Timeline) == 0 { // release 0.5.0 has none
+		sentences = v.Summary
+	}
+	for _, sentence := range sentences {
 		fmt.Fprintln(out, escape(sentence))
 	}
+
 	printTimeline(out, v)
+	printIncidentMoves(out, v.Moves)
+	printFailedServers(out, v)
 
-	fmt.Fprintf(out, "\nServices: %s\n", shortListOf(v.Services, v.ServiceCount))
-	for _, m := range v.Moves {
-		if len(m.Countries) > 0 {
-			fmt.Fprintf(out, "From %s to %s: %s\n", m.From, m.To, shortListOf(m.Countries, len(m.Countries)))
-		}
+	fmt.Fprintln(out)
+	if v.ServiceCount > namesInSentence {
+		fmt.Fprintf(out, "Services: %s\n", shortListOf(v.Services, v.ServiceCount))
 	}
-
 	for _, r := range v.Reports {
 		fmt.Fprintf(out, "Timings: %s. For details, run: meridian drill report %s\n", timingsText(r.Outage), r.Id)
-	}
-	if len(v.Reports) == 0 {
-		fmt.Fprintln(out, "Timings: none. Only a failover has them, once it is over and its TTL window has closed.")
 	}
 	fmt.Fprintf(out, "Recorded by %s.\n", cmp.Or(strings.Join(v.Nodes, ", "), v.Node))
 	printMissingRecords(out, v.Missing)
