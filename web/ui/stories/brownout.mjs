@@ -10,7 +10,6 @@ export default {
     await s.step('a failover that is over is listed under Incidents, and its old address leads there', async () => {
       await s.go(page, '/incidents', 'Incidents')
       await s.world.faults('break', 'ap-southeast')
-      await s.sees(users.getByRole('heading', { name: /^ap-southeast is down/ }), 60_000)
       await s.sees(page.getByRole('table', { name: 'Incidents' }).getByText(/^ongoing/), 60_000)
       await s.world.faults('heal', 'ap-southeast')
       const link = page.getByRole('table', { name: 'Past failovers' }).getByRole('link')
@@ -28,7 +27,6 @@ export default {
       await s.sees(page.getByRole('img', { name: /^The last 90 days: .*on a fallback/ }))
       await s.sees(page.getByRole('link', { name: 'a (127.0.3.1)' })) // the endpoints push the panel down
       await s.sees(page.locator('dt:text-is("Clients sent to a failed pool") + dd b', { hasText: /^[1-9]/ }))
-      await s.sees(page.locator('dt:text-is("Clients sent to single failed servers") + dd b', { hasText: /^0 s$/ }))
       await s.look(page, 'availability')
       await s.choose(page, s.field(page, 'Period of availability'), /\d{4}$/)
       await s.sees(page.getByRole('img', { name: /^\w+ \d{4}: up/ }))
@@ -47,12 +45,12 @@ export default {
         .click()
       await s.sees(moved.getByText(/Singapore/))
     })
-    await s.step('the incident has its events in order, and links the server with its error', async () => {
+    await s.step('the incident has its events in order with the error, and links the server', async () => {
       const timeline = page.getByRole('list', { name: 'Timeline' })
       await s.sees(timeline.locator('[data-kind=probe] ~ [data-kind=verdict] ~ [data-kind=recovery]'))
-      const server = page.getByRole('table', { name: 'Failed servers' }).getByRole('row', { name: /refused/ })
-      await server.getByRole('link').click()
-      await s.sees(page.getByRole('heading', { level: 1, name: 'a (127.0.3.1)' }))
+      await s.sees(timeline.getByText(/went down: .*refused/))
+      await page.getByRole('list', { name: 'Failed servers' }).getByRole('link').click()
+      await s.sees(page.getByRole('row', { name: /127\.0\.3\.1/ }))
     })
     await s.step('the overview, Health and the endpoint call a half-broken region unreliable', async () => {
       // The demo's monitor would also mark it down at random, and the history shows failed probes only while it is up.

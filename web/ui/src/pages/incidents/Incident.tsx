@@ -1,4 +1,5 @@
-import { Alert, Group, Stack } from '@mantine/core'
+import { Alert, Button, Group, Stack } from '@mantine/core'
+import { useClipboard } from '@mantine/hooks'
 import { useQuery } from '@tanstack/react-query'
 import { getRouteApi } from '@tanstack/react-router'
 
@@ -11,7 +12,6 @@ import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Points } from '../../shared/Points'
 import { StatusBadge } from '../../shared/Status'
-import { Time, age } from '../../shared/Time'
 import { Outage } from '../drills/Outage'
 import ReportPage from '../drills/Report'
 import { Folded } from './Folded'
@@ -20,11 +20,13 @@ import { Moves } from './Moves'
 import { Paged } from './Paged'
 import { Servers } from './Servers'
 import { badgeOf } from './states'
-import { Sentences, Summary } from './Summary'
+import { Summary } from './Summary'
 import { Timeline } from './Timeline'
 import { caveats, lasted } from './words'
 
 const route = getRouteApi('/app/incidents/$id')
+
+const namesInSentence = 4 // that an event of the timeline gives in full
 
 /** An incident, or the report of one of its failovers. */
 export default function IncidentPage() {
@@ -47,14 +49,19 @@ function Incident({ id }: { id: string }) {
     )
   }
 
-  const { timeline = [], servers = [], moves = [], effects = [], reports = [], nodes = [incident.node] } = incident
+  const { timeline = [], servers = [], moves = [], reports = [], nodes = [incident.node] } = incident
   const doubts = caveats(incident)
 
   return (
     <Page
       title={incident.headline ?? incident.title}
       lead={`Incident ${incident.id}, as recorded by ${nodes.join(', ')}.`}
-      actions={<CopyAs curl={{ path: `/incidents/${incident.id}` }} cli={`incidents ${incident.id}`} json={incident} />}
+      actions={
+        <>
+          <CopySummary sentences={incident.summary} />
+          <CopyAs curl={{ path: `/incidents/${incident.id}` }} cli={`incidents ${incident.id}`} json={incident} />
+        </>
+      }
     >
       <Facts incident={incident} />
       {doubts.length > 0 && (
@@ -63,30 +70,16 @@ function Incident({ id }: { id: string }) {
         </Alert>
       )}
       <div className={css.columns}>
-        {timeline.length > 0 ? <Timeline events={timeline} /> : <Summary sentences={incident.summary} />}
+        <Stack>
+          {timeline.length > 0 ? <Timeline events={timeline} /> : <Summary sentences={incident.summary} />}
+          <Servers incident={incident} />
+        </Stack>
         {moves.length > 0 && <Moves moves={moves} servers={servers} />}
       </div>
-      <Servers servers={servers} total={incident.serverCount ?? 0} ongoing={!incident.ended} />
-      {effects.length > 0 && (
-        <Panel title="Services">
-          <Stack gap="xs">
-            <Folded of={effects} most={6} noun="periods">
-              {(shown) => shown.map((effect, i) => <Effect key={i} effect={effect} />)}
-            </Folded>
-          </Stack>
-        </Panel>
-      )}
+      {incident.serviceCount > namesInSentence && <Services incident={incident} />}
       <Folded of={reports} most={2} noun="reports">
         {(shown) => shown.map((report) => <Timings key={report.id} report={report} />)}
       </Folded>
-      {timeline.length > 0 && (
-        <Panel>
-          <details className={css.summary}>
-            <summary>Summary for a post-mortem</summary>
-            <Sentences of={incident.summary} />
-          </details>
-        </Panel>
-      )}
     </Page>
   )
 }
@@ -104,37 +97,34 @@ function Facts({ incident }: { incident: Schemas['Incident'] }) {
         <dt>Lasted</dt>
         <dd className="num">{lasted(incident)}</dd>
       </div>
-      <div>
-        <dt>Began</dt>
-        <dd>
-          <Time at={incident.began} full />
-        </dd>
-      </div>
-      <div>
-        <dt>Services</dt>
-        <dd className="num">{count(incident.serviceCount)}</dd>
-      </div>
     </dl>
   )
 }
 
-function Effect({ effect }: { effect: Schemas['IncidentEffect'] }) {
+function CopySummary({ sentences }: { sentences: readonly string[] }) {
+  const clipboard = useClipboard({ timeout: 1200 })
   return (
-    <Group gap="2px 10px" fz="sm">
-      <StatusBadge {...badgeOf(effect.state)} />
-      <span>
-        for {age(effect.duration)} from <Time at={effect.began} full />
-      </span>
-      <Folded of={effect.services} total={effect.serviceCount} most={4} noun="services">
-        {(shown) =>
-          shown.map((name) => (
-            <Go key={name} to="/services/$name" params={{ name }} className="mono anywhere">
-              {name}
-            </Go>
-          ))
-        }
-      </Folded>
-    </Group>
+    <Button size="compact-sm" variant="default" onClick={() => clipboard.copy(sentences.join('\n'))}>
+      {clipboard.copied ? 'Copied' : 'Copy summary'}
+    </Button>
+  )
+}
+
+function Services({ incident }: { incident: Schemas['Incident'] }) {
+  return (
+    <Panel title="Services" note={count(incident.serviceCount)}>
+      <Group gap="2px 14px" fz="sm">
+        <Folded of={incident.services} total={incident.serviceCount} most={8} noun="services">
+          {(shown) =>
+            shown.map((name) => (
+              <Go key={name} to="/services/$name" params={{ name }} className="mono anywhere">
+                {name}
+              </Go>
+            ))
+          }
+        </Folded>
+      </Group>
+    </Panel>
   )
 }
 

@@ -14,7 +14,6 @@ import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { Recovery, Result, recoveryOf } from '../drills/Result'
 import type { Report } from '../drills/words'
-import { Users } from '../overview/Users'
 import { List } from './List'
 
 const route = getRouteApi('/app/incidents')
@@ -67,7 +66,7 @@ const columns: Column<Report>[] = [
   },
 ]
 
-/** What is wrong now, the incidents, and the reports of real failovers and promotions. */
+/** The incidents, and the reports of real failovers and promotions. */
 export default function Incidents() {
   const { q = '' } = route.useSearch()
   const navigate = route.useNavigate()
@@ -81,10 +80,9 @@ export default function Incidents() {
   return (
     <Page
       title="Incidents"
-      lead="What is wrong now, and what past failures did to clients."
+      lead="What failures did to clients."
       actions={<CopyAs curl={{ path: '/reports?kind=failover' }} json={rows} />}
     >
-      <Users />
       <List />
       <Panel title="Past failovers" note="the timings, for all services">
         <Loaded of={reports}>

@@ -7,7 +7,6 @@ import { countryName } from '../../shared/Effect'
 import { WorldMap } from '../../shared/map'
 import { useRegionColors } from '../../shared/map/colors'
 import { Panel } from '../../shared/Panel'
-import { percent } from '../../shared/shares'
 import { Folded } from './Folded'
 import { drawMoves } from './map'
 
@@ -42,7 +41,8 @@ export function Moves({ moves, servers }: { moves: readonly Move[]; servers: rea
   )
 }
 
-function Clients({ move: { from, to, countries = [], share }, color }: { move: Move; color?: string }) {
+function Clients({ move, color }: { move: Move; color?: string }) {
+  const { from, to, countries = [], services = [], serviceCount } = move
   return (
     <li className="anywhere">
       <Text size="sm">
@@ -50,10 +50,13 @@ function Clients({ move: { from, to, countries = [], share }, color }: { move: M
         <b>
           From {from} to {to}
         </b>
-        {share !== undefined && `: ${percent(share)} of the world’s addresses`}
+        {services.length > 0 && ': clients of '}
+        <Folded of={services} total={serviceCount} most={3} noun="services">
+          {(shown) => shown.join(', ')}
+        </Folded>
       </Text>
       <Text size="sm" c="dimmed">
-        {countries.length === 0 && 'The clients’ location played no part.'}
+        {countries.length === 0 && 'Wherever they are'}
         <Folded of={countries} most={5} noun="countries">
           {(shown) => shown.map(countryName).join(', ')}
         </Folded>

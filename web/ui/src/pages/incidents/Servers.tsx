@@ -1,73 +1,48 @@
 import { Stack, Text } from '@mantine/core'
 
-import { useAddresses } from '../../api/addresses'
 import type { Schemas } from '../../api/client'
-import { type Column, DataTable } from '../../shared/DataTable'
-import { EndpointLink } from '../../shared/EndpointLink'
+import { bare } from '../../api/names'
+import { Go } from '../../shared/Go'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
-import { StatusBadge } from '../../shared/Status'
-import { Time } from '../../shared/Time'
 import { Folded } from './Folded'
-import css from './Incident.module.css'
+import { addressIn } from './words'
 
-type Server = Schemas['IncidentServer']
+function Server({ server, withError }: { server: Schemas['IncidentServer']; withError: boolean }) {
+  const name = server.name ?? server.address ?? bare(server.endpoint)
+  const facts = [server.region, withError && server.error, server.recovered && 'recovered']
 
-function Condition({ of: { condition, failures } }: { of: Server }) {
-  const word = condition.replace('-', ' ') + (failures > 1 ? `, ${count(failures)} times` : '')
-  return <StatusBadge state={condition === 'down' ? 'down' : 'degraded'} word={word} />
+  // The link searches by address, because the endpoint may have another server by now.
+  return (
+    <Text component="li" size="sm" className="anywhere">
+      <Go to="/health" search={{ q: addressIn(name) }} className="mono underlined">
+        {name}
+      </Go>
+      {facts.map((fact) => fact && ` · ${fact}`)}
+    </Text>
+  )
 }
 
-const columns = (addresses: Map<string, string[]>, unrecovered: string): Column<Server>[] => [
-  {
-    key: 'server',
-    title: 'Server',
-    width: 'minmax(150px, 1.2fr)',
-    wrap: true,
-    cell: (s) => <EndpointLink id={s.endpoint} addresses={s.address ? [s.address] : addresses.get(s.endpoint)} />,
-  },
-  {
-    key: 'error',
-    title: 'Error',
-    width: 'minmax(180px, 2fr)',
-    wrap: true,
-    long: true,
-    cell: (s) => s.error ?? 'not recorded',
-  },
-  { key: 'condition', title: 'Condition', width: '150px', cell: (s) => <Condition of={s} /> },
-  { key: 'region', title: 'Region', width: 'minmax(120px, 0.7fr)', cell: (s) => s.region },
-  { key: 'began', title: 'Failed', width: '200px', cell: (s) => <Time at={s.began} full /> },
-  {
-    key: 'recovered',
-    title: 'Recovered',
-    width: '200px',
-    cell: (s) => (s.recovered ? <Time at={s.recovered} full /> : unrecovered),
-  },
-]
+/** The servers that failed in an incident. It leaves out an error that all share and the timeline has. */
+export function Servers({ incident }: { incident: Schemas['Incident'] }) {
+  const servers = incident.machines ?? incident.servers ?? []
+  const total = incident.machineCount ?? incident.serverCount ?? 0
+  if (servers.length === 0) return null
 
-/** The servers that failed in an incident, with their errors. */
-export function Servers({ servers, total, ongoing }: { servers: readonly Server[]; total: number; ongoing: boolean }) {
-  const addresses = useAddresses()
+  const error = servers[0]?.error
+  const told = servers.every((s) => s.error === error) && incident.timeline?.some((e) => e.text.includes(error ?? ''))
+
   return (
     <Panel title="Failed servers" note={total > 1 && count(total)}>
-      {servers.length === 0 ? (
-        <Text size="sm" c="dimmed">
-          The record of this incident names no servers.
-        </Text>
-      ) : (
-        <Stack gap="xs" className={css.servers}>
-          <Folded of={servers} total={total} most={5} noun="servers">
-            {(shown) => (
-              <DataTable
-                label="Failed servers"
-                rows={shown}
-                columns={columns(addresses, ongoing ? 'not yet' : 'not seen')}
-                id={(s) => s.endpoint + (s.address ?? '')}
-              />
-            )}
-          </Folded>
-        </Stack>
-      )}
+      <Folded of={servers} total={total} most={5} noun="servers">
+        {(shown) => (
+          <Stack component="ul" gap="xs" className="plainlist" aria-label="Failed servers">
+            {shown.map((server, i) => (
+              <Server key={i} server={server} withError={!told} />
+            ))}
+          </Stack>
+        )}
+      </Folded>
     </Panel>
   )
 }

@@ -12,20 +12,13 @@ export function Summary({ sentences, incidents }: { sentences: readonly string[]
   ))
   return (
     <Panel title="What happened" actions={links}>
-      <Sentences of={sentences} />
+      <Stack gap={6}>
+        {[...new Set(sentences)].map((sentence) => (
+          <Text key={sentence} size="sm" style={{ overflowWrap: 'anywhere' }}>
+            {sentence}
+          </Text>
+        ))}
+      </Stack>
     </Panel>
-  )
-}
-
-/** Sentences, each as a paragraph. */
-export function Sentences({ of }: { of: readonly string[] }) {
-  return (
-    <Stack gap={6}>
-      {[...new Set(of)].map((sentence) => (
-        <Text key={sentence} size="sm" style={{ overflowWrap: 'anywhere' }}>
-          {sentence}
-        </Text>
-      ))}
-    </Stack>
   )
 }

@@ -2,14 +2,11 @@ import { Anchor } from '@mantine/core'
 import { useState } from 'react'
 
 import type { Schemas } from '../../api/client'
-import { bare } from '../../api/names'
-import { EndpointLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
 import { Panel } from '../../shared/Panel'
 import { useZone } from '../../shared/prefs'
 import { type State, StateIcon } from '../../shared/Status'
 import { fullTime } from '../../shared/Time'
-import { Folded } from './Folded'
 import css from './Incident.module.css'
 import { badgeOf } from './states'
 
@@ -26,13 +23,9 @@ export function Timeline({ events }: { events: readonly Event[] }) {
   const [open, setOpen] = useState(false)
   const hidden = open || events.length <= 3 * edge ? 0 : events.length - 2 * edge
 
-  const linked = new Set<string>() // an object is linked only where it first appears
   const lines = events.toSpliced(edge, hidden).map((event) => {
     const [day, clock] = fullTime(new Date(event.at), zone).split(' ')
-    const targets = event.targets?.filter((id) => !linked.has(id))
-    for (const id of targets ?? []) linked.add(id)
-
-    return { event: { ...event, targets }, day, clock }
+    return { event, day, clock }
   })
 
   return (
@@ -49,8 +42,7 @@ export function Timeline({ events }: { events: readonly Event[] }) {
             <time dateTime={event.at}>{clock}</time>
             <Sign event={event} />
             <div>
-              <p>{event.text}</p>
-              <Links event={event} />
+              <Sentence event={event} />
             </div>
           </li>
         ))}
@@ -64,33 +56,26 @@ function Sign({ event }: { event: Event }) {
   return <span className={css.sign}>{state ? <StateIcon state={state} size={14} /> : <i />}</span>
 }
 
-function Links({ event: { targets = [], revision } }: { event: Event }) {
-  const linked = targets.filter((id) => /^(endpoint|pool|region|service)\//.test(id))
+/** An event's text, in which its services are links. */
+function Sentence({ event: { text, targets = [], revision } }: { event: Event }) {
+  const parts = text.split(/([\w*][\w.-]*\w)/).map((name, i) =>
+    targets.includes(`service/${name}`) ? (
+      <Go key={i} to="/services/$name" params={{ name }} className="underlined">
+        {name}
+      </Go>
+    ) : (
+      name
+    ),
+  )
+
   return (
-    <div className={css.links}>
+    <p>
+      {parts}{' '}
       {!!revision && (
-        <Go to="/changes/history/$revision" params={{ revision: String(revision) }}>
+        <Go to="/changes/history/$revision" params={{ revision: String(revision) }} className="underlined">
           Revision {revision}
         </Go>
       )}
-      <Folded of={linked} most={2} noun="links">
-        {(shown) => shown.map((id) => <Target key={id} id={id} />)}
-      </Folded>
-    </div>
-  )
-}
-
-function Target({ id }: { id: string }) {
-  const name = bare(id)
-  if (id.startsWith('endpoint/')) return <EndpointLink id={id} />
-
-  return id.startsWith('service/') ? (
-    <Go to="/services/$name" params={{ name }} className="mono">
-      {name}
-    </Go>
-  ) : (
-    <Go to="/health" search={{ q: name }} className="mono">
-      {name}
-    </Go>
+    </p>
   )
 }

@@ -7,11 +7,12 @@ const moves = [
   { from: 'sa', to: 'eu', countries: ['BR'] },
   { from: 'sa', to: 'deleted', countries: ['BR', 'AR'] },
   { from: 'us', to: 'pool spare' },
+  { from: 'sa', to: 'eu' },
 ]
 const map = drawMoves(moves, [{ region: 'sa', condition: 'down' }], points, (place) => place)
 
-test('a country has the colour of its largest move', () => {
-  expect(['BR', 'AR', 'DE'].map((country) => map.shade(country)?.fill)).toEqual(['eu', 'deleted', undefined])
+test('a country has the colour of its largest move, or of one that is for all countries', () => {
+  expect(['BR', 'AR', 'DE'].map((country) => map.shade(country)?.fill)).toEqual(['eu', 'deleted', 'pool spare'])
 })
 
 test('only the regions that took part and have a place are drawn', () => {

@@ -14,7 +14,10 @@ function worstState(region: string, left: boolean, servers: readonly Server[]): 
   return failed.some((s) => s.condition === 'down') ? 'down' : 'degraded'
 }
 
-/** Returns what the map shows of an incident's moves. A country in several has the colour of the first. */
+/**
+ * Returns what the map shows of an incident's moves. A country has the colour of the first that names it, or else of
+ * the first that names none.
+ */
 export function drawMoves(
   moves: readonly Schemas['IncidentMove'][],
   servers: readonly Server[],
@@ -30,6 +33,9 @@ export function drawMoves(
       else shades.set(country, { fill: color(to), title })
     }
   }
+
+  const everywhere = moves.find((m) => !m.countries?.length)
+  const rest = everywhere && { fill: color(everywhere.to), title: `from ${everywhere.from} to ${everywhere.to}` }
 
   const left = new Set(moves.map((m) => m.from))
   const reached = new Set(moves.map((m) => m.to))
@@ -52,5 +58,6 @@ export function drawMoves(
     return from && to ? [{ id: `${move.from}>${move.to}`, from, to, color: 'var(--m-arc)' }] : []
   })
 
-  return { shade: (country: string) => shades.get(country), markers, arcs: arcs.slice(0, mostArcs) }
+  const distinct = [...new Map(arcs.map((arc) => [arc.id, arc])).values()]
+  return { shade: (country: string) => shades.get(country) ?? rest, markers, arcs: distinct.slice(0, mostArcs) }
 }

@@ -16,3 +16,6 @@ export const notAsked = (nodes: readonly string[]) =>
 /** Returns the sentences that say what is uncertain about an incident. */
 export const caveats = ({ notes = [], missing = [] }: Incident) =>
   missing.length > 0 ? [...notes, notAsked(missing)] : notes
+
+/** Returns the address or hostname in a server's name, such as "db1 (192.0.2.1) in pool web". */
+export const addressIn = (name: string) => /\((.+)\)/.exec(name)?.[1] ?? name.split(' ')[0]

@@ -27,8 +27,14 @@ const describe = (p: Period) =>
 
 const costs = [
   { key: 'pools', name: 'Clients sent to a failed pool' },
-  { key: 'servers', name: 'Clients sent to single failed servers' },
+  { key: 'servers', name: 'Clients sent to a failed server' },
 ] as const
+
+/** Returns the costs that a period had. Without any, one figure says so. */
+function costsOf({ failovers }: Period) {
+  const had = costs.filter(({ key }) => failovers?.[key])
+  return had.length > 0 ? had : [costs[1]]
+}
 
 /** The percentage, and beside it what failovers cost. The percentage rounds down, so that any downtime shows. */
 function Figures({ of }: { of: Period }) {
@@ -42,12 +48,13 @@ function Figures({ of }: { of: Period }) {
           {known(of) > 0 && `of the known time (${timeText(known(of))})`}
         </dd>
       </div>
-      {costs.map(({ key, name }) => (
+      {costsOf(of).map(({ key, name }) => (
         <div key={key}>
           <dt>{name}</dt>
           <dd>
             <b>{costText(of, key)}</b>
-            {unmeasured > 0 && `not measured for ${timeText(unmeasured)} of the known time`}
+            {unmeasured > 0 &&
+              `in the ${timeText(Math.max(of.failovers?.[key] ?? 0, known(of) - unmeasured))} measured`}
           </dd>
         </div>
       ))}
@@ -56,7 +63,7 @@ function Figures({ of }: { of: Period }) {
 }
 
 function Day({ day }: { day: Period }) {
-  const lines = [`${dateOf(day)}: ${describe(day)}`, ...costs.map((c) => `${c.name}: ${costText(day, c.key)}`)]
+  const lines = [`${dateOf(day)}: ${describe(day)}`, ...costsOf(day).map((c) => `${c.name}: ${costText(day, c.key)}`)]
   return (
     <div className={css.day} title={lines.join('\n')}>
       {column(day).map((s) => (
@@ -151,9 +158,8 @@ export function Availability({ name }: { name: string }) {
             </Group>
             <Caveats of={body} />
             <Text size="xs" c="dimmed" mt="xs">
-              The percentage follows the probes’ findings. Time on a fallback includes drains and drills, and counts as
-              available. Time without a record never does. The other two figures say how long some clients were sent to
-              a server that had failed: from its first failed probe until it recovered or cached answers expired.
+              The percentage follows the probes. It counts fallbacks as available, and leaves out detection and cached
+              answers.
             </Text>
           </>
         )}
