@@ -49,7 +49,7 @@ func (a *account) findMachines() {
 	names := map[string]string{} // by target
 	for _, f := range a.causes {
 		if f.server == "" && isEndpoint(f.target) {
-			f.server = serverName(a.directory.at(withoutAddress(f.target), f.From), f.target)
+			f.lookUpServer(a.directory)
 		}
 		names[f.target] = f.server
 	}
@@ -72,6 +72,15 @@ func (a *account) findMachines() {
 		f.machine.pools[poolName(f.target)] = true
 		f.machine.partly = f.machine.partly && f.Partly
 	}
+}
+
+// lookUpServer names the server of a failure that an older release recorded. Those took a replacement for a recovery.
+func (f *failure) lookUpServer(d *directory) {
+	endpoint := withoutAddress(f.target)
+	then := d.at(endpoint, f.From)
+
+	f.server = serverName(then, f.target)
+	f.Recovered = f.Recovered && then.Of(endpoint).Address == d.at(endpoint, f.To).Of(endpoint).Address
 }
 
 // nameIn returns the machine's name, followed by some pools unless they are all that it has.
