@@ -19,7 +19,7 @@ export default {
       await headline(/^us-east is down; its clients are in .*eu-central/, 60_000)
       assert.equal(await users.getAttribute('data-state'), 'degraded')
       await s.sees(users.getByText(/refused/))
-      await s.sees(users.getByText('127.0.1.1', { exact: true }))
+      await s.sees(users.getByText('127.0.1.1'))
       await s.sees(users.getByRole('link', { name: 'www.example.com' }))
       manual = await users.getByRole('link', { name: 'More in the manual' }).getAttribute('href')
       await s.look(page, 'dead region')
@@ -34,14 +34,14 @@ export default {
       await page.route(/v1\/incidents\?.*until=/, (route) => route.fulfill({ json: older }), { times: 1 })
       await s.go(page, `/incidents/${body.items[0].id}?service=www.example.com`, /us-east.* went down/)
     })
-    await s.step('search finds the endpoint by its address', async () => {
+    await s.step('search finds the server by its address', async () => {
       await page.keyboard.press('Control+k')
       await page.keyboard.type('127.0.1.1\n')
-      await s.sees(page.getByRole('heading', { level: 1, name: 'web-us-east/a' }))
+      await s.sees(page.getByRole('heading', { level: 1, name: 'a (127.0.1.1)' }))
       await s.sees(page.locator('.cause', { hasText: 'refused' }))
       await s.go(page, '/health?q=127.0.1.1', 'Health')
-      await s.sees(page.getByRole('row', { name: /^web-us-east\/a 127\.0\.1\.1 .*refused/ }))
-      assert.equal(await page.getByRole('link', { name: 'web-eu-central/a' }).count(), 0)
+      await s.sees(page.getByRole('row', { name: /^a \(127\.0\.1\.1\) .*refused/ }))
+      assert.equal(await page.getByRole('link', { name: 'a (127.0.2.1)' }).count(), 0)
     })
     await s.step('a pool is drained from its list, in a dialog that fits a laptop', async () => {
       const laptop = await s.login(undefined, { width: 1366, height: 650 }) // 768 pixels, less the browser's own bars
@@ -59,7 +59,7 @@ export default {
       await s.world.faults('heal', 'us-east')
       await s.go(page, '/', 'Overview')
       await headline(/^Pool web-us-east is drained; its clients are in /, 60_000)
-      await s.sees(users.getByText('Its endpoints are healthy.'), 60_000)
+      await s.sees(users.getByText(/(is|are) healthy\./), 60_000)
       await s.sees(users.getByText('with no end: INC-1, repair'))
       await s.look(page, 'forgotten drain')
       await s.go(page, '/services', 'Services')
