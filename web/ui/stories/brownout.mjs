@@ -62,7 +62,7 @@ export default {
       await s.sees(users.getByText(/\d+% of probes failed/))
       await s.look(page, 'overview')
       await s.go(page, '/health', 'Health')
-      await s.sees(page.getByRole('row', { name: /web-us-east/ }).getByText(/unreliable/), 60_000)
+      await s.sees(page.getByRole('row', { name: /127\.0\.1\.1/ }).getByText(/unreliable/), 60_000)
       await s.look(page, 'health')
       await page.getByRole('link', { name: 'a (127.0.1.1)' }).click()
       await s.sees(page.getByText('Failed probes'))

@@ -93,7 +93,7 @@ export default {
       await s.look(page, 'gradual drain')
       const { ramp } = await finish(box)
       assert.deepEqual([ramp.steps, ramp.every, ramp.pauseWhen], [[75, 50, 25, 0], '10m0s', ['down:region/us-east']])
-      await s.sees(page.getByRole('link', { name: /^Drain c\d+/ }))
+      await s.sees(page.getByRole('link', { name: 'eu-central', exact: true }))
       await s.look(page, 'list')
       await lift()
     })

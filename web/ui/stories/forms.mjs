@@ -128,7 +128,7 @@ export default {
       assert.deepEqual([answers, steer.default.failover[0].pool], [2, 'web-ap-southeast'])
     })
     await s.step('the service page leads to each endpoint', async () => {
-      await link(/^Edit .*127\.0\.2\.1/)
+      await link('Edit b (127.0.2.1)')
       await f.fill({ Address: '127.0.3.1' })
       await s.sees(f.preview.getByText(/get the new address/))
       await f.save('Save changes')
