@@ -13,6 +13,8 @@ test.each([
   ],
   [{ kind: 'revision.rollback', summary: 'deleted pool web' }, 'rolled back: deleted pool web'],
   [{ kind: 'zone.edit' }, 'edited records'],
+  [{ kind: 'batch', summary: 'endpoints[server-2] added' }, 'a server added'],
+  [{ kind: 'batch', summary: 'endpoints[db1].weight from 1 to 2' }, 'server db1’s weight from 1 to 2'],
   [{ kind: 'newer.kind', object: 'pool/web' }, 'newer.kind pool web'],
 ])('%j reads %s', (change, text) => {
   expect(changeText(change)).toBe(text)

@@ -109,12 +109,19 @@ export function targetText(target: string, servers = noServers): string {
   return target.replace(/^region\//, '').replace('/', ' ')
 }
 
+/** Rewords the fields in a stored summary. A generated name is left out, as it may mean another machine by now. */
+const plainSummary = (summary: string) =>
+  summary.replace(
+    /endpoints\[([^\]]+)\](\.?)/g,
+    (_, name: string, dot: string) => (/^server-\d+$/.test(name) ? 'a server' : `server ${name}`) + (dot && '’s '),
+  )
+
 /** What a change did: "drained eu-central", "drill d7 advanced". An unknown kind is shown as the API names it. */
 export function changeText(
   { kind, object, objectName, action, target, scheduled, summary }: Change,
   servers = noServers,
 ): string {
-  if (summary) return edits.test(kind) ? servers.inText(summary) : `${did(kind)}: ${summary}`
+  if (summary) return edits.test(kind) ? plainSummary(summary) : `${did(kind)}: ${plainSummary(summary)}`
   if (scheduled && target && kind === 'control.put')
     return `scheduled ${action === 'drain' ? 'a drain' : 'an override'} for ${targetText(target, servers)}`
   const control = controlPhrases[`${kind} ${action}`]
