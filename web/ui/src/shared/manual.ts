@@ -1,8 +1,8 @@
 /** The manual's page for each topic: a file of docs/ without ".md", and perhaps an anchor. A test checks that each exists. */
 export const topics = {
   troubleshooting: 'operate/troubleshooting',
-  down: 'operate/troubleshooting#an-endpoint-is-down',
-  unknown: 'operate/troubleshooting#endpoints-stay-unknown',
+  down: 'operate/troubleshooting#a-server-is-down',
+  unknown: 'operate/troubleshooting#servers-stay-unknown',
   unreliable: 'operate/troubleshooting#a-pool-is-unreliable',
   errors: 'traffic/health#errors-that-probes-cannot-see',
   connections: 'start/prepare',
