@@ -85,7 +85,7 @@ func (s FailureTolerance) DescribeChanges() string {
 
 // DescribeVerdicts describes how losing more vantages affects verdicts.
 func (s FailureTolerance) DescribeVerdicts() string {
-	return describeTolerance(s.Vantages, "vantage", "verdicts are frozen")
+	return describeTolerance(s.Vantages, "probing node", "health cannot be decided")
 }
 
 // describeTolerance returns a sentence saying that n more members of a kind can be lost before the consequence follows.

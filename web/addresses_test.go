@@ -24,11 +24,11 @@ func TestViewsNameADeadAddress(t *testing.T) {
 	judge("192.0.2.11", policy.Up, 0)
 	judge("192.0.2.12", policy.Up, 0)
 	judge("2001:db8::1", policy.Down, time.Hour)
-	r.call("GET", "/status", "").mentions(`"ok": true`, "Address 2001:db8::1 of web-us-east/a is served unchecked", "never passed a probe")
+	r.call("GET", "/status", "").mentions(`"ok": true`, "Address 2001:db8::1 of server a (192.0.2.11) is served unchecked", "never passed a probe")
 	r.call("GET", "/health/web-us-east/a", "").mentions(`"state": "up"`, `"unverified": true`)
 
 	judge("192.0.2.12", policy.Down, -time.Hour)
-	r.call("GET", "/status", "").mentions(`"ok": true`, `Address 192.0.2.12 of web-us-east/a is down"`)
+	r.call("GET", "/status", "").mentions(`"ok": true`, `Address 192.0.2.12 of server a (192.0.2.11) is down"`)
 	r.call("GET", "/health/web-us-east/a", "").mentions(`"state": "degraded"`, "192.0.2.12 is down (connection refused)")
 	r.call("GET", "/explain?name=www.example.com&type=A&client=198.51.100.1", "").mentions("192.0.2.12 is down")
 

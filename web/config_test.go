@@ -101,7 +101,7 @@ func TestTTLAndSizeWarnings(t *testing.T) {
 	many := "addresses: [" + strings.Join(list, ", ") + "]}"
 	for what, c := range map[string]struct{ old, next, want string }{
 		"usual":     {"ttl: 30", "ttl: 300", ""},
-		"long":      {"ttl: 30", "ttl: 301", "service www.example.com: resolvers can cache a failed endpoint for the full TTL of 301 s"},
+		"long":      {"ttl: 30", "ttl: 301", "service www.example.com: resolvers can cache a failed server for the full TTL of 301 s"},
 		"short":     {"ttl: 30", "ttl: 29", "service www.example.com: a TTL of 29 s"},
 		"unchecked": {"monitor: web\n", "minAvailable: 1\n", ""},
 		"large":     {"address: 198.51.100.1}", many, "endpoint/web-eu/a has 80 A records, giving a response of about 1324 bytes for www.example.com; responses over 1232"},

@@ -138,7 +138,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	out.Warnings = slices.Concat(outages, pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, s.writerWarnings(state, control.ID))
 	r := s.newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
-	addOverlap(&v, <-overlap)
+	addOverlap(&v, state, <-overlap)
 	c.Header("Location", basePath+"/controls/"+control.ID)
 
 	s.writeJSON(c, http.StatusCreated, api.ControlCreated{
@@ -174,7 +174,7 @@ func (s *server) ListControls(c *gin.Context) {
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
 		a.Handovers = s.controlHandovers(state, v.ID)
-		addOverlap(&a, overlaps[v.ID])
+		addOverlap(&a, state, overlaps[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
 		s.addOutages(&a, state)
 		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, state.LimitOf(v))
@@ -213,7 +213,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	if v, ok := s.localControl(id); ok {
 		setVersionHeaders(c, state, state.Revision)
 		a := s.renderControl(v, policy.Window{})
-		addOverlap(&a, s.controlOverlaps(state)[id])
+		addOverlap(&a, state, s.controlOverlaps(state)[id])
 		s.addOutages(&a, state)
 		s.writeJSON(c, http.StatusOK, a)
 		return
@@ -229,7 +229,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	setVersionHeaders(c, state, state.Revision)
 	a := s.renderControl(v, w)
 	a.Handovers = s.controlHandovers(state, v.ID)
-	addOverlap(&a, s.controlOverlaps(state)[id])
+	addOverlap(&a, state, s.controlOverlaps(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
 	s.addOutages(&a, state)
 	s.addTraffic(c.Request.Context(), &a, state, v, w, s.measureTraffic(c.Request.Context(), state, v), state.LimitOf(v))

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -50,10 +51,13 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 }
 
 // addOverlap adds to a the endpoints that it covers, and the controls that it overrides or is overridden by.
-func addOverlap(a *api.Control, r policy.ControlOverlap) {
+func addOverlap(a *api.Control, state *policy.State, r policy.ControlOverlap) {
+	servers := wording.ServersOf(state)
 	a.Overrides, a.OverriddenBy = r.Overrides, r.OverriddenBy
 	a.Covers = &api.Coverage{Count: r.Count, Endpoints: []api.CoveredEndpoint{}}
 	for _, e := range r.Endpoints {
-		a.Covers.Endpoints = append(a.Covers.Endpoints, api.CoveredEndpoint{Endpoint: e.Endpoint, Measured: api.Status(e.Measured.String()), OverriddenBy: e.OverriddenBy})
+		a.Covers.Endpoints = append(a.Covers.Endpoints, api.CoveredEndpoint{
+			Endpoint: e.Endpoint, Server: servers.Of(e.Endpoint).Name, Measured: api.Status(e.Measured.String()), OverriddenBy: e.OverriddenBy,
+		})
 	}
 }

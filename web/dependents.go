@@ -38,7 +38,7 @@ func monitorWarnings(before, after *policy.State) (list []string) {
 
 	for _, name := range slices.Sorted(maps.Keys(pools)) {
 		if services := servicesUsingPools(after, slices.Compact(pools[name])); len(services) > 0 {
-			list = append(list, fmt.Sprintf("monitor %s will send a different probe, and endpoints that fail it leave the answers of %s; this preview assumes that their health stays the same, so make sure first that they pass it",
+			list = append(list, fmt.Sprintf("monitor %s will send a different probe, and servers that fail it leave the answers of %s; this preview assumes that their health stays the same, so make sure first that they pass it",
 				name, formatNames(services, "service")))
 		}
 	}

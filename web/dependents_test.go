@@ -25,7 +25,7 @@ services:
 `, "Content-Type", yaml).wantStatus(200)
 
 	for text, want := range map[string]string{
-		"monitors: [{name: shared, tcp: {port: 81}}]":                                 "monitor shared will send a different probe, and endpoints that fail it leave the answers of services s1.example.com and s2.example.com;",
+		"monitors: [{name: shared, tcp: {port: 81}}]":                                 "monitor shared will send a different probe, and servers that fail it leave the answers of services s1.example.com and s2.example.com;",
 		"monitors: [{name: shared, tcp: {port: 80}, interval: 7s}]":                   "",
 		"pools: [{name: two, endpoints: [{name: a, address: 192.0.2.9}]}]":            "",
 		"templates: [{name: tree, steer: {pool: one}}]":                               "",

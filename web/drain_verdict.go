@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -255,7 +256,7 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 	case strings.HasPrefix(v.Target, "address/"):
 		return []string{t.String() + "; a drain of an address does not cover a flattened hostname, so drain that endpoint too"}
 	default:
-		return []string{t.String() + "; to take a server out of every pool, drain its address, and any flattened hostname that has it"}
+		return []string{wording.ReplaceEndpoints(t.String(), wording.ServersOf(state).Target) + "; to take a server out of every pool, drain its address, and any flattened hostname that has it"}
 	}
 }
 

@@ -28,13 +28,13 @@ func TestStatusTreatsAnOutageLikeAForceDown(t *testing.T) {
 		r := newStatusRig(t)
 		s := r.node.State().Clone()
 		s.Controls.Set("c1", policy.Control{
-			ID: "c1", Target: "region/us-east", Action: policy.ForceDown, Source: policy.ByDrill, Drill: "d1", Outage: outage,
+			ID: "c1", Target: "region/us-east", Action: policy.ForceDown, Source: policy.ByDrill, Drill: "d1", Reason: "drill d1 (weekly)", Outage: outage,
 			CreatedAt: s.Clock, ExpiresAt: s.Clock + int64(30*time.Minute),
 		})
 		r.node.SetState(s)
 
 		got := r.status()
-		if got.Ok || got.Services.OnFallback != 1 || !strings.HasSuffix(got.Problems[0].Cause, "until the drill restores it") {
+		if got.Ok || got.Services.OnFallback != 1 || !strings.HasPrefix(got.Problems[0].Cause, "drill d1 (weekly); began") || strings.Contains(got.Problems[0].Cause, "ends") {
 			t.Errorf("with the outage %v: want a fallback until the drill restores it, got %+v", outage, got)
 		}
 	}

@@ -51,7 +51,7 @@ func TestStatusListsCertificatesThatOthersSaw(t *testing.T) {
 	seen := policy.SeenCertificate{Check: "web-eu/a@web", Endpoint: "endpoint/web-eu/a", Expires: webtest.Start.Add(72 * time.Hour)}
 	r.serveAltered(alteredNode{cluster: func(c *policy.ClusterStatus) { c.Expiring = []policy.SeenCertificate{seen, seen} }})
 
-	if got := r.status().Problems; len(got) != 1 || got[0].Summary != "The certificate of web-eu/a expires in 3 days" {
+	if got := r.status().Problems; len(got) != 1 || got[0].Summary != "The certificate of a (198.51.100.1) expires in 3 days" {
 		t.Errorf("want one line about one certificate, got %+v", got)
 	}
 }

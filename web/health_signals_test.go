@@ -88,7 +88,7 @@ func TestSignalInHealth(t *testing.T) {
 	doc := `{"monitors":[{"name":"billing","signal":{"name":"billing-ok","whenStale":"down"}}],"pools":[{"name":"web-eu","region":"eu-central","monitor":"billing","endpoints":[{"name":"a","address":"198.51.100.1"}]}]}`
 	c := decode[api.ConfigResult](r.send("PUT", "/config?merge=true", doc).wantStatus(200))
 	if !slices.ContainsFunc(c.Warnings, func(w string) bool {
-		return strings.HasPrefix(w, "monitor billing: signal billing-ok has never been set, so its endpoints follow whenStale: down")
+		return strings.HasPrefix(w, "monitor billing: signal billing-ok has never been set, so its servers follow whenStale: down")
 	}) {
 		t.Errorf("warnings %q", c.Warnings)
 	}

@@ -70,7 +70,7 @@ func TestStatusSaysWhoIsStillThere(t *testing.T) {
 
 	r.fail("web-us-east/a")
 	got := r.status()
-	if last := got.Problems[len(got.Problems)-1]; !got.Ok || !strings.Contains(last.Summary, " 12 requests/s to web-us-east/a after") {
+	if last := got.Problems[len(got.Problems)-1]; !got.Ok || !strings.Contains(last.Summary, " 12 requests/s to a (192.0.2.11) after") {
 		t.Errorf("want only the failed server's own traffic, got %+v", got)
 	}
 

@@ -4258,6 +4258,7 @@ components:
         moved: {type: number, format: double, minimum: 0, maximum: 1, description: 'The share of the service''s clients that get a different answer, including clients who only trade places, as when `sticky` is added.'}
         unanswered: {type: number, format: double, minimum: 0, maximum: 1, description: The share of the service's clients that get no records any more. It is part of `moved`.}
         rank: {type: integer, description: 'The order of importance within a list, from 1: first by `unanswered`, then by the clients that get other records, and then by those that had none.'}
+        labels: {type: object, additionalProperties: {type: string}, description: 'For each `from` and `to` that has endpoint IDs, the servers as people know them.'}
         routes: {type: array, description: 'Up to 30 sums of the moves of all countries, largest first.', items: {$ref: '#/components/schemas/EffectRoute'}}
         source: {type: string, description: 'The source of the clients'' weights: `requests`, `queries` or `population`.', examples: [requests]}
         moves: {type: array, description: 'Up to 30 moves, largest first.', items: {$ref: '#/components/schemas/Move'}}
@@ -6806,6 +6807,7 @@ components:
       required: [endpoint, measured]
       properties:
         endpoint: {type: string, description: The endpoint ID., examples: [endpoint/web-us-east/a]}
+        server: {type: string, description: The endpoint's server as people know it., examples: [192.0.2.10]}
         measured: {$ref: '#/components/schemas/Status', description: 'The measured status, ignoring controls.'}
         overriddenBy: {type: string, description: The ID of the control that takes precedence on this endpoint.}
       examples: [{"endpoint": "endpoint/web-us-east/a", "measured": "down"}]
@@ -8519,7 +8521,7 @@ components:
         work: {type: array, description: 'Up to 50 running drills, and drains and other controls, oldest first.', items: {$ref: '#/components/schemas/StatusWork'}}
         moreWork: {type: integer, description: The number of those that are not listed.}
         cluster: {$ref: '#/components/schemas/StatusCluster'}
-      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are in eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/operate/troubleshooting#an-endpoint-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
+      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are in eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/operate/troubleshooting#a-server-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
     StatusServices:
       type: object
       description: The number of services in each state. Each counts once, under its worst.
@@ -8554,8 +8556,8 @@ components:
         next: {type: string, description: 'What to do, without a final full stop. A colon and `command` can follow it.'}
         command: {type: string, description: The command for that step.}
         revision: {type: integer, format: uint64, description: The revision that `command` undoes.}
-        manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/operate/troubleshooting#an-endpoint-is-down']}
-      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#an-endpoint-is-down"}]
+        manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/operate/troubleshooting#a-server-is-down']}
+      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#a-server-is-down"}]
     StatusWork:
       type: object
       description: A drill that has not ended, or a drain or other control.

@@ -100,7 +100,7 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 		"one server of two": {
 			prepare: func(r *rig) { r.fail("web-us-east/b") },
 			ok:      true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
-			first: "Endpoint web-us-east/b (192.0.2.12) in us-east is down; all clients still have their first choice of pool",
+			first: "Server b (192.0.2.12) in us-east is down; clients get other servers",
 		},
 		"the only pool is below minAvailable": {
 			prepare: func(r *rig) {
@@ -130,7 +130,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 				r.fail("web-eu/a")
 			},
 			ok: true, tone: "up", headline: "Your service is up", counts: api.StatusServices{Up: 1},
-			first: "eu-central is down; all clients still have their first choice of pool",
+			first: "eu-central is down; clients get other servers",
 		},
 		"an unused pool": {
 			prepare: func(r *rig) {
@@ -232,7 +232,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 			prepare: func(r *rig) {
 				r.merge("pools: [{name: new, monitor: web, endpoints: [{name: a, address: 192.0.2.99}]}]\nservices: [{name: www.example.com, steer: {pool: new}}]")
 			},
-			tone: "unknown", headline: "Pool new is of unknown health; clients are sent there", counts: api.StatusServices{Unknown: 1},
+			tone: "unknown", headline: "Server a (192.0.2.99) is of unknown health; clients are sent there", counts: api.StatusServices{Unknown: 1},
 		},
 		"no monitor": {
 			prepare: func(r *rig) {
@@ -670,7 +670,7 @@ func TestStatusListsUnmetSafetyRules(t *testing.T) {
 
 	r.fail("web-eu/a")
 	got := problemsOfKind(r.status(), "rule")
-	if len(got) != 1 || !strings.HasPrefix(got[0], "Safety rule keep-two is not met, because endpoints are down (with endpoints that are down") {
+	if len(got) != 1 || !strings.HasPrefix(got[0], "Safety rule keep-two is not met, because servers are down (with servers that are down") {
 		t.Errorf("got %q", got)
 	}
 }
@@ -716,7 +716,7 @@ func TestStatusStaysShortWithManyServices(t *testing.T) {
 	r.fail(dead...)
 
 	got := r.status()
-	want := "200 endpoints of 200 pools in us-east are down; their clients are in eu-central"
+	want := "Server a (192.0.2.1) in us-east is down; its clients are in eu-central"
 	if len(got.Problems) != 1 || got.Headline != want || got.Problems[0].ServiceCount != n || len(got.Problems[0].Services) != 5 {
 		t.Errorf("got %+v", got)
 	}
@@ -759,7 +759,7 @@ func TestHealthHasAddressesCausesAndDrains(t *testing.T) {
 	}
 
 	text := r.call("GET", "/explain?name=www.example.com&client=192.0.2.200", "", "Accept", "text/plain").wantStatus(200).body
-	if !strings.Contains(string(text), "at 192.0.2.11: connection refused") {
+	if !strings.Contains(string(text), "a (192.0.2.11)         web-us-east          down     from 1/1 locations: connection refused") {
 		t.Errorf("explain lacks the address and cause:\n%s", text)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // An AddressFinding is a finding about some addresses of an endpoint that is up.
@@ -78,7 +79,7 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 
 	if down != nil {
 		f := newFinding(AddressDown, policy.EndpointID(pool.Name, e.Name))
-		f.Text = f.Target + " is up, but " + snapshot.DeadAddresses(down)
+		f.Text = "server " + wording.ServerName(pool.Name, e) + " is up, but " + snapshot.DeadAddresses(down)
 		if since := down[0].Since; !since.IsZero() {
 			f.Since = since.UnixNano()
 		}
@@ -87,7 +88,7 @@ func addressFindings(pool *policy.Pool, e *policy.Endpoint, all []policy.Address
 
 	if unverified != nil {
 		f := newFinding(AddressUnverified, policy.EndpointID(pool.Name, e.Name))
-		f.Text = "the address " + unverified[0].Address.String() + " of " + f.Target + " is served unchecked, because " + unverified[0].Cause
+		f.Text = "the address " + unverified[0].Address.String() + " of server " + wording.ServerName(pool.Name, e) + " is served unchecked, because " + unverified[0].Cause
 		list = append(list, AddressFinding{f, unverified})
 	}
 	return list

@@ -13,14 +13,16 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // An Assessment judges one snapshot. It does only the work that its caller asks for, and is safe for concurrent use.
 type Assessment struct {
-	snap  *snapshot.Snapshot
-	state *policy.State
-	now   int64
-	logs  Logs
+	snap    *snapshot.Snapshot
+	state   *policy.State
+	now     int64
+	logs    Logs
+	servers wording.Servers
 
 	selectsOne bool // some monitor passes only one server of a pool
 	undrains   []undrain
@@ -42,6 +44,7 @@ func WithLogs(snap *snapshot.Snapshot, now int64, logs Logs) *Assessment {
 		a.selectsOne = a.selectsOne || o.Spec.Exclusive || o.Spec.RequiresPrimary()
 	}
 
+	a.servers = wording.ServersOf(a.state)
 	a.undrains = a.findUndrains()
 	a.incidents = sync.OnceValue(a.findIncidents)
 	a.byPlace = sync.OnceValue(a.runPlaceFinders)

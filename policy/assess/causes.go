@@ -9,6 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // A State sums up what a service's clients get.
@@ -27,7 +28,8 @@ const (
 // maxPoolCauses is how many pools of a region are a cause each for the same kind of fault. More are one together.
 const maxPoolCauses = 3
 
-// A Cause gathers like faults of a pool, a region or a control, and says what has become of the clients.
+// A Cause gathers like faults of a pool, a region or a control, and says what has become of the clients. Pools that
+// have lost the same server are one cause, whose Site is that of the first.
 type Cause struct {
 	Fault                              // Site.Pool is "" for a region, and Site is zero for a control
 	Members map[string]*steer.Member   // by ID
@@ -114,13 +116,14 @@ func stateOf(o *Outage, u *Usage, diverted bool) State {
 type survey struct {
 	*Assessment
 	causes   map[Fault]*Cause
-	merged   map[Fault]bool // the kinds of fault and regions whose pools are one cause
-	inRegion map[string]int // the number of endpoints in each region that are not drained
+	merged   map[Fault]bool  // the kinds of fault and regions whose pools are one cause
+	joined   map[Fault]Fault // leads from a fault to an earlier pool's that shares a server with it
+	inRegion map[string]int  // the number of endpoints in each region that are not drained
 }
 
 // newSurvey returns a survey with the causes in the pools, but not yet their effects on services.
 func (a *Assessment) newSurvey() *survey {
-	v := &survey{Assessment: a, causes: map[Fault]*Cause{}, merged: map[Fault]bool{}, inRegion: map[string]int{}}
+	v := &survey{Assessment: a, causes: map[Fault]*Cause{}, merged: map[Fault]bool{}, joined: map[Fault]Fault{}, inRegion: map[string]int{}}
 	v.addPools()
 	return v
 }
@@ -152,6 +155,7 @@ func (v *survey) addPools() {
 		v.merged[f] = n > maxPoolCauses || (f.Site.Region != "" && members[f] == v.inRegion[f.Site.Region])
 	}
 
+	v.joinByServer(bySite)
 	for f, list := range bySite {
 		v.causeOf(f).addMembers(f.Site.Pool, list)
 	}
@@ -162,13 +166,58 @@ func (v *survey) addPools() {
 	}
 }
 
+// joinByServer joins the like faults of pools that have a faulty server in common.
+func (v *survey) joinByServer(bySite map[Fault][]*steer.Member) {
+	type key struct {
+		code   Code
+		server *wording.Server
+	}
+
+	seen := map[key]Fault{}
+	for f, members := range bySite {
+		if f.Code == Controlled || f.Code == Overloaded || v.merged[f.inRegion()] {
+			continue
+		}
+
+		for _, m := range members {
+			k := key{f.Code, v.servers.Of(m.ID)}
+			if other, ok := seen[k]; ok {
+				v.join(v.firstJoined(f), v.firstJoined(other))
+			}
+			seen[k] = f
+		}
+	}
+}
+
+func (v *survey) join(a, b Fault) {
+	if a.Site.Pool < b.Site.Pool {
+		v.joined[b] = a
+	} else if b.Site.Pool < a.Site.Pool {
+		v.joined[a] = b
+	}
+}
+
+// firstJoined returns the fault that stands for all those joined with f.
+func (v *survey) firstJoined(f Fault) Fault {
+	if earlier, ok := v.joined[f]; ok {
+		return v.firstJoined(earlier)
+	}
+	return f
+}
+
+// inRegion returns the same kind of fault of the whole region.
+func (f Fault) inRegion() Fault {
+	return Fault{Code: f.Code, Site: snapshot.Site{Region: f.Site.Region}}
+}
+
 // causeOf returns the cause that a fault belongs to, and creates it if necessary.
 func (v *survey) causeOf(f Fault) *Cause {
 	if f.Code == Controlled {
 		f.Site = snapshot.Site{}
-	} else if region := (Fault{Code: f.Code, Site: snapshot.Site{Region: f.Site.Region}}); v.merged[region] {
-		f = region
+	} else if v.merged[f.inRegion()] {
+		f = f.inRegion()
 	}
+	f = v.firstJoined(f)
 
 	if v.causes[f] == nil {
 		v.causes[f] = &Cause{Fault: f, Members: map[string]*steer.Member{}, Pools: map[string]bool{}, To: map[snapshot.Site]bool{}}

@@ -31,7 +31,7 @@ func (a *Assessment) run(k Kind, find finder) []Finding {
 		f.Cause = cmp.Or(f.Cause, k.Cause)
 
 		if f.Text == "" {
-			f.Text = f.Target + " " + k.Singular
+			f.Text = a.servers.Target(f.Target) + " " + k.Singular
 			if f.Cause != "" {
 				f.Text += ": " + f.Cause
 			}

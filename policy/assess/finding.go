@@ -38,7 +38,7 @@ type Kind struct {
 	Manual           string // the path of its page, as a node serves it
 
 	Past       string // for an incident, as in "went down"; of an outage, it follows "clients"
-	afterDrain string // for a drain onto the pools %s, as in "its clients get overloaded endpoints of %s"
+	afterDrain string // for a drain onto the pools %s, as in "its clients get overloaded servers of %s"
 	serves     string // for /stats: what clients get in an outage
 
 	// findPlaces returns findings about endpoints, pools or regions. Each counts only for the services that answer with

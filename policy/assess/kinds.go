@@ -73,7 +73,7 @@ const (
 
 // Remedies that several kinds share.
 const (
-	restoreEndpoint = "Bring an endpoint back. To see why each is left out"
+	restoreEndpoint = "Bring a server back. To see why each is left out"
 	repairEndpoint  = "Repair it; clients return by themselves. To see the probes"
 
 	explainCommand     = "meridian explain {name}"
@@ -116,7 +116,7 @@ var kinds = []Kind{
 	{
 		Code: NoAnswer, Severity: policy.SeverityCritical, State: StateDown,
 		Singular: "is down", Plural: "are down",
-		Cause:      "no endpoint is available for some or all clients, so they get no address",
+		Cause:      "no server is available for some or all clients, so they get no address",
 		Next:       restoreEndpoint,
 		Command:    explainCommand,
 		Manual:     "/docs/operate/troubleshooting#a-service-is-down",
@@ -127,11 +127,11 @@ var kinds = []Kind{
 	{
 		Code: NothingWorks, Severity: policy.SeverityCritical, State: StateDown,
 		Singular: "is down", Plural: "are down",
-		Cause:   "nothing works for some or all clients, so they get endpoints that are down",
+		Cause:   "no server works for some or all clients",
 		Next:    restoreEndpoint,
 		Command: explainCommand,
 		Manual:  "/docs/operate/troubleshooting#a-service-is-down",
-		Past:    "had nowhere to go, and got the addresses of endpoints that were down",
+		Past:    "had nowhere to go, and got the addresses of servers that were down",
 		serves:  querystats.ServesLastResort,
 	},
 	{
@@ -141,12 +141,12 @@ var kinds = []Kind{
 		Next:    "Bring them back, or drain the pool so that its clients fail over. To see which they are",
 		Command: explainCommand,
 		Manual:  "/docs/traffic/health#keep-a-failing-pool",
-		Past:    "also got the addresses of endpoints that were down, because of panicThreshold",
+		Past:    "also got the addresses of servers that were down, because of panicThreshold",
 	},
 	{
 		Code: OnLastResort, Severity: policy.SeverityCritical, State: StateFallback,
 		Singular: "is on the last resort", Plural: "are on the last resort",
-		Cause:   "none of the usual endpoints is available for some or all clients",
+		Cause:   "none of the usual servers is available for some or all clients",
 		Next:    restoreEndpoint,
 		Command: explainCommand,
 		Manual:  "/docs/operate/troubleshooting#a-service-is-down",
@@ -155,31 +155,31 @@ var kinds = []Kind{
 	},
 	{
 		Code: OnDrained, Severity: policy.SeverityWarning, State: StateFallback,
-		Singular: "is running on drained endpoints", Plural: "are running on drained endpoints",
+		Singular: "is running on drained servers", Plural: "are running on drained servers",
 		Cause:   "nothing else is available for some or all clients",
 		Next:    restoreEndpoint,
 		Command: explainCommand,
 		Manual:  "/docs/operate/troubleshooting#a-service-is-down",
-		Past:    "got drained endpoints, because there were no others",
+		Past:    "got drained servers, because there were no others",
 		serves:  querystats.ServesDrained,
 	},
 	{
 		Code: GaveWay, Severity: policy.SeverityWarning, State: StateFallback,
-		Singular: "is running on drained endpoints", Plural: "are running on drained endpoints",
+		Singular: "is running on drained servers", Plural: "are running on drained servers",
 		Cause:   "nothing else works for some or all clients, so a drain gives way",
 		Next:    restoreEndpoint,
 		Command: explainCommand,
 		Manual:  "/docs/operate/troubleshooting#a-service-is-down",
-		Past:    "got drained endpoints, because the drain gave way",
+		Past:    "got drained servers, because the drain gave way",
 	},
 	{
 		Code: Down, Severity: policy.SeverityWarning, State: StateDegraded,
 		Singular: "is down", Plural: "are down",
 		Next:       repairEndpoint,
 		Command:    healthCommand,
-		Manual:     "/docs/operate/troubleshooting#an-endpoint-is-down",
+		Manual:     "/docs/operate/troubleshooting#a-server-is-down",
 		Past:       "went down",
-		afterDrain: "its clients get endpoints of %s that are down",
+		afterDrain: "its clients get servers of %s that are down",
 	},
 	{
 		Code: Unreliable, Severity: policy.SeverityWarning, State: StateDegraded,
@@ -188,7 +188,7 @@ var kinds = []Kind{
 		Command:    healthCommand,
 		Manual:     "/docs/operate/troubleshooting#a-pool-is-unreliable",
 		Past:       "became unreliable",
-		afterDrain: "its clients get unreliable endpoints of %s",
+		afterDrain: "its clients get unreliable servers of %s",
 	},
 	{
 		Code: FailingRequests, Severity: policy.SeverityCritical, State: StateDegraded,
@@ -198,7 +198,7 @@ var kinds = []Kind{
 		Command:    "meridian drain {target} --give-way --reason errors",
 		Manual:     "/docs/traffic/health#errors-that-probes-cannot-see",
 		Past:       "began to fail most requests",
-		afterDrain: "its clients get endpoints of %s that fail most of their requests",
+		afterDrain: "its clients get servers of %s that fail most of their requests",
 		findPlaces: findFailingRequests,
 	},
 	{
@@ -210,15 +210,15 @@ var kinds = []Kind{
 		Command:    "meridian capacity",
 		Manual:     "/docs/operate/troubleshooting#a-pool-or-region-is-overloaded",
 		Past:       "became overloaded",
-		afterDrain: "its clients get overloaded endpoints of %s",
+		afterDrain: "its clients get overloaded servers of %s",
 		findPlaces: findOverloads,
 	},
 	{
 		Code: Depleted, Severity: policy.SeverityNote, State: StateUp,
 		Singular: "has lost too many of its servers", Plural: "have lost too many of their servers",
 		Cause:      "the rest get all its clients",
-		Next:       "Repair those that still fail. To move the clients of such a pool, give it a minAvailable, and its services another pool. To see the probes",
-		Command:    "meridian get health --state down",
+		Next:       "Repair those that still fail. To move the clients of such a pool, give it a minAvailable, and its services another pool. To see them",
+		Command:    "meridian server list",
 		Manual:     "/docs/operate/troubleshooting#a-pool-or-region-is-overloaded",
 		afterDrain: "its clients go to %s, where too many servers are down (see meridian status)",
 	},
@@ -228,8 +228,8 @@ var kinds = []Kind{
 		Cause:      "too few probes have reported yet",
 		Next:       "If this lasts, see why the probes give no result",
 		Command:    healthCommand,
-		Manual:     "/docs/operate/troubleshooting#endpoints-stay-unknown",
-		afterDrain: "its clients get endpoints of %s that have no verdict yet",
+		Manual:     "/docs/operate/troubleshooting#servers-stay-unknown",
+		afterDrain: "its clients get servers of %s whose health is not known yet",
 	},
 	{
 		Code: Unmonitored, Severity: policy.SeverityNote, State: StateUnmonitored,
@@ -237,7 +237,7 @@ var kinds = []Kind{
 		Next:       "Give the pools a monitor",
 		Command:    "meridian get pools",
 		Manual:     "/docs/traffic/monitors",
-		afterDrain: "its clients get endpoints of %s that are not monitored",
+		afterDrain: "its clients get servers of %s that are not monitored",
 	},
 	{
 		Code: ControlRefused, Severity: policy.SeverityCritical, State: StateUp,

@@ -179,9 +179,9 @@ func (a *Assessment) Incidents() (list []Finding) {
 		critical[f.Target] = f.Severity == policy.SeverityCritical && !f.Planned
 	}
 
-	add := func(kind, name string, i policy.Incident) {
-		f := Finding{Code: Unreliable, Severity: policy.SeverityNote, Target: kind + "/" + name, Since: i.Began}
-		f.Text = fmt.Sprintf("%s %s is %s; %s", kind, name, i.Text(), i.Effect())
+	add := func(target, name string, i policy.Incident) {
+		f := Finding{Code: Unreliable, Severity: policy.SeverityNote, Target: target, Since: i.Began}
+		f.Text = fmt.Sprintf("%s is %s; %s", name, i.Text(), i.Effect())
 		if critical[f.Target] {
 			f.Severity = policy.SeverityCritical
 		} else if i.Avoided {
@@ -198,12 +198,12 @@ func (a *Assessment) Incidents() (list []Finding) {
 				continue
 			}
 			if whole.Impaired() {
-				add("pool", p.Name, whole)
+				add("pool/"+p.Name, "pool "+p.Name, whole)
 				break
 			}
 
-			_, e := a.spec(p, i)
-			add("endpoint", p.Name+"/"+e.Name, own)
+			id := p.Members[i].ID
+			add(id, a.servers.Target(id), own)
 		}
 	}
 

@@ -166,20 +166,20 @@ func (a *Assessment) findingInUse(p *steer.Pool, i int, condition Code) (Finding
 	switch {
 	case condition == Unreliable:
 		f.Since = m.Failures.Since
-		f.Text = "clients get unreliable endpoints of pool " + p.Name
+		f.Text = "clients get unreliable servers of pool " + p.Name
 		if m.Drained == "" && a.PoolIncident(p).Unreliable() {
 			f.Severity = policy.SeverityCritical
 		}
 	case condition == Down:
 		f.Planned = f.Planned || a.returning(p, i)
-		f.Text = "clients get endpoints of pool " + p.Name + " that are down"
+		f.Text = "clients get servers of pool " + p.Name + " that are down"
 	case a.frozen(m):
 		f.Since = 0
-		f.Text = "clients get endpoints of pool " + p.Name + " that too few vantages can probe"
+		f.Text = "clients get servers of pool " + p.Name + " that too few nodes can probe"
 	case m.Pending:
-		f.Text = "clients get endpoints of pool " + p.Name + " that have no verdict"
+		f.Text = "clients get servers of pool " + p.Name + " whose health is not known yet"
 	case condition == Unmonitored:
-		f.Text = "clients get endpoints of pool " + p.Name + " that are not monitored"
+		f.Text = "clients get servers of pool " + p.Name + " that are not monitored"
 	default:
 		return f, false
 	}

@@ -96,7 +96,7 @@ func (a *Assessment) impactOn(svc Service, all *consequences, regional map[Fault
 
 		for _, c := range all.list {
 			if c.Site.Pool == p.Name {
-				whole := regional[Fault{Code: c.Code, Site: snapshot.Site{Region: c.Site.Region}}]
+				whole := regional[c.inRegion()]
 				x.Failures = append(x.Failures, a.failuresIn(p, c, whole, served)...)
 			}
 		}

@@ -62,9 +62,9 @@ func TestDrainRules(t *testing.T) {
 	cl.accept(drain("region/us")) // drained already: nothing gets worse
 	cl.accept(drain("pool/us"))
 	cl.accept(drain("region/eu"))
-	o := cl.reject(apierr.Unsafe, "service www.example.com would have no undrained IPv4 endpoint left", drain("region/ap"))
+	o := cl.reject(apierr.Unsafe, "service www.example.com would have no undrained IPv4 server left", drain("region/ap"))
 	mustEqual(t, "the number of reasons", len(o.Refused.Problems), 2) // and IPv6
-	cl.reject(apierr.Unsafe, "no undrained IPv6 endpoint left", drain("endpoint/ap/b"))
+	cl.reject(apierr.Unsafe, "no undrained IPv6 server left", drain("endpoint/ap/b"))
 	cl.accept(drain("endpoint/ap/a")) // IPv4 and IPv6 are left in b
 	cl.reject(apierr.Unsafe, "IPv4", drain("provider/aws"))
 

@@ -61,7 +61,7 @@ func TestOverrideMustNameBrokenRules(t *testing.T) {
 	}
 
 	// No override allows draining the last region.
-	cl.rejectChange(apierr.Unsafe, "no undrained IPv4 endpoint left", changeBy("root", noon, drain("region/ap"), "keep-two", "one-out"))
+	cl.rejectChange(apierr.Unsafe, "no undrained IPv4 server left", changeBy("root", noon, drain("region/ap"), "keep-two", "one-out"))
 
 	// A revoked admin cannot override, even if the API accepted the call.
 	cl.accept(DeleteToken{"root"})
@@ -87,7 +87,7 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 	cl.accept(drain("region/us"))
 	c := config("us", "eu", "ap")
 	c.Services[0].Steer.Nearest = c.Services[0].Steer.Nearest[:1]
-	cl.reject(apierr.Unsafe, "no undrained IPv4 endpoint left", PutConfig{Config: c})
+	cl.reject(apierr.Unsafe, "no undrained IPv4 server left", PutConfig{Config: c})
 
 	// The service stays the same while its pools move to a drained region. One pool may move, but not the last.
 	pools := config("us", "eu", "ap").Pools
@@ -98,7 +98,7 @@ func TestConfigurationLeavesNothingEmpty(t *testing.T) {
 	}
 
 	cl.accept(moved(1))
-	cl.reject(apierr.Unsafe, "no undrained IPv4 endpoint left", moved(2))
+	cl.reject(apierr.Unsafe, "no undrained IPv4 server left", moved(2))
 }
 
 func TestGate(t *testing.T) {
@@ -175,7 +175,7 @@ func TestARenamedServiceIsGuarded(t *testing.T) {
 	s.Names = append([]dnszone.Name{s.Name}, s.Names...)
 	s.Name = dnszone.MustName("alt.example.com")
 	cl.reject(apierr.Unsafe, `safety rule "keep-two" requires 2 undrained regions`, Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}}})
-	cl.reject(apierr.Unsafe, "no undrained IPv4 endpoint left", Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}, {Body: drain("region/ap")}}})
+	cl.reject(apierr.Unsafe, "no undrained IPv4 server left", Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}, {Body: drain("region/eu")}, {Body: drain("region/ap")}}})
 	cl.accept(Batch{[]Part{{Body: PutConfig{Config: renamed}}, {Body: drain("region/us")}}})
 }
 

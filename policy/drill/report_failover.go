@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // CodeNoLeader marks the report of a failure that began and ended while the cluster had no leader, and so has no verdict.
@@ -61,7 +62,7 @@ type Failover struct {
 	Removed                   bool  // some ended only because their endpoints were deleted
 
 	Nodes       []policy.EvacuationNode
-	Unconfirmed []string // the nodes and secondaries that may have gone on returning the endpoints
+	Unconfirmed []string // the nodes and secondaries that may have gone on returning the servers
 	Transferred int64    // when the answers of the secondaries that follow health expired; 0 if there are none
 
 	Elected   int64           // if it began without a leader, when there was one again
@@ -142,7 +143,7 @@ func (f Failover) checks() []policy.DrillCheck {
 
 // timeline returns the known events of a failover, in order of time.
 func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []policy.DrillNote) {
-	targets := summarizeNames(f.Endpoints)
+	targets := Abridge(wording.ServersOf(s).Failed(slices.Sorted(maps.Keys(f.Endpoints))))
 	add := func(at int64, phase, text string) {
 		if at != 0 {
 			list = append(list, policy.DrillNote{At: at, Phase: phase, Text: text})
@@ -152,7 +153,7 @@ func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []
 	add(v.At.First, "failing", "the first probe failed")
 	const margin = int64(5 * time.Second) // for vantages that probe at other moments, and for their reports
 	if enough := v.At.First + fallTime(s, v.Targets); v.At.First != 0 && v.At.Decided > enough+margin {
-		add(enough, "waiting", "enough probes had failed, but the endpoints were not yet marked down: the cluster waited for a quorum of its probing locations to agree, or for a leader to be elected")
+		add(enough, "waiting", "enough probes had failed, but the servers were not yet marked down: the cluster waited for a quorum of its probing locations to agree, or for a leader to be elected")
 	}
 
 	if f.Elected != 0 {
@@ -165,7 +166,7 @@ func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []
 	if f.Minority {
 		add(v.At.Published, "published", summarizeNames(f.Witnesses)+" stopped returning the endpoints")
 	} else {
-		add(v.At.Published, "published", "all nodes stopped returning the failed endpoints")
+		add(v.At.Published, "published", "all nodes stopped returning the failed servers")
 	}
 	if f.Absorbed {
 		add(v.At.Decided, phaseAbsorbed, "other servers of the same pools took the clients")
@@ -173,9 +174,9 @@ func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []
 
 	add(v.At.Closed, "closed", "the TTL window closed")
 	for _, at := range f.Relapses {
-		add(at, "down", "endpoints that had recovered failed again")
+		add(at, "down", "servers that had recovered failed again")
 	}
-	add(v.At.Restored, "up", "all endpoints recovered")
+	add(v.At.Restored, "up", "all servers recovered")
 	slices.SortStableFunc(list, func(a, b policy.DrillNote) int { return cmp.Compare(a.At, b.At) })
 	return list
 }

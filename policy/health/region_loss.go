@@ -187,13 +187,13 @@ func DescribeLosses(losses []Loss, outcomes ...Outcome) (list []string) {
 func (o Outcome) consequence(within units.Duration) string {
 	switch o {
 	case Prompt:
-		return fmt.Sprintf("it marks endpoints down within %s", within.Brief())
+		return fmt.Sprintf("it marks servers down within %s", within.Brief())
 	case Island:
-		return "no leader is left, so endpoints are removed only in island mode, after cluster.grace; keep most voting nodes outside any one region or provider"
+		return "no leader is left, so servers are removed only in island mode, after cluster.grace; keep most voting nodes outside any one region or provider"
 	case Delayed:
-		return fmt.Sprintf("it takes up to %s to mark endpoints down, because it waits until the lost agents are absent; add vantages in other regions", within.Brief())
+		return fmt.Sprintf("it takes up to %s to mark servers down, because it waits until the lost agents are absent; add nodes or agents in other regions", within.Brief())
 	case Never:
-		return "it cannot mark endpoints down, because the remaining vantages do not meet its quorum; add vantages elsewhere, or relax quorum or vantages"
+		return "it cannot mark servers down, because the remaining nodes and agents do not meet its quorum; add some elsewhere, or relax quorum or vantages"
 	}
 
 	return "no node is left to answer queries; add nodes elsewhere"

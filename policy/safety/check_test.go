@@ -81,15 +81,15 @@ func TestDrain(t *testing.T) {
 	}{
 		{"one region of three", baseState(), []string{"region/us"}, nil},
 		{"the last but one", drain(baseState(), "region/us"), []string{"region/eu"}, nil},
-		{"the last region", drain(baseState(), "region/us", "region/eu"), []string{"region/ap"}, []string{"service www.example.com", "no undrained IPv4 endpoint", "no undrained IPv6 endpoint"}},
+		{"the last region", drain(baseState(), "region/us", "region/eu"), []string{"region/ap"}, []string{"service www.example.com", "no undrained IPv4 server", "no undrained IPv6 server"}},
 		{"all at once by provider", drain(baseState(), "provider/p-us", "provider/p-eu"), []string{"provider/p-ap"}, []string{"IPv4", "IPv6"}},
-		{"the last of one family, though the other has more", drain(baseState(), "region/eu"), []string{"endpoint/ap/a"}, []string{"no undrained IPv6 endpoint left"}},
+		{"the last of one family, though the other has more", drain(baseState(), "region/eu"), []string{"endpoint/ap/a"}, []string{"no undrained IPv6 server left"}},
 		{"a family that had nothing left before", drain(baseState(), "region/eu", "region/ap"), []string{"endpoint/us/a"}, nil},
 		{"what is drained already", drain(baseState(), "region/us", "region/eu", "region/ap"), []string{"pool/us"}, nil},
 		{"one AZ", drain(baseState(), "region/eu", "region/ap"), []string{"az/us/a"}, nil},
 		{"the other AZ", drain(baseState(), "region/eu", "region/ap", "az/us/a"), []string{"az/us/b"}, []string{"no undrained IPv4"}},
 
-		{"the last that carries a type", withRecordType(baseState(), "us/a", "MX"), []string{"endpoint/us/a"}, []string{"no undrained MX endpoint left"}},
+		{"the last that carries a type", withRecordType(baseState(), "us/a", "MX"), []string{"endpoint/us/a"}, []string{"no undrained MX server left"}},
 		{"the last but one that carries it", withRecordType(withRecordType(baseState(), "us/a", "MX"), "eu/a", "MX"), []string{"region/us"}, nil},
 		{"a type that nobody carried undrained", drain(withRecordType(baseState(), "us/a", "MX"), "endpoint/us/a"), []string{"region/us"}, nil},
 

@@ -39,7 +39,7 @@ func (ck checker) legacyEmptiedServices() (list []message.Text) {
 func emptiedTree(id string, was, is *steer.EndpointCounts, remedy func() message.Text) (list []message.Text) {
 	for k := range policy.AnswerKinds {
 		if was.Endpoints[k] > 0 && is.Endpoints[k] == 0 && is.Out[k] > 0 {
-			list = append(list, message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, k, remedy()))
+			list = append(list, message.Sprintf("service %s would have no undrained %s server left, so all its clients would go to drained servers; add another region to it%s", id, k, remedy()))
 		}
 	}
 

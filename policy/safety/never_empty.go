@@ -82,5 +82,5 @@ func (ck checker) describeEmptied(svc *policy.Service, g clientGroup) message.Te
 	if g.fence != "" {
 		return message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, g.kind, g.fence, remedy)
 	}
-	return message.Sprintf("service %s would have no undrained %s endpoint left, so all its clients would go to drained endpoints; add another region to it%s", id, g.kind, remedy)
+	return message.Sprintf("service %s would have no undrained %s server left, so all its clients would go to drained servers; add another region to it%s", id, g.kind, remedy)
 }

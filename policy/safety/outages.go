@@ -3,6 +3,7 @@ package safety
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -42,7 +43,7 @@ func (o *Outage) Summary() string {
 	}
 
 	if o.Panic != "" {
-		return fmt.Sprintf("service %s sends some clients to dead endpoints, because pool %s is in panic mode", o.Service, o.Panic)
+		return fmt.Sprintf("service %s sends some clients to dead servers, because pool %s is in panic mode", o.Service, o.Panic)
 	}
 
 	text := "service " + o.Service + " has no working "
@@ -50,7 +51,7 @@ func (o *Outage) Summary() string {
 		text += o.Kind + " "
 	}
 
-	text += "endpoint"
+	text += "server"
 	if len(o.Holding) > 0 {
 		text += " in service"
 	}
@@ -84,10 +85,11 @@ func (o *Outage) String() string {
 
 // Remedy returns the advice that a control keeps working endpoints out of service, with the command that lifts it.
 func Remedy(c *policy.Control) string {
+	target := strings.TrimPrefix(c.Target, "address/")
 	if c.Action == policy.Drain {
-		return fmt.Sprintf("%s has healthy endpoints but is drained (to use them: meridian undrain %s)", c.Target, c.Target)
+		return fmt.Sprintf("%s works but is drained (to use it: meridian undrain %[1]s)", target)
 	}
-	return fmt.Sprintf("%s has healthy endpoints but is under a %s (to use them: meridian lift %s)", c.Target, c.Action, c.Target)
+	return fmt.Sprintf("%s works but is under a %s (to use it: meridian lift %[1]s)", target, c.Action)
 }
 
 // Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify

@@ -44,7 +44,7 @@ func TestOutages(t *testing.T) {
 		s.Controls.Set("y", policy.Control{ID: "y", Target: target, Action: policy.Drain, GiveWay: true})
 		return s
 	}
-	const none, lift = "service www.example.com has no working ", " has healthy endpoints but is drained (to use them: meridian undrain "
+	const none, lift = "service www.example.com has no working ", " works but is drained (to use it: meridian undrain "
 	for name, c := range map[string]struct {
 		state *policy.State
 		own   map[string]bool
@@ -52,21 +52,21 @@ func TestOutages(t *testing.T) {
 	}{
 		"one region is left":     {state: drain(monitoredState("us"), "region/ap")},
 		"unmonitored":            {state: drain(baseState(), "region/us", "region/ap")},
-		"all down":               {state: monitoredState("us", "eu", "ap"), want: none + "endpoint"},
-		"last region drained":    {state: drain(monitoredState("us", "ap"), "region/eu"), want: none + "endpoint in service; region/eu" + lift + "region/eu)"},
-		"drained region is down": {state: drain(monitoredState("us", "eu", "ap"), "region/eu"), want: none + "endpoint"},
-		"one family":             {state: monitoredState("eu", "ap"), want: none + "IPv6 endpoint"},
+		"all down":               {state: monitoredState("us", "eu", "ap"), want: none + "server"},
+		"last region drained":    {state: drain(monitoredState("us", "ap"), "region/eu"), want: none + "server in service; region/eu" + lift + "region/eu)"},
+		"drained region is down": {state: drain(monitoredState("us", "eu", "ap"), "region/eu"), want: none + "server"},
+		"one family":             {state: monitoredState("eu", "ap"), want: none + "IPv6 server"},
 		"all drained":            {state: drain(monitoredState("us"), "service/www.example.com")},
 		"island verdict": {state: drain(monitoredState("us"), "region/eu"), own: map[string]bool{"ap/a@m": true},
-			want: none + "endpoint in service; region/eu" + lift + "region/eu)"},
+			want: none + "server in service; region/eu" + lift + "region/eu)"},
 		"gives way": {state: yielding(monitoredState("us", "ap"), "region/eu"),
-			want: none + "endpoint in service, so the drain of region/eu gives way and it still gets clients"},
+			want: none + "server in service, so the drain of region/eu gives way and it still gets clients"},
 		"a second drain holds": {state: yielding(drain(monitoredState("us", "ap"), "pool/eu"), "region/eu"),
-			want: none + "endpoint in service; pool/eu" + lift + "pool/eu)"},
+			want: none + "server in service; pool/eu" + lift + "pool/eu)"},
 		"fence": {state: withSteering(monitoredState("eu"), policy.Steering{Geo: []policy.Branch{pool("eu"), pool("ap")}, Fence: true}, nil),
-			want: none + "endpoint for the clients of a fenced branch"},
+			want: none + "server for the clients of a fenced branch"},
 		"last resort": {state: withSteering(monitoredState("eu"), pool("eu").Steering, &policy.LastResort{Steering: pool("ap").Steering}),
-			want: none + "endpoint, apart from its last resort"},
+			want: none + "server, apart from its last resort"},
 	} {
 		var got []string
 		for _, o := range Outages(c.state, c.own) {

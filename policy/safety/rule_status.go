@@ -89,7 +89,7 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 	note := func(pools []string, subject string, svc *policy.Service) {
 		for _, m := range atLeastMeasures(rule.AtLeast, steer.CoverageOf(s.State, pools, in), subject, svc) {
 			if m.shortfall > 0 {
-				texts = append(texts, "with endpoints that are down counted as drained, it "+m.finding)
+				texts = append(texts, "with servers that are down counted as drained, it "+m.finding)
 			}
 		}
 	}

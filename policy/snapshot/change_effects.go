@@ -31,6 +31,8 @@ type Effect struct {
 	Routes     []Route `json:"routes,omitempty"`     // the moves of all countries together, largest first
 	Rank       int     `json:"rank,omitempty"`       // 1 for the effect of a list that matters most
 
+	Labels map[string]string `json:"labels,omitempty"` // the servers of each From and To that has endpoint IDs
+
 	unlisted   []Move
 	gained     float64 // the part of Moved that had no records
 	ttlChanges bool    // nobody moves, but some get another TTL
@@ -161,6 +163,7 @@ func (c *Comparison) effects(first *Comparison, limit int) (list []Effect, more,
 	slices.SortStableFunc(list, byImportance)
 	for i := range list {
 		list[i].Rank = i + 1
+		c.addLabels(&list[i])
 	}
 
 	slices.SortStableFunc(list, func(a, b Effect) int { return cmp.Compare(b.Moved, a.Moved) })

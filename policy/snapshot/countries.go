@@ -110,7 +110,7 @@ func (c *Comparison) reach(service string, inside bool, typ uint16, assume []str
 
 	k, ok := svc.Kind(typ)
 	if !ok {
-		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no endpoints with records of that type", service)
+		return nil, nil, apierr.Errorf(apierr.Invalid, "service %s has no servers with records of that type", service)
 	}
 
 	r.Type = k.TypeName()

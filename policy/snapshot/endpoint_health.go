@@ -59,7 +59,7 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		if i.Pool {
 			h.Unreliable = "pool"
 		}
-		h.Why = cmp.Or(h.Why, "the endpoint is "+i.Text())
+		h.Why = cmp.Or(h.Why, "the server is "+i.Text())
 	}
 
 	h.Why = cmp.Or(h.Why, someDead(h.AddressHealth))

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -124,6 +125,8 @@ type EndpointStatus struct {
 
 	Addresses []string `json:"addresses,omitempty"` // or its hostname
 	Cause     string   `json:"cause,omitempty"`     // the error that led to a verdict of down
+
+	server, pool string // names, for Text
 }
 
 // Explain answers an ExplainQuery. It runs the same evaluation as Compile, with a trace.
@@ -179,7 +182,7 @@ func (s *Snapshot) Explain(q ExplainQuery) (*Explanation, error) {
 		s.explainStatic(x, z, owner, q.Type)
 		if x.Result == "nodata" {
 			x.Service, x.TTL = svc.ID, min(svc.TTL, z.NegativeTTL)
-			x.Reasons = append(x.Reasons, fmt.Sprintf("service %s has no %s endpoint: NODATA, never an error", svc.ID, x.Type))
+			x.Reasons = append(x.Reasons, fmt.Sprintf("service %s has no server with %s records: NODATA, never an error", svc.ID, x.Type))
 		}
 		return x, nil
 	}
@@ -357,6 +360,7 @@ func (s *Snapshot) explainEndpoint(p *steer.Pool, i int, k policy.AnswerKind) En
 	}
 
 	if o, ok := s.State.Pools.Get(p.Name); ok && i < len(o.Spec.Endpoints) {
+		st.server, st.pool = wording.ServerName(p.Name, &o.Spec.Endpoints[i]), p.Name
 		st.Addresses = EndpointAddresses(&o.Spec.Endpoints[i])
 		st.Why = cmp.Or(st.Why, someDead(s.AddressStatuses(&o.Spec, &o.Spec.Endpoints[i])))
 		if v, ok := s.State.DecisiveVerdict(&o.Spec, &o.Spec.Endpoints[i], s.local.Down); ok {

@@ -56,7 +56,7 @@ func (s *Snapshot) explainBands(x *Explanation, b *outcomeBuilder, svc *Service,
 		}
 	} else if d := c.whole.division; d != nil && d.by == byNetworkDraw {
 		x.Scope = max(x.Scope, src.scope(length))
-		x.Reasons = append(x.Reasons, fmt.Sprintf("each network moves as a whole: the client's /%d can use an endpoint whose share or ramp is at %d%% or more", length, drawOf(network)+1))
+		x.Reasons = append(x.Reasons, fmt.Sprintf("each network moves as a whole: the client's /%d can use a server whose share or ramp is at %d%% or more", length, drawOf(network)+1))
 	}
 	return c
 }

@@ -96,10 +96,13 @@ func (x *Explanation) addBranchReasons() {
 	}
 }
 
+// tierWords rewords a tier for people. Its own text stays, because programs read it in Explanation.Tier.
+var tierWords = strings.NewReplacer("endpoint", "server", "verdict", "probes")
+
 // answeredFrom describes the tier or last resort that a result came from.
 func answeredFrom(r steer.Result) string {
 	if r.Resort != "" && r.Resort != policy.ResortAll {
 		return "answered from: last resort: nothing is available, and lastResort is " + r.Resort
 	}
-	return "answered from: " + r.Text()
+	return "answered from: " + tierWords.Replace(r.Text())
 }

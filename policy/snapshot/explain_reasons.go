@@ -165,11 +165,11 @@ func (x *Explanation) addReasons(svc *Service, r steer.Result, ttl uint32, place
 	case x.TTL < ttl:
 		add("TTL %d s comes from a flattened hostname's records, and is below the service's %d s (flattened: Meridian resolves the hostname and returns its addresses)", x.TTL, ttl)
 	case svc.minTTL < svc.TTL && r.Need == 0:
-		add("TTL %d s is the maximum of the service's range (%d to %d s), because no change is expected in the health of the endpoints behind this answer", x.TTL, svc.minTTL, svc.TTL)
+		add("TTL %d s is the maximum of the service's range (%d to %d s), because no change is expected in the health of the servers behind this answer", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL && r.Need == 1:
 		add("TTL %d s is the minimum of the service's range (%d to %d s): a change is coming, so resolvers should not cache this answer for long", x.TTL, svc.minTTL, svc.TTL)
 	case svc.minTTL < svc.TTL:
-		add("TTL %d s was chosen from the service's range (%d to %d s), because no endpoint that affects this answer can be newly declared up or down in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
+		add("TTL %d s was chosen from the service's range (%d to %d s), because no server that affects this answer can be newly declared up or down in less than %v", x.TTL, svc.minTTL, svc.TTL, r.Need)
 	default:
 		add("TTL %d s is set by the service", x.TTL)
 	}

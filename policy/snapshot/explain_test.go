@@ -58,10 +58,10 @@ func TestTiers(t *testing.T) {
 	}{
 		"all well":             {"", "", "ab", steer.Available, []string{"pool q: a higher-priority branch is available", "scope 0"}},
 		"the second":           {"ab", "", "c", steer.Available, []string{"endpoint/p/a: down", "pool p: nothing available for IPv4"}},
-		"fewer than needed":    {"b", "", "c", steer.Available, []string{"1 of its endpoints are available, 2 needed", "below minAvailable"}},
+		"fewer than needed":    {"b", "", "c", steer.Available, []string{"1 of its servers are available, 2 needed", "below minAvailable"}},
 		"and nothing else":     {"bc", "", "a", steer.BelowMin, []string{"endpoint/p/b: down", "endpoint/q/c: down"}},
-		"drained goes first":   {"", "ab", "c", steer.Available, []string{"endpoint/p/a: drained by control ca"}},
-		"down before drained":  {"ab", "c", "ab", steer.LastResort, []string{"endpoint/q/c: drained by control cc"}},
+		"drained goes first":   {"", "ab", "c", steer.Available, []string{"endpoint/p/a: drained by ca"}},
+		"down before drained":  {"ab", "c", "ab", steer.LastResort, []string{"endpoint/q/c: drained by cc"}},
 		"all down":             {"abc", "", "ab", steer.LastResort, []string{"pool q: nothing is healthy, and a higher-priority branch comes first"}},
 		"all drained":          {"", "abc", "ab", steer.Drained, nil},
 		"drained, partly down": {"ab", "abc", "c", steer.Drained, []string{"endpoint/p/a: down"}},
@@ -127,7 +127,7 @@ func TestIslandIsExplained(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(x.Distribution) != 1 || x.Distribution[0].Endpoint != "endpoint/q/c" || !strings.Contains(x.Text(), "this node is behind or has no leader, and uses the vantages it can reach") {
+	if len(x.Distribution) != 1 || x.Distribution[0].Endpoint != "endpoint/q/c" || !strings.Contains(x.Text(), "this node is behind or has no leader, and uses the probes of the nodes that it can reach") {
 		t.Errorf("%s", x.Text())
 	}
 	if a := x.Endpoints[0]; a.Measured != policy.Up || a.Status != policy.Down {
@@ -203,7 +203,7 @@ func TestSignalWarnings(t *testing.T) {
 	s := tierState()
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 9, Spec: monitor.Monitor{Name: "m", Signal: &monitor.SignalCheck{Name: "ok"}}})
 	warned := func() string { return strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; ") }
-	if w := warned(); !strings.Contains(w, "monitor m: signal ok has never been set, so its endpoints follow whenStale: keep") {
+	if w := warned(); !strings.Contains(w, "monitor m: signal ok has never been set, so its servers follow whenStale: keep") {
 		t.Error(w)
 	}
 
@@ -215,7 +215,7 @@ func TestSignalWarnings(t *testing.T) {
 
 	v.Stale = true
 	s.Signals.Set("ok", v)
-	if w := warned(); !strings.Contains(w, "monitor m: signal ok is stale (last set at 1970-01-01T00:00:00Z, valid for 1m0s), so its endpoints follow whenStale: keep") {
+	if w := warned(); !strings.Contains(w, "monitor m: signal ok is stale (last set at 1970-01-01T00:00:00Z, valid for 1m0s), so its servers follow whenStale: keep") {
 		t.Error(w)
 	}
 }
@@ -272,7 +272,7 @@ func TestWritersAreExplained(t *testing.T) {
 	}
 
 	for _, want := range []string{
-		"100.0 %  192.0.2.1 ", "endpoint/p/a is drained by control c1, but receives writes until another server is promoted", "endpoint/p/b: is not the primary",
+		"100.0 %  192.0.2.1 ", "a (192.0.2.1) is drained by control c1, but receives writes until another server is promoted", "b (192.0.2.2): is not the primary",
 		"TTL 5 s is the minimum of the service's range (5 to 30 s): a change is coming",
 	} {
 		if !strings.Contains(x.Text(), want) {

@@ -8,10 +8,17 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Text formats the explanation for people. Any extra sections are inserted before the reasons.
 func (x *Explanation) Text(sections ...string) string {
+	names := map[string]string{}
+	for _, e := range x.Endpoints {
+		names[e.Endpoint] = e.server
+	}
+	server := func(id string) string { return cmp.Or(names[id], id) }
+
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s %s for client %s", x.Name.Display(), x.Type, x.Client)
 	if len(x.Assumed) > 0 {
@@ -35,7 +42,7 @@ func (x *Explanation) Text(sections ...string) string {
 		b.WriteString("\nAnswers\n")
 		tenths := perMille(x.Distribution)
 		for i, d := range x.Distribution {
-			fmt.Fprintf(&b, "  %5.1f %%  %-34s %s\n", tenths[i]/10, strings.Join(d.Answers, " "), strings.Join(d.Endpoints, ", "))
+			fmt.Fprintf(&b, "  %5.1f %%  %-34s %s\n", tenths[i]/10, strings.Join(d.Answers, " "), describePools(d.Endpoints))
 		}
 		fmt.Fprintf(&b, "  TTL %d s, scope /%d\n", x.TTL, x.Scope)
 	}
@@ -50,11 +57,11 @@ func (x *Explanation) Text(sections ...string) string {
 	}
 
 	if len(x.Endpoints) > 0 {
-		b.WriteString("\nEndpoints\n")
+		b.WriteString("\nServers\n")
 		for _, e := range x.Endpoints {
-			fmt.Fprintf(&b, "  %-34s %-8s", e.Endpoint, e.Status)
+			fmt.Fprintf(&b, "  %-22s %-20s %-8s", server(e.Endpoint), e.pool, e.Status)
 			if e.Quorum != "" {
-				fmt.Fprintf(&b, " by %s vantages", e.Quorum)
+				fmt.Fprintf(&b, " from %s locations", e.Quorum)
 				if e.Role != "" {
 					fmt.Fprintf(&b, ", %s", e.Role)
 				}
@@ -73,7 +80,7 @@ func (x *Explanation) Text(sections ...string) string {
 				fmt.Fprintf(&b, "  %s", e.Why)
 			}
 
-			if len(e.Addresses) > 0 {
+			if len(e.Addresses) > 1 {
 				fmt.Fprintf(&b, "  at %s", strings.Join(e.Addresses, " "))
 			}
 			if _, signal := policy.SignalBallot(e.Ballots); e.Cause != "" && !signal {
@@ -85,11 +92,23 @@ func (x *Explanation) Text(sections ...string) string {
 
 	b.WriteString(strings.Join(sections, "") + "\nWhy\n")
 	for _, r := range x.Reasons {
-		fmt.Fprintf(&b, "  - %s\n", r)
+		fmt.Fprintf(&b, "  - %s\n", wording.ReplaceEndpoints(r, server))
 	}
 
 	fmt.Fprintf(&b, "\nstate index %d\n", x.Index)
 	return b.String()
+}
+
+// describePools names the pools of some endpoints, or returns "" for none.
+func describePools(endpoints []string) string {
+	var pools []string
+	for _, id := range endpoints {
+		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pools = append(pools, "pool "+pool)
+	}
+
+	slices.Sort(pools)
+	return strings.Join(slices.Compact(pools), ", ")
 }
 
 // perMille rounds shares to tenths of a percent and keeps their sum: the largest remainders round up.

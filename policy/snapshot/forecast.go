@@ -95,7 +95,7 @@ func (s *Snapshot) checkTarget(id string) error {
 	for range s.State.CoveredEndpoints(t) {
 		return nil
 	}
-	return apierr.Errorf(apierr.NotFound, "there is no endpoint in %s; check the name with meridian get pools", id)
+	return apierr.Errorf(apierr.NotFound, "there is no server in %s; check the name with meridian get pools", id)
 }
 
 // world returns the snapshot's pools and services for forecasts.

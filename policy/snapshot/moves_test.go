@@ -179,7 +179,7 @@ func TestExplainKeepsTheBranchesOfAllBands(t *testing.T) {
 	if root := x.Branches[0]; len(root.Kept) != 2 || len(root.Dropped) != 0 {
 		t.Errorf("got %+v, want both branches kept", root)
 	}
-	if want := "control c30 limits endpoint/own0/a (with 1 more) to 30%, so 70% of these clients are steered without it"; !slices.Contains(x.Reasons, want) {
+	if want := "c30 limits endpoint/own0/a (with 1 more) to 30%, so 70% of these clients are steered without it"; !slices.Contains(x.Reasons, want) {
 		t.Errorf("got the reasons %q, want %q", x.Reasons, want)
 	}
 }

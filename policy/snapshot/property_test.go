@@ -87,7 +87,7 @@ func isSplit(x *snapshot.Explanation) bool {
 // staysOnIPv4 reports whether an explanation withholds IPv6 addresses to keep the client at its IPv4 endpoints.
 func staysOnIPv4(x *snapshot.Explanation) bool {
 	return slices.ContainsFunc(x.Reasons, func(r string) bool {
-		return strings.Contains(r, "steered to working IPv4 endpoints") || strings.Contains(r, "gets addresses, and there are none of this type")
+		return strings.Contains(r, "steered to working IPv4 servers") || strings.Contains(r, "gets addresses, and there are none of this type")
 	})
 }
 

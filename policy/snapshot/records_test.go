@@ -139,19 +139,19 @@ func TestExplainOfRecords(t *testing.T) {
 		assume            []string
 		want, reason      string
 	}{
-		{"www.example.com", "MX", american, nil, "1 10 mail-us.example.com. + 20 mail-eu.example.com.; answer ttl 30", "answered from: available endpoints"},
+		{"www.example.com", "MX", american, nil, "1 10 mail-us.example.com. + 20 mail-eu.example.com.; answer ttl 30", "answered from: available servers"},
 		{"www.example.com", "MX", german, nil, "1 10 mail-eu.example.com.; answer ttl 30", "uses nearest[1].pool eu"},
 		{"www.example.com", "TXT", german, []string{"down:region/eu"}, `1 "region=eu"; answer ttl 30`, "endpoint/eu/a has no monitor, so it keeps its clients"},
 		{"www.example.com", "TXT", german, []string{"force-down:region/eu"}, `1 "region=us"; answer ttl 30`, "nothing available for TXT"},
 		{"www.example.com", "HTTPS", german, nil, `1 1 . alpn="h2"; answer ttl 30`, "endpoint/eu/a: has no HTTPS record"},
-		{"www.example.com", "HTTPS", german, []string{"drain:region/us"}, `1 1 . alpn="h2"; answer ttl 30`, "everything is drained, so the drained endpoints are served"},
-		{"www.example.com", "SRV", german, nil, "nodata ttl 30", "service www.example.com has no SRV endpoint: NODATA, never an error"},
+		{"www.example.com", "HTTPS", german, []string{"drain:region/us"}, `1 1 . alpn="h2"; answer ttl 30`, "everything is drained, so the drained servers are served"},
+		{"www.example.com", "SRV", german, nil, "nodata ttl 30", "service www.example.com has no server with SRV records: NODATA, never an error"},
 		{"www.example.com", "CAA", german, nil, `1 0 issue "ca.example"; static ttl 300`, "the same for every client"},
 		{"host.example.com", "HTTPS", german, nil, "1 lb.example.net.; answer ttl 30", "available"},
 		{"host.example.com", "CNAME", german, nil, "1 lb.example.net.; answer ttl 30", "available"},
 		{"example.com", "A", german, nil, "1 192.0.2.80 + 192.0.2.81; answer ttl 20", "endpoint/flat/lb flattens alias.example.com: 192.0.2.80, 192.0.2.81, cacheable for 20 s"},
 		{"example.com", "A", german, nil, "1 192.0.2.80 + 192.0.2.81; answer ttl 20", "TTL 20 s comes from a flattened hostname's records, and is below the service's 30 s"},
-		{"example.com", "AAAA", german, nil, "nodata ttl 30", "has no AAAA endpoint"},
+		{"example.com", "AAAA", german, nil, "nodata ttl 30", "has no server with AAAA"},
 		{"example.com", "TXT", german, nil, `1 "flat"; answer ttl 30`, ""},
 		{"below.cut.example.com", "A", german, nil, "static ttl 0", "delegation or DNAME at cut.example.com, which takes precedence"},
 		{"lb.example.com", "A", german, nil, "1 192.0.2.80 + 192.0.2.81; static ttl 20", ""},
@@ -196,7 +196,7 @@ func TestCompileReusesAnswers(t *testing.T) {
 	if got := summarize(explain(t, three, "www.example.com", "MX", american)); got != "1 1 new.example.com.; answer ttl 30" {
 		t.Errorf("after a change of the records: %s", got)
 	}
-	if w := strings.Join(three.Warnings(), "\n"); !strings.Contains(w, "service www.example.com: region us has no TXT endpoint, so its clients get the TXT records of another region") {
+	if w := strings.Join(three.Warnings(), "\n"); !strings.Contains(w, "service www.example.com: region us has no server with TXT records, so its clients get the TXT records of another region") {
 		t.Errorf("warnings: %s", w)
 	}
 }

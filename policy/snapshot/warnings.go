@@ -260,7 +260,7 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 	together := svc.spec.Spec.Families != "independent" && serves[policy.IPv4] && serves[policy.IPv6]
 	var list []string
 	if _, nowhere := has[""]; nowhere && together && len(has) > 1 {
-		list = append(list, fmt.Sprintf("service %s: endpoints without a region get no clients while a region with both IPv4 and IPv6 is available (families: together); give them a region, or set families: independent", svc.ID))
+		list = append(list, fmt.Sprintf("service %s: servers without a region get no clients while a region with both IPv4 and IPv6 is available (families: together); give them a region, or set families: independent", svc.ID))
 	}
 
 	for _, r := range order {
@@ -268,9 +268,9 @@ func (svc *Service) familyWarnings(tree *steer.Tree) []string {
 			switch {
 			case r == "" || !serves[k] || has[r][k]:
 			case !k.IsAddress():
-				list = append(list, fmt.Sprintf("service %s: region %s has no %s endpoint, so its clients get the %s records of another region", svc.ID, r, k, k))
+				list = append(list, fmt.Sprintf("service %s: region %s has no server with %s records, so its clients get the %s records of another region", svc.ID, r, k, k))
 			case together && !(k == policy.IPv6 && aliased[r]):
-				list = append(list, fmt.Sprintf("service %s: region %s has no %s endpoint, so it gets no clients while a region with both IPv4 and IPv6 is available (families: together); set families: independent to steer them separately", svc.ID, r, k))
+				list = append(list, fmt.Sprintf("service %s: region %s has no %s server, so it gets no clients while a region with both IPv4 and IPv6 is available (families: together); set families: independent to steer them separately", svc.ID, r, k))
 			}
 		}
 	}
@@ -389,7 +389,7 @@ func (s *Snapshot) ttlWarnings(svc *Service) []string {
 	switch {
 	case !checked:
 	case svc.TTL > longTTL:
-		return []string{fmt.Sprintf("service %s: resolvers can cache a failed endpoint for the full TTL of %d s; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, longTTL)}
+		return []string{fmt.Sprintf("service %s: resolvers can cache a failed server for the full TTL of %d s; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, longTTL)}
 	case svc.TTL < shortTTL && svc.minTTL == svc.TTL:
 		return []string{fmt.Sprintf("service %s: a TTL of %d s causes frequent queries, and some resolvers cache for %d s anyway; %d to %d s is typical with health checks", svc.ID, svc.TTL, shortTTL, shortTTL, longTTL)}
 	}

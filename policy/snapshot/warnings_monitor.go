@@ -38,7 +38,7 @@ func (s *Snapshot) quorumWarnings() (list []string) {
 			}
 
 			if part.want > len(are) {
-				list = append(list, fmt.Sprintf("monitor %s: its quorum needs %d %s, but the nodes are in %d, so it can never mark an endpoint down", o.Spec.Name, part.want, part.what, len(are)))
+				list = append(list, fmt.Sprintf("monitor %s: its quorum needs %d %s, but the nodes are in %d, so it can never mark a server down", o.Spec.Name, part.want, part.what, len(are)))
 				losses = slices.DeleteFunc(losses, func(l health.Loss) bool { return l.Monitor == o.Spec.Name })
 			}
 		}
@@ -72,7 +72,7 @@ func (s *Snapshot) signalWarnings() (list []string) {
 		}
 
 		v, ok := s.State.Signals.Get(m.Signal.Name)
-		then := "its endpoints follow whenStale: " + m.Signal.WhenStale
+		then := "its servers follow whenStale: " + m.Signal.WhenStale
 		switch {
 		case !ok:
 			list = append(list, fmt.Sprintf("monitor %s: signal %s has never been set, so %s; set it with PUT /signals/%s or meridian signal %s up", m.Name, m.Signal.Name, then, m.Signal.Name, m.Signal.Name))

@@ -94,8 +94,8 @@ func (s *Snapshot) unsteeredWarnings(names []dnszone.Name) (list []string) {
 				more++
 				continue
 			}
-			list = append(list, fmt.Sprintf("service %s has no %s endpoint, so the %s records of %s stay, and their clients never fail over; "+
-				"give its endpoints %[2]s addresses, or delete the records%[5]s", r.svc.ID, k, k.TypeName(), name, where))
+			list = append(list, fmt.Sprintf("service %s has no %s server, so the %s records of %s stay, and their clients never fail over; "+
+				"give its servers %[2]s addresses, or delete the records%[5]s", r.svc.ID, k, k.TypeName(), name, where))
 		}
 	}
 

@@ -319,9 +319,9 @@ func TestTrace(t *testing.T) {
 
 	for path, want := range map[string]string{
 		"nearest":                        "nearest | nearest[1].weighted | nearest[0].pool us: nothing available for IPv4; nearest[2].pool ap: a nearer region is available",
-		"nearest[0].pool us":             "pool |  | endpoint/us/a: down; endpoint/us/b: drained by control c1; endpoint/us/c: has no IPv4 address",
+		"nearest[0].pool us":             "pool |  | endpoint/us/a: down; endpoint/us/b: drained by c1; endpoint/us/c: has no IPv4 address",
 		"nearest[1].weighted":            "weighted | nearest[1].weighted[0].pool eu | nearest[1].weighted[1].pool ap: weight 0, standby only",
-		"nearest[1].weighted[0].pool eu": "pool | endpoint/eu/a | endpoint/eu/b: health unknown, and another endpoint is up; endpoint/eu/c: weight 0, standby only; endpoint/eu/d: has no IPv4 address",
+		"nearest[1].weighted[0].pool eu": "pool | endpoint/eu/a | endpoint/eu/b: health unknown, and another server is up; endpoint/eu/c: weight 0, standby only; endpoint/eu/d: has no IPv4 address",
 	} {
 		if got[path] != want {
 			t.Errorf("%s:\n got %s\nwant %s", path, got[path], want)
@@ -341,7 +341,7 @@ func TestTrace(t *testing.T) {
 	w2.tree(t, failover(pool("us"), pool("eu"))).Evaluate(v4, Class{}, false, &trace)
 
 	if !slices.ContainsFunc(trace, func(s Step) bool {
-		return slices.Contains(s.Dropped, "pool us: 1 of its endpoints are available, 2 needed")
+		return slices.Contains(s.Dropped, "pool us: 1 of its servers are available, 2 needed")
 	}) {
 		t.Errorf("minAvailable is not explained: %+v", trace)
 	}

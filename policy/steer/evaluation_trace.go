@@ -149,27 +149,27 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 	case e.drained(m) && m.Drained == byRamp:
 		return "has recovered, and its ramp has not reached this client"
 	case e.drained(m) && m.moving:
-		return fmt.Sprintf("limited to %d%% by control %s, and this client is not among them", m.Share, m.Drained)
+		return fmt.Sprintf("limited to %d%% by %s, and this client is not among them", m.Share, m.Drained)
 	case e.drained(m):
-		return "drained by control " + m.Drained
+		return "drained by " + m.Drained
 	case !e.tier.asIfHealthy() && down && m.Why != "":
 		return "down: " + m.Why
 	case !e.tier.asIfHealthy() && down:
 		return "down"
 	case m.reach() < e.limit.reach:
-		return "down, and another endpoint is more responsive"
+		return "down, and another server is more responsive"
 	case m.downBefore(e.limit.cutoff):
-		return "went down before the last healthy endpoints did"
+		return "went down before the last healthy servers did"
 	case e.regions != nil && !e.regions[m.Region]:
 		return "region " + m.Region + " does not have both IPv4 and IPv6 available (families: together)"
 	case !e.tier.asIfHealthy() && m.Status == policy.Unknown && slices.ContainsFunc(p.Members, up):
-		return "health unknown, and another endpoint is up"
+		return "health unknown, and another server is up"
 	case e.tier == Available && m.Pending:
-		return "awaits its first verdict"
+		return "awaits its first probes"
 	case n.Role != "" && e.roleRank(n, m) > rankWanted:
 		return n.whyNotInRole(m)
 	case m.Failures.Avoided && m.Weight > 0:
-		return fmt.Sprintf("unreliable: %d%% of its probes failed, and another endpoint is clearly better", m.Failures.Rate)
+		return fmt.Sprintf("unreliable: %d%% of its probes failed, and another server is clearly better", m.Failures.Rate)
 	case e.tier.asIfHealthy() && m.Unfit:
 		return "is a replica, but its monitor requires the primary"
 	}

@@ -69,7 +69,7 @@ func (e moveEffect) describe(members []string) string {
 
 	cause := fmt.Sprintf("%s has recovered, and its ramp is at %d%%", subject, e.percent)
 	if e.controlID != "" {
-		cause = fmt.Sprintf("control %s limits %s to %d%%", e.controlID, subject, e.percent)
+		cause = fmt.Sprintf("%s limits %s to %d%%", e.controlID, subject, e.percent)
 	}
 
 	if e.moved == 0 {

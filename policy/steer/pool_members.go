@@ -291,7 +291,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		switch {
 		case h.Own:
 			m.Measured = s.Health(spec, e, nil).Status
-			remarks.Why = "this node is behind or has no leader, and uses the vantages it can reach"
+			remarks.Why = "this node is behind or has no leader, and uses the probes of the nodes that it can reach"
 		case m.Fallback != NoFallback:
 			remarks.Why = "it passes its probes, and is served if nothing is available"
 		case h.Provisional:

@@ -65,7 +65,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need un
 	if e.tier <= Unjudged && !n.followsPrimary() {
 		if n := len(e.eligibleMembers(n, func(*Member) bool { return true })); n < p.Min {
 			if n > 0 {
-				e.traceDropped(at, "pool %s: %d of its endpoints are available, %d needed", p.Name, n, p.Min)
+				e.traceDropped(at, "pool %s: %d of its servers are available, %d needed", p.Name, n, p.Min)
 			}
 			members = nil
 		}
@@ -93,7 +93,7 @@ func (e *evaluation) pool(n *Node, k policy.AnswerKind) (shares []Share, need un
 		e.traceDropped(at, "pool %s: sheds %.1f %% of these clients because it is short of capacity", p.Name, shed*100)
 	}
 	if len(members) > 0 && kept < 1 {
-		e.traceDropped(at, "pool %s: keeps %.0f %% of these clients (control %s), as long as the rest can go elsewhere", p.Name, kept*100, p.Members[members[0]].Shared)
+		e.traceDropped(at, "pool %s: keeps %.0f %% of these clients (%s), as long as the rest can go elsewhere", p.Name, kept*100, p.Members[members[0]].Shared)
 	}
 
 	e.traceMembers(at, n, k, members)

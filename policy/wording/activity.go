@@ -24,29 +24,36 @@ func WithTokenNames(s *policy.State, text string) string {
 
 // Control describes who created a control, what it does and why: "deploy drained region/eu: kernel upgrade".
 func Control(s *policy.State, c policy.Control) string {
+	target := ServersOf(s).Target(c.Target)
+
 	var did string
 	switch {
 	case c.Phase == policy.Imminent && c.Drill != "":
-		did = "lowered the TTLs for " + c.Target
+		did = "lowered the TTLs for " + target
 	case c.Phase == policy.Planned || c.Phase == policy.Imminent:
-		did = fmt.Sprintf("scheduled a %s of %s", c.Action, c.Target)
+		did = fmt.Sprintf("scheduled a %s of %s", c.Action, target)
 	case c.Action == policy.ForceUp:
-		did = "forced " + c.Target + " up"
+		did = "forced " + target + " up"
 	case c.Outage != nil:
-		did = "started a simulated outage of " + c.Target
+		did = "started a simulated outage of " + target
 	case c.Action == policy.ForceDown:
-		did = "forced " + c.Target + " down"
+		did = "forced " + target + " down"
 	case c.Action == policy.Share && c.HasStepsLeft():
-		did = "started changing the share of " + c.Target
+		did = "started changing the share of " + target
 	case c.Action == policy.Share:
-		did = fmt.Sprintf("set the share of %s to %d %%", c.Target, c.KeptPercent())
+		did = fmt.Sprintf("set the share of %s to %d %%", target, c.KeptPercent())
 	case c.HasStepsLeft():
-		did = "started draining " + c.Target
+		did = "started draining " + target
 	default:
-		did = "drained " + c.Target
+		did = "drained " + target
 	}
 
 	return Actor(s, c.Actor) + " " + did + ": " + c.Reason
+}
+
+// ControlName names a control by what it does: "drain of server 192.0.2.1".
+func ControlName(s *policy.State, c *policy.Control) string {
+	return fmt.Sprintf("%s of %s", c.Action, ServersOf(s).Target(c.Target))
 }
 
 // DrillPhase returns the predicate of a sentence about a drill, such as "is waiting for approval".

@@ -1,3 +1,3 @@
-// Package wording describes activity for people: who did what, with token names in place of their IDs. Its text is only
-// for display, and must never be stored in the state. Start reading at [Control].
+// Package wording describes activity for people: who did what, with the names of tokens and servers in place of IDs. Its
+// text is only for display, and change.Apply must not hash it. Start reading at [Control] and [Servers].
 package wording

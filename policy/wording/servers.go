@@ -1,13 +1,13 @@
 package wording
 
 import (
-	"cmp"
 	"fmt"
 	"net/netip"
 	"regexp"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -21,42 +21,74 @@ type Server struct {
 	Endpoints []string // IDs
 }
 
-// Servers finds the servers behind the endpoints of a state. Its first lookup reads all pools, so share it. It is safe
-// for concurrent use.
+// Servers finds the servers behind the endpoints of a state. It is safe for concurrent use.
 type Servers struct {
-	byEndpoint func() map[string]*Server
+	index func() *serverIndex
 }
 
-// ServersOf returns the servers of a state.
+type serverIndex struct {
+	pools       uint64 // the sum of the pools that it was built from
+	byEndpoint  map[string]*Server
+	inRegion    map[string]int     // servers
+	withAddress map[netip.Addr]int // endpoints
+}
+
+// lastIndex spares each new state in an outage from reading all pools again.
+var lastIndex atomic.Pointer[serverIndex]
+
+// ServersOf returns the servers of a state. It does no work until the first lookup.
 func ServersOf(s *policy.State) Servers {
-	return Servers{sync.OnceValue(func() map[string]*Server { return indexServers(s) })}
+	return Servers{sync.OnceValue(func() *serverIndex {
+		x := lastIndex.Load()
+		if x == nil || x.pools != s.Pools.Sum() {
+			x = indexServers(s)
+			lastIndex.Store(x)
+		}
+		return x
+	})}
 }
 
-func indexServers(s *policy.State) map[string]*Server {
+func indexServers(s *policy.State) *serverIndex {
 	type place struct{ region, address string }
 
+	x := &serverIndex{pools: s.Pools.Sum(), byEndpoint: map[string]*Server{}, inRegion: map[string]int{}, withAddress: map[netip.Addr]int{}}
 	byPlace := map[place]*Server{}
-	byEndpoint := map[string]*Server{}
 	for pool, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
 			e := &o.Spec.Endpoints[i]
-			id := policy.EndpointID(pool, e.Name)
 			at := place{e.RegionOr(&o.Spec), mainAddress(e)}
 
 			server := byPlace[at]
 			if server == nil || at.address == "" {
-				server = &Server{Region: at.region, Address: at.address, Name: cmp.Or(at.address, pool+"/"+e.Name)}
+				server = &Server{Region: at.region, Address: at.address}
 				byPlace[at] = server
+				x.inRegion[at.region]++
 			}
-			if server.Name == server.Address && isChosen(e.Name, at.address) {
-				server.Name = e.Name + " (" + at.address + ")"
+			if server.Name == "" || server.Name == server.Address {
+				server.Name = ServerName(pool, e)
 			}
 
+			id := policy.EndpointID(pool, e.Name)
 			server.Endpoints = append(server.Endpoints, id)
-			byEndpoint[id] = server
+			x.byEndpoint[id] = server
+			for _, a := range e.Addrs() {
+				x.withAddress[a]++
+			}
 		}
 	}
-	return byEndpoint
+	return x
+}
+
+// ServerName returns the name of a server as far as one of its endpoints tells it.
+func ServerName(pool string, e *policy.Endpoint) string {
+	switch address := mainAddress(e); {
+	case address == "":
+		return pool + "/" + e.Name
+	case isChosen(e.Name, address):
+		return e.Name + " (" + address + ")"
+	default:
+		return address
+	}
 }
 
 // mainAddress returns an endpoint's lowest address, which is IPv4 if it has both families, or else its hostname.
@@ -72,6 +104,7 @@ func mainAddress(e *policy.Endpoint) string {
 
 var (
 	generatedName = regexp.MustCompile(`^server-\d+$`)
+	endpointID    = regexp.MustCompile(`\bendpoint/[\w.-]+/[\w.-]*\w`)
 	dashes        = strings.NewReplacer(".", "-", ":", "-")
 )
 
@@ -82,11 +115,14 @@ func isChosen(name, address string) bool {
 
 // Of returns the server of an endpoint. An endpoint that no longer exists is a server of its own, named POOL/NAME.
 func (s Servers) Of(endpoint string) *Server {
-	if server := s.byEndpoint()[endpoint]; server != nil {
+	if server := s.index().byEndpoint[endpoint]; server != nil {
 		return server
 	}
 	return &Server{Name: strings.TrimPrefix(endpoint, "endpoint/"), Endpoints: []string{endpoint}}
 }
+
+// InRegion returns the number of servers in a region.
+func (s Servers) InRegion(region string) int { return s.index().inRegion[region] }
 
 // Names names the servers of some endpoints, each once and in their order. If the list has only some of a server's
 // endpoints, the name says which: "192.0.2.1 in pool web".
@@ -116,6 +152,21 @@ func (s Servers) Names(endpoints ...string) []string {
 	return names
 }
 
+// Failed is like Names for the targets of a failover, which may be single addresses: "endpoint/web/a#192.0.2.1".
+func (s Servers) Failed(targets []string) []string {
+	var endpoints, addresses []string
+	for _, target := range targets {
+		if _, address, ok := strings.Cut(target, "#"); ok {
+			addresses = append(addresses, address)
+		} else {
+			endpoints = append(endpoints, target)
+		}
+	}
+
+	slices.Sort(addresses)
+	return append(s.Names(endpoints...), slices.Compact(addresses)...)
+}
+
 // nameIn returns the server's name, followed by the pools unless they are all of its own.
 func (s *Server) nameIn(pools []string) string {
 	switch len(pools) {
@@ -139,4 +190,21 @@ func (s Servers) Target(target string) string {
 		return "server " + s.Names(target)[0]
 	}
 	return target
+}
+
+// AddressTarget returns the target address/IP if it covers exactly some distinct endpoints, and otherwise "".
+func (s Servers) AddressTarget(endpoints ...string) string {
+	server := s.Of(endpoints[0])
+	isOther := func(id string) bool { return s.Of(id) != server }
+
+	address, err := netip.ParseAddr(server.Address)
+	if err != nil || s.index().withAddress[address] != len(endpoints) || slices.ContainsFunc(endpoints, isOther) {
+		return ""
+	}
+	return "address/" + server.Address
+}
+
+// ReplaceEndpoints returns a message with names in place of endpoint IDs. The message must not have them in a command.
+func ReplaceEndpoints(text string, name func(id string) string) string {
+	return endpointID.ReplaceAllStringFunc(text, name)
 }

@@ -73,3 +73,21 @@ func TestServerTargets(t *testing.T) {
 		}
 	}
 }
+
+func TestAddressTarget(t *testing.T) {
+	servers := testServers(t)
+	for name, c := range map[string]struct {
+		endpoints []string
+		want      string
+	}{
+		"all pools":             {[]string{"endpoint/api/server-2", "endpoint/shop/db1"}, "address/192.0.2.2"},
+		"one pool":              {[]string{"endpoint/shop/db1"}, ""},
+		"two servers":           {[]string{"endpoint/shop/db1", "endpoint/api/server-1"}, ""},
+		"in another region too": {servers.Of("endpoint/api/server-1").Endpoints, ""},
+		"a hostname":            {[]string{"endpoint/www/server-3"}, ""},
+	} {
+		if got := servers.AddressTarget(c.endpoints...); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}

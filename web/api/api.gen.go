@@ -2171,6 +2171,11 @@ type CoveredEndpoint struct {
 
 	// OverriddenBy The ID of the control that takes precedence on this endpoint.
 	OverriddenBy string `json:"overriddenBy,omitempty,omitzero"`
+
+	// Server The endpoint's server as people know it.
+	//
+	// Examples: 192.0.2.10
+	Server string `json:"server,omitempty,omitzero"`
 }
 
 // CredentialRef A reference to a secret, which you set with PUT /secrets/{name}.
@@ -3534,6 +3539,9 @@ type Effect struct {
 
 	// Inside Whether this is the effect on the service's inside sources. They are weighted by population, because their demand is not measured.
 	Inside bool `json:"inside,omitempty,omitzero"`
+
+	// Labels For each `from` and `to` that has endpoint IDs, the servers as people know them.
+	Labels map[string]string `json:"labels,omitempty,omitzero"`
 
 	// More The number of moves not listed.
 	More int `json:"more,omitempty,omitzero"`
@@ -8987,7 +8995,7 @@ type StatusCluster struct {
 
 // StatusProblem One line of the status, with the next step.
 //
-// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/operate/troubleshooting#an-endpoint-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are in eu-central","tone":"down","urgent":true}
+// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/operate/troubleshooting#a-server-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are in eu-central","tone":"down","urgent":true}
 type StatusProblem struct {
 	// Advice It is about the set-up and not about a fault.
 	Advice bool `json:"advice,omitempty,omitzero"`
@@ -9011,7 +9019,7 @@ type StatusProblem struct {
 
 	// Manual The path of the manual's page on this node.
 	//
-	// Examples: /docs/operate/troubleshooting#an-endpoint-is-down
+	// Examples: /docs/operate/troubleshooting#a-server-is-down
 	Manual string `json:"manual"`
 
 	// Next What to do, without a final full stop. A colon and `command` can follow it.
@@ -9054,7 +9062,7 @@ type StatusRange = any
 
 // StatusReport Whether users are all right, what is wrong and what to do, as one node sees it.
 //
-// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are in eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/operate/troubleshooting#an-endpoint-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are in eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
+// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are in eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/operate/troubleshooting#a-server-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are in eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
 type StatusReport struct {
 	// At When the report was made, by this node's clock.
 	At time.Time `json:"at"`

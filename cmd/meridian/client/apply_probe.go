@@ -18,7 +18,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-var errTrialFailed = errors.New("nothing was changed, because an endpoint that would get clients did not pass its health check; " +
+var errTrialFailed = errors.New("nothing was changed, because a server that would get clients did not pass its health check; " +
 	"correct its address or its monitor, or apply without --probe")
 
 // batchItem returns the change of a batch that applies a document with these options.
@@ -117,12 +117,14 @@ func printTrial(w io.Writer, trial *api.Trial) {
 			}
 		}
 
-		c.Check, _ = policy.SplitCheckID(c.Check) // the destination has the address
+		server := c.Destination + " in pool " + poolOf(c.Check)
+		check, _ := policy.SplitCheckID(c.Check)
+		_, monitor, _ := strings.Cut(check, "@")
 		if c.Detail != "" {
-			fmt.Fprintf(w, "  %-7s  %s at %s (%s)%s\n", c.Result, c.Check, c.Destination, c.Detail, note)
+			fmt.Fprintf(w, "  %-7s  %s, monitor %s (%s)%s\n", c.Result, server, monitor, c.Detail, note)
 		}
 		if c.NoSpareVote {
-			narrow = append(narrow, c.Check)
+			narrow = append(narrow, server)
 		}
 	}
 

@@ -97,7 +97,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 
 func printCapacity(w io.Writer, r api.CapacityReport) {
 	if len(r.Losses) == 0 {
-		fmt.Fprintln(w, "No region has an endpoint. To add one, see meridian explain region.")
+		fmt.Fprintln(w, "No region has a server. To add one, see meridian explain region.")
 	}
 	if r.Change != nil {
 		printForecast(w, "Before any loss", r.Change, true)

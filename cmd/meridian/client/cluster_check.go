@@ -30,10 +30,10 @@ func clusterCheckCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "check",
 		Short: "Check the cluster for problems (works as a monitoring plugin)",
-		Long: `List the cluster's problems, critical ones first: services with no working endpoint or
+		Long: `List the cluster's problems, critical ones first: services with no working server or
 primary, missing members, full disks and other faults that members report, diverged state,
 clock skew, the members' expiring certificates and mixed versions. Also shows how many more
-members the cluster can lose before changes or health verdicts stop.
+members the cluster can lose before changes or health decisions stop.
 
 It also reports failed backups and ACME renewals, missing reference targets, nameservers at
 a node's former address, secondary zones and servers that lag, and DS records or a second
@@ -156,7 +156,12 @@ func printFailureTolerance(w io.Writer, s api.ClusterStatus) {
 	}
 
 	spare := policy.FailureTolerance{Voters: s.Spare.Voters, Vantages: s.Spare.Vantages}
-	for _, line := range []string{spare.DescribeChanges(), spare.DescribeVerdicts()} {
+	lines := []string{spare.DescribeChanges()}
+	if spare.Vantages != spare.Voters { // otherwise it would repeat the number
+		lines = append(lines, spare.DescribeVerdicts())
+	}
+
+	for _, line := range lines {
 		if !slices.Contains(s.Warnings, line) {
 			fmt.Fprintln(w, line)
 		}

@@ -54,7 +54,7 @@ func (f *controlFlags) addRampFlags(c *cobra.Command) {
 	c.Flags().IntSliceVar(&f.steps, "steps", nil, "percentage of its clients the target keeps after each step, such as 75,50,25,0")
 	c.Flags().StringVar(&f.every, "every", "", "time between --steps, such as 2m")
 	c.Flags().StringArrayVar(&f.pauseWhen, "pause-when", nil, "pause the steps while this condition is true (repeatable)")
-	c.Flags().StringArrayVar(&f.backWhen, "back-when", nil, "roll back and lift the control when this condition is true (repeatable)")
+	c.Flags().StringArrayVar(&f.backWhen, "back-when", nil, "roll back and lift it when this condition is true (repeatable)")
 }
 
 // run validates the flags and creates the control on target.
@@ -84,7 +84,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 		err = errors.New("a break-glass drain does not support dry runs; to see its effect, run meridian explain NAME --assume drain:TARGET")
 	}
 	if err == nil && wait != nil && (body.StartsIn != "" || f.breakGlass.enabled || body.Ramp != nil) {
-		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; watch the drain with meridian get control ID -w")
+		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; watch the drain with meridian get drain ID -w")
 	}
 	if err == nil {
 		body.Target, err = resolveTarget(cmd.Context(), g, target)
@@ -295,7 +295,7 @@ func printRemainingWait(out io.Writer, created api.ControlCreated) {
 			fmt.Fprintln(out, handoverText(h))
 		}
 	} else if w := created.Window; w.State == api.WindowStateDraining && !w.ClosesAt.IsZero() {
-		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get control %s).\n", formatTime(w.ClosesAt), created.Id)
+		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get drain %s).\n", formatTime(w.ClosesAt), created.Id)
 	} else if w.State != api.WindowStateDrained {
 		fmt.Fprintf(out, "Resolvers may serve cached answers for one more TTL.\n%s\n", windowText(w, false))
 	}
@@ -369,7 +369,7 @@ func printControlDetails(w io.Writer, v api.Control) {
 	}
 
 	if r := v.Ramp; r != nil {
-		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, r.Every, r.Done, len(r.Steps))
+		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, roundDuration(r.Every), r.Done, len(r.Steps))
 		if !r.NextAt.IsZero() {
 			fmt.Fprintf(w, ", next at %s", formatTimeMillis(r.NextAt))
 		}
@@ -387,19 +387,22 @@ func printControlDetails(w io.Writer, v api.Control) {
 		fmt.Fprintln(w, "\nOverrides safety rules:", strings.Join(v.Override, ", "))
 	}
 	if len(v.OverriddenBy) > 0 {
-		fmt.Fprintln(w, "\nOn shared endpoints, overridden by", strings.Join(v.OverriddenBy, ", "))
+		fmt.Fprintln(w, "\nOn shared servers, overridden by", strings.Join(v.OverriddenBy, ", "))
 	}
 	if len(v.Overrides) > 0 {
-		fmt.Fprintln(w, "\nOn shared endpoints, overrides", strings.Join(v.Overrides, ", "))
+		fmt.Fprintln(w, "\nOn shared servers, overrides", strings.Join(v.Overrides, ", "))
 	}
 	if v.Covers == nil || v.Covers.Count == 0 {
 		return
 	}
 
-	fmt.Fprintf(w, "\nCovers %s\n", countText(v.Covers.Count, "endpoint"))
+	fmt.Fprintln(w, "\nCovers")
 	var rows [][]string
 	for _, e := range v.Covers.Endpoints {
-		rows = append(rows, []string{strings.TrimPrefix(e.Endpoint, "endpoint/"), string(e.Measured), orDash(e.OverriddenBy)})
+		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), poolOf(e.Endpoint), string(e.Measured), orDash(e.OverriddenBy)})
 	}
-	printTable(w, []string{"ENDPOINT", "MEASURED", "OVERRIDDEN BY"}, rows)
+	printTable(w, []string{"SERVER", "POOL", "MEASURED", "OVERRIDDEN BY"}, rows)
+	if more := v.Covers.Count - len(rows); more > 0 {
+		fmt.Fprintf(w, "and %d more\n", more)
+	}
 }

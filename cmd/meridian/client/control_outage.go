@@ -18,7 +18,7 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 	}
 	preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
 	if isErrorKind(err, "rate-limited") {
-		return Confirm(cmd, false, fmt.Sprintf("warning: the node is too busy to check whether this %s leaves clients without a working endpoint.", body.Action))
+		return Confirm(cmd, false, fmt.Sprintf("warning: the node is too busy to check whether this %s leaves clients without a working server.", body.Action))
 	}
 
 	warnings := slices.Concat(preview.Outages, preview.Pages)
@@ -39,7 +39,7 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	cannotHelp := wait.below > 0 && v.Verdict != nil && trafficLeft(v, wait) // the drained servers are broken too
 	switch {
 	case len(v.Outages) > 0 && !cannotHelp:
-		return fmt.Errorf("do not power off %s: some clients get no working endpoint anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
+		return fmt.Errorf("do not power off %s: some clients get no working server anywhere else:\n  %s", v.Target, strings.Join(v.Outages, "\n  "))
 	case v.Verdict == nil && wait.requireSafe:
 		return fmt.Errorf("cannot tell whether %s is safe to power off, because the node gives no verdict; upgrade it", v.Target)
 	case v.Verdict == nil:
@@ -48,7 +48,7 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	case len(v.Verdict.ServedThrough) > 0 && wait.below > 0:
 		return fmt.Errorf("do not power off %s: its addresses are still served through %s; %s", v.Target, shortList(v.Verdict.ServedThrough), advice)
 	case wait.requireSafe && v.Verdict.Lasting:
-		return fmt.Errorf("do not power off %s: the verdict is quiet, and waiting will not make it safe: %s. The drain is still active (meridian get control %s)", v.Target, v.Verdict.Text, v.Id)
+		return fmt.Errorf("do not power off %s: its traffic has left but could return, and waiting will not make it safe: %s. The drain is still active (meridian get drain %s)", v.Target, v.Verdict.Text, v.Id)
 	}
 
 	return nil

@@ -20,8 +20,8 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d and %q in\n%s", line, code, wantCode, want, out)
 		}
 	}
-	const warning = "warning: service www.example.com has no working endpoint in service; region/us-east has healthy endpoints"
-	run("drain region/us-east --reason x --dry-run", "", 0, warning+", which this drain would take out")
+	const warning = "warning: service www.example.com has no working server in service; region/us-east "
+	run("drain region/us-east --reason x --dry-run", "", 0, warning+"has healthy servers, which this drain would take out")
 	run("drain region/us-east --reason x --in 1h --dry-run", "", 0, warning)
 	run("drain region/us-east --reason x --over 10m", "", 0, warning)
 	run("undrain region/us-east", "", 0, "")
@@ -145,7 +145,7 @@ func TestDrainOntoDeadIPv6(t *testing.T) {
 	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
 	node.SetVerdict("other/a@web#2001:db8::32", policy.Down)
 
-	wantOutput(t, addr, "drain pool/main --reason x --dry-run", 0, "warning: service dual.example.com has no working IPv6 endpoint")
+	wantOutput(t, addr, "drain pool/main --reason x --dry-run", 0, "warning: service dual.example.com has no working IPv6 server")
 	wantOutput(t, addr, "drain pool/main --reason x --wait", 1, "do not power off pool/main")
 	wantOutput(t, addr, "undrain pool/main", 0)
 
@@ -154,7 +154,7 @@ func TestDrainOntoDeadIPv6(t *testing.T) {
 }
 
 func TestDrainWarnsOfClientsThatStay(t *testing.T) {
-	const warning = "service dual.example.com still answers with endpoint/main/a, because some clients have no other IPv6 endpoint"
+	const warning = "service dual.example.com still answers with a (192.0.2.31), because some clients have no other IPv6 server"
 	for service, want := range map[string]bool{
 		"steer: {failover: [{pool: main}, {pool: other}]}":                                                                        false,
 		"steer: {pool: main}\n    lastResort: {pool: mixed}":                                                                      true,

@@ -274,7 +274,7 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 		for _, key := range slices.Sorted(maps.Keys(serversByAnswer)) {
 			fmt.Fprintf(w, "  %s: %s\n", strings.Join(serversByAnswer[key], ", "), key)
 		}
-		fmt.Fprintln(w, "This is normal for a service that picks among several endpoints. Otherwise, check meridian cluster status.")
+		fmt.Fprintln(w, "This is normal for a service that picks among several servers. Otherwise, check meridian cluster status.")
 	case answered > 1:
 		fmt.Fprintf(w, "All %d responses agree.\n", answered)
 	}

@@ -164,7 +164,7 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 // abort conditions.
 func printDraftHealth(out io.Writer, v api.DraftShown) {
 	if len(v.Health) > 0 {
-		fmt.Fprintln(out, "Available endpoints (up and not drained):")
+		fmt.Fprintln(out, "Available servers (up and not drained):")
 		for _, h := range v.Health {
 			fmt.Fprintf(out, "  %s  %d of %d now, %d of %d with the draft", h.Service, h.Up, h.Endpoints, h.DraftUp, h.DraftEndpoints)
 			if h.DraftUnknown > 0 {

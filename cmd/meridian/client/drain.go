@@ -22,32 +22,32 @@ func drainCommand(g *globalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "drain"}}
 	c := &cobra.Command{
 		Use:   "drain TARGET --reason TEXT",
-		Short: "Take a region, pool, endpoint or other target out of service",
+		Short: "Take a server, pool, region or other target out of service",
 		Long: `Remove TARGET from DNS answers on every node. A drain that would leave a service with only
-drained endpoints is rejected. To end a drain, run meridian undrain.
+drained servers is rejected. To end a drain, run meridian undrain.
 
 TARGET is one of
 ` + placeFormsHelp + `,
-or an IP address, which covers every endpoint that has it. A name alone, such as us-east, will
+or an IP address, which covers that server in every pool. A name alone, such as us-east, will
 do if only one target has it.
 
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
 still serve cached answers for one TTL, called the TTL window. --wait counts down, and
 exits with 0 when the window closes. It exits with 1 if nodes are unreachable, a service
-is left with no working endpoint, or a service still answers with a drained address
-through another endpoint.
+is left with no working server, or a service still answers with a drained address
+through another pool.
 
 Clients with open connections can stay after that. Add --until-below to also wait until
-every log and load of every drained endpoint shows that they have left (see meridian
+every log and load of every drained server shows that they have left (see meridian
 observe and meridian load pull). While one is silent or missing it keeps waiting, and exits
 with 1 at --timeout. Repeat such a command, with --until-below and the same reason, to go
 on waiting for the same drain.
 
 Use --require-safe before you power anything off. It waits in the same way, but exits with
-0 only on the verdict safe, and not on quiet, where the traffic has left but could return.
+0 only if the result is safe, and not quiet, where the traffic has left but could return.
 
 A drain holds even if everything else is down. On a terminal, the command asks before it
-takes a service's last working endpoints. With --give-way, TARGET serves clients again
+takes a service's last working servers. With --give-way, TARGET serves clients again
 whenever nothing else works for them; do not power it off then.
 
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
@@ -56,7 +56,7 @@ Use --over or --steps to move clients gradually. --pause-when pauses the steps a
 A paused drain continues one step's interval after the cause has cleared. --back-when
 applies until the last step, even during a pause.`,
 		Example: `  meridian drain us-east --reason "power maintenance" --for 2h
-  meridian drain endpoint/web-us-east/a --reason "disk is failing" --require-safe --timeout 30m
+  meridian drain 192.0.2.10 --reason "disk is failing" --require-safe --timeout 30m
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,
 		Args: exactlyOneArg("TARGET", targetForms), ValidArgsFunction: completeArgs(g, targetNames),

@@ -87,7 +87,7 @@ func TestDrainBesideUnreliablePool(t *testing.T) {
 
 		out, code := runLine(t, addr, "drain "+c.target+" --reason x --timeout 1ms --until-below 1%", "")
 		result := controlsOf(t, addr)[0].Verdict.Result
-		if code != c.code || result != c.result || strings.Contains(out, "unreliable endpoints of pool web-eu") == (result == tail.Safe) {
+		if code != c.code || result != c.result || strings.Contains(out, "unreliable servers of pool web-eu") == (result == tail.Safe) {
 			t.Errorf("%s: exit code %d, verdict %s: %s", name, code, result, out)
 		}
 	}

@@ -50,7 +50,7 @@ func getCommand(g *globalFlags) *cobra.Command {
 	slices.Sort(names)
 	c := &cobra.Command{
 		Use:   "get KIND [NAME]",
-		Short: "Show objects, health, controls, or the whole configuration",
+		Short: "Show objects, health, drains, or the whole configuration",
 		Long: `List objects of one kind, or show one by name. KIND, singular or plural, is one of
 ` + strings.Join(names[:len(names)/3], ", ") + `,
 ` + strings.Join(names[len(names)/3:2*len(names)/3], ", ") + `,
@@ -61,6 +61,8 @@ func getCommand(g *globalFlags) *cobra.Command {
   get records ZONE [NAME]   a zone's records
   get latency [SUBJECT]     measured latency between clients and regions
   get windows               endpoints that left the answers, and when caches expire
+  get drains                the same as get controls: drains, shares and forced states
+  get health ADDRESS        what each node's probes say of a server
   get health POOL/ENDPOINT  each vantage's view; --history adds up to 90 days of
                             verdicts, votes, latency and loss
 
@@ -78,7 +80,7 @@ leave it fewer usable endpoints than its minAvailable. In get sources, errors ar
 (-w 10s sets the interval). In a pipe, it prints only when something changes. If the node
 goes down, it reports that once and tries the next address or waits.`,
 		Example: `  meridian get health
-  meridian get health web-us-east/a
+  meridian get health 192.0.2.10
   meridian get health web-us-east/a --history 24h
   meridian get pool web-us-east
   meridian get controls -o json
@@ -144,6 +146,9 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
 	}
 
+	if k.name == "health" && len(args) == 2 && looksLikeHost(args[1]) {
+		return getServerHealth(cmd, g, conn, args[1])
+	}
 	if ok {
 		return k.fetchAndPrint(cmd, g, conn, args[1:])
 	}
@@ -152,6 +157,10 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 
 // findKind finds a resource kind by its plural or singular name.
 func findKind(name string) (k resourceKind, ok bool) {
+	if name == "drain" || name == "drains" {
+		name = "controls"
+	}
+
 	for _, k := range getKinds {
 		if name == k.name || name+"s" == k.name || strings.TrimSuffix(name, "y")+"ies" == k.name {
 			return k, true

@@ -44,6 +44,34 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	if err := json.Unmarshal(body, &h); err != nil {
 		return err
 	}
+
+	printHealthNotes(w, h)
+	for _, c := range h.Checks {
+		v := c.Verdict
+		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, colourStatus(w, string(v.Status)))
+		if c.Circuit != "" {
+			fmt.Fprintf(w, ", circuit %s", colourStatus(w, string(c.Circuit)))
+		}
+		if v.Status == "up" && v.Ramp < 100 {
+			fmt.Fprintf(w, " with %d %% of its clients", v.Ramp)
+		}
+		if v.Penalty != "" {
+			fmt.Fprintf(w, ", flap penalty %s", v.Penalty)
+		}
+
+		fmt.Fprintln(w)
+		printHoldReason(w, h.Endpoint, v)
+		printVantageReports(w, c)
+		printLatestError(w, c)
+		printSamples(w, c)
+		printVerdictChanges(w, "Changes seen by this node", c.History)
+	}
+
+	return nil
+}
+
+// printHealthNotes prints what is known of an endpoint apart from its checks.
+func printHealthNotes(w io.Writer, h api.EndpointHealth) {
 	if h.Why != "" {
 		fmt.Fprintf(w, "\n%s: %s\n", colourStatus(w, string(h.Effective)), h.Why)
 	}
@@ -77,29 +105,6 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	for _, a := range h.AddressHealth {
 		fmt.Fprintln(w, "Address", addressText(a))
 	}
-
-	for _, c := range h.Checks {
-		v := c.Verdict
-		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, colourStatus(w, string(v.Status)))
-		if c.Circuit != "" {
-			fmt.Fprintf(w, ", circuit %s", colourStatus(w, string(c.Circuit)))
-		}
-		if v.Status == "up" && v.Ramp < 100 {
-			fmt.Fprintf(w, " with %d %% of its clients", v.Ramp)
-		}
-		if v.Penalty != "" {
-			fmt.Fprintf(w, ", flap penalty %s", v.Penalty)
-		}
-
-		fmt.Fprintln(w)
-		printHoldReason(w, h.Endpoint, v)
-		printVantageReports(w, c)
-		printLatestError(w, c)
-		printSamples(w, c)
-		printVerdictChanges(w, "Changes seen by this node", c.History)
-	}
-
-	return nil
 }
 
 // printHealthWarnings prints what the table of endpoints has no room for: why they fail or are drained, the unreliable
@@ -235,7 +240,7 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 	}
 
 	if len(rows) > 0 {
-		printTable(w, []string{"VANTAGE", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
+		printTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
 	}
 }
 
@@ -287,7 +292,7 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\nLast samples")
-		printTable(w, []string{"VANTAGE", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
+		printTable(w, []string{"FROM", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
 	}
 }
 

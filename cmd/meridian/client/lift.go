@@ -22,7 +22,7 @@ func undrainCommand(g *globalFlags) *cobra.Command {
 		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
 pool/web does not lift a drain on its region. A script should lift its own drain by ID.
 
-Endpoints that are down are probed at once. With --wait, the command returns when the
+Servers that are down are probed at once. With --wait, the command returns when the
 target is up and eligible on every reachable node, or exits with 1 at --timeout. The drain
 stays lifted in either case. If the monitor has a ramp, traffic may still be returning.
 
@@ -31,7 +31,7 @@ With --over, clients return gradually and the drain is lifted at the end.
 With --break-glass, a node that is behind suspends the drain until it catches up, for at
 most 24h.`,
 		Example: "  meridian undrain region/us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
-		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
+		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
 
@@ -43,8 +43,8 @@ func liftCommand(g *globalFlags) *cobra.Command {
 		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
 down. Other controls that cover the same endpoints still apply.`,
 		Example: "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
-	}, "", "under any control")
+		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: completeArgs(g, controlNames("")),
+	}, "", "drained or overridden")
 }
 
 // liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
@@ -92,12 +92,15 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		}
 
 		if len(found) == 0 {
+			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
+				return fmt.Errorf("nothing was lifted, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
+			}
 			if cluster, err := fetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
 			if ended, ok := findEndedDrain(cmd, conn, args[0]); ok {
 				if done, err := g.printStructured(cmd.OutOrStdout(), []byte("[]\n")); !done && err == nil {
-					fmt.Fprintf(cmd.OutOrStdout(), "The drain of %s has already ended, after its last endpoint was deleted.\n", ended.Target)
+					fmt.Fprintf(cmd.OutOrStdout(), "The drain of %s has already ended, after its last server was deleted.\n", ended.Target)
 				}
 				if !wait.enabled || dryRun.enabled {
 					return nil
@@ -105,9 +108,9 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 				return wait.await(cmd, g, conn, []api.Control{ended})
 			}
 			if len(others) == 0 {
-				return fmt.Errorf("%s is not %s; there are no controls (drains or other traffic overrides) to lift", args[0], word)
+				return fmt.Errorf("%s is not %s; there are no drains or other overrides to lift", args[0], word)
 			}
-			return fmt.Errorf("%s is not %s, so there is nothing to lift; current controls (drains and other traffic overrides): %s", args[0], word, strings.Join(others, ", "))
+			return fmt.Errorf("%s is not %s, so there is nothing to lift; current drains and other overrides: %s", args[0], word, strings.Join(others, ", "))
 		}
 
 		for _, v := range list.Items {
@@ -119,8 +122,15 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 			warnOfOwners(cmd, conn, found)
 		}
 
-		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || !wait.enabled || dryRun.enabled {
+		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || dryRun.enabled {
 			return err
+		}
+		for _, drain := range otherDrains(cmd, conn, target, list.Items) {
+			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s stays drained %s\n", args[0], drain)
+		}
+
+		if !wait.enabled {
+			return nil
 		}
 		return wait.await(cmd, g, conn, found)
 	}
@@ -131,6 +141,30 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 	addReasonFlag(c, g)
 	addOverrideFlag(c, g)
 	return c
+}
+
+// otherDrains describes the drains that cover the server of a target address/IP through other targets.
+func otherDrains(cmd *cobra.Command, conn *apiClient, target string, controls []api.Control) (list []string) {
+	address, ok := strings.CutPrefix(target, "address/")
+	if !ok {
+		return nil
+	}
+
+	// A failure here must not keep anybody from lifting a drain.
+	servers, _, _ := decode[api.ServerList](readResponse(conn.ListServers(cmd.Context(), &api.ListServersParams{Address: address})))
+	for _, v := range controls {
+		covers := func(s api.ServerSummary) bool { return slices.Contains(s.Controls, v.Id) }
+		if v.Action != "drain" || v.Target == target || !slices.ContainsFunc(servers.Items, covers) {
+			continue
+		}
+
+		scope := "with all of " + v.Target
+		if isEndpointID(v.Target) {
+			scope = "in pool " + poolOf(v.Target)
+		}
+		list = append(list, fmt.Sprintf("%s, by %s for %q; to lift that: meridian undrain %s", scope, cmp.Or(v.ActorName, v.Actor), v.Reason, v.Id))
+	}
+	return list
 }
 
 // findEndedDrain returns the drain with the ID or target in text, if it ended by itself when its endpoint was deleted.
@@ -259,7 +293,7 @@ func recreateArgs(v api.Control) []string {
 	}
 	if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
 		steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
-		args = append(args, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
+		args = append(args, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", roundDuration(r.Every))
 	}
 
 	if !v.ExpiresAt.IsZero() { // keep the remaining duration

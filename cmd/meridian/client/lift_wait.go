@@ -96,9 +96,9 @@ type readiness struct {
 	lifted []api.Control
 
 	config      policy.Config
-	covered     map[string]bool // POOL/ENDPOINT; nil until config has been read
-	readyAt     uint64          // the log index since which the responding node has found no obstacle, or 0
-	unfit       []string        // POOL/ENDPOINT
+	covered     map[string]string // the servers, by POOL/ENDPOINT; nil until config has been read
+	readyAt     uint64            // the log index since which the responding node has found no obstacle, or 0
+	unfit       []string          // POOL/ENDPOINT
 	unmonitored []string
 	unreachable []string
 }
@@ -122,23 +122,23 @@ func (r *readiness) obstacle(ctx context.Context) (string, error) {
 	return r.laggingNode(ctx)
 }
 
-func (r *readiness) endpointsOf(target string) map[string]bool {
-	set := map[string]bool{}
+func (r *readiness) endpointsOf(target string) map[string]string {
 	covered, _ := coverageOf(&r.config, target) // a node has accepted the target
-	for _, name := range covered.endpoints {
-		set[name] = true
-	}
-	return set
+	return covered.servers
+}
+
+func sortedDistinct(list []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(list)))
 }
 
 // overlaps reports whether another target has an endpoint in common with r's.
 func (r *readiness) overlaps(target string) bool {
 	if name, ok := strings.CutPrefix(target, "endpoint/"); ok {
-		return r.covered[name]
+		return r.covered[name] != ""
 	}
 
 	for name := range r.endpointsOf(target) {
-		if r.covered[name] {
+		if r.covered[name] != "" {
 			return true
 		}
 	}
@@ -171,16 +171,16 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 	r.unfit, r.unmonitored = nil, nil
 	for _, h := range list.Items {
 		switch name := strings.TrimPrefix(h.Endpoint, "endpoint/"); {
-		case !r.covered[name]:
+		case r.covered[name] == "":
 		case h.State == "unknown" && len(h.Checks) == 0:
-			r.unmonitored = append(r.unmonitored, name)
+			r.unmonitored = append(r.unmonitored, r.covered[name])
 		case whyUnfit(h) != "":
 			r.unfit = append(r.unfit, name)
-			problems = append(problems, name+" "+whyUnfit(h))
+			problems = append(problems, r.covered[name]+" "+whyUnfit(h))
 		}
 	}
 	if len(problems) > 0 {
-		return shortList(problems), nil
+		return shortList(sortedDistinct(problems)), nil
 	}
 
 	index, err := strconv.ParseUint(resp.header.Get("X-Index"), 10, 64)
@@ -214,7 +214,7 @@ func (r *readiness) laggingNode(ctx context.Context) (string, error) {
 		return "", err
 	}
 	if cluster.Leader == "" {
-		return "node " + cluster.Node + " has no leader, so its verdicts may be old", nil
+		return "node " + cluster.Node + " has no leader, so what it knows may be out of date", nil
 	}
 
 	r.unreachable = nil
@@ -272,9 +272,9 @@ func (r *readiness) summary() string {
 	text := r.target + " is up and eligible on every reachable node."
 	switch {
 	case len(r.covered) == 0:
-		return r.target + " covers no endpoint."
+		return r.target + " covers no server."
 	case len(r.unmonitored) > 0:
-		text = r.target + " is eligible on every reachable node. Not monitored: " + shortList(r.unmonitored) + "."
+		text = r.target + " is eligible on every reachable node. Not monitored: " + shortList(sortedDistinct(r.unmonitored)) + "."
 	}
 
 	if len(r.unreachable) > 0 {

@@ -135,10 +135,17 @@ func byRank(effects []api.Effect) []api.Effect {
 
 // effectText returns the lines that describe an effect, after the name of its service.
 func effectText(e api.Effect) string {
+	label := func(name string) string {
+		if name == "nothing" {
+			return "no answer"
+		}
+		return cmp.Or(e.Labels[name], name)
+	}
+
 	var b strings.Builder
 	b.WriteString(movedText(e.Moved, e.Unanswered, e.Inside))
 	if e.AtFirst != nil {
-		b.WriteString(" once the new endpoints are up")
+		b.WriteString(" once the new servers are up")
 	}
 	b.WriteByte('\n')
 
@@ -148,7 +155,7 @@ func effectText(e api.Effect) string {
 			break
 		}
 
-		fmt.Fprintf(&b, "      %s -> %s", r.From, r.To)
+		fmt.Fprintf(&b, "      %s -> %s", label(r.From), label(r.To))
 		if !e.Inside && len(e.Routes) > 1 { // shares and countries say nothing about the operator's own networks
 			fmt.Fprintf(&b, ": %s", formatPercent(r.Share))
 		}
@@ -161,7 +168,7 @@ func effectText(e api.Effect) string {
 	if f := e.AtFirst; f != nil {
 		fmt.Fprintf(&b, "    until their first probes: %s", movedText(f.Moved, f.Unanswered, e.Inside))
 		if len(f.Moves) > 0 {
-			fmt.Fprintf(&b, ", such as %s -> %s", f.Moves[0].From, f.Moves[0].To)
+			fmt.Fprintf(&b, ", such as %s -> %s", label(f.Moves[0].From), label(f.Moves[0].To))
 		}
 		b.WriteByte('\n')
 	}

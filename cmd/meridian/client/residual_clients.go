@@ -19,7 +19,7 @@ func residualCommand(g *globalFlags) *cobra.Command {
 	var since string
 	c := &cobra.Command{
 		Use:   "residual ID|TARGET",
-		Short: "Show clients that still reach drained endpoints",
+		Short: "Show clients that still reach drained servers",
 		Long: `List client networks seen at drained endpoints after the TTL window closed. These usually
 sit behind resolvers that extend TTLs, or run programs that never resolve the name again.
 The data comes from access logs that you send with meridian observe or PUT /api/v1/observations.
@@ -27,7 +27,7 @@ The data comes from access logs that you send with meridian observe or PUT /api/
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
 		Example: "  meridian residual c17\n  meridian residual region/us-east --since 2h",
-		Args:    exactlyOneArg("ID or TARGET", "a drain or other override from meridian get controls"), ValidArgsFunction: completeArgs(g, controlNames("")),
+		Args:    exactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"), ValidArgsFunction: completeArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {

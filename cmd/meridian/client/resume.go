@@ -18,7 +18,7 @@ func resumeCommand(g *globalFlags) *cobra.Command {
 	var dryRun *dryRunner
 	c := &cobra.Command{
 		Use:   "resume POOL/ENDPOINT --reason TEXT",
-		Short: "Return an endpoint to service after a manual hold",
+		Short: "Return a server to service after a manual hold",
 		Long: `A monitor with resume: manual keeps a failed endpoint down until you resume it. The
 endpoint then returns to service once the vantages agree it is up. The next failure holds
 it again. One command covers all of the endpoint's monitors, and you can run it before the
@@ -29,7 +29,7 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 		Args:    exactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"), ValidArgsFunction: completeArgs(g, endpointNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
-				return errors.New("resuming an endpoint needs a reason: add --reason TEXT for the next person on call")
+				return errors.New("resuming a server needs a reason: add --reason TEXT for the next person on call")
 			}
 
 			conn, err := g.connect()

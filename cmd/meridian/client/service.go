@@ -169,7 +169,7 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *globalFlags) error {
 	fmt.Fprintln(progress, strings.Join(s.Notes, "\n"))
 	printWarnings(progress, warnings)
 	if !o.noProbe {
-		if err := c.probe(ctx, progress, "created", "--check or --server"); err != nil {
+		if err := c.probe(ctx, progress, "created", "Correct --check or --server. If no clients use this name yet, you can pass --no-probe"); err != nil {
 			return err
 		}
 	}

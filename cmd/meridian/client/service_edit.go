@@ -9,6 +9,7 @@ import (
 	"reflect"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,7 +31,7 @@ type serviceEdit struct {
 func (e *serviceEdit) addFlags(c *cobra.Command, g *globalFlags) {
 	f := c.Flags()
 	if !e.deletes {
-		f.BoolVar(&e.noProbe, "no-probe", false, "make the change without probing the servers first")
+		f.BoolVar(&e.noProbe, "no-probe", false, "skip the probes; a server that does not work may then get clients")
 	}
 
 	f.Bool("dry-run", false, "show the change and which clients would move, without probing or changing anything")
@@ -87,7 +88,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 	case len(review) > 0:
 		fmt.Fprintln(progress, "The servers were not probed, because the change needs a review first.")
 	default:
-		if err := e.probe(ctx, progress, "changed", "the address or the check, drain a server that is down anyway"); err != nil {
+		if err := e.probe(ctx, progress, "changed", e.probeAdvice()); err != nil {
 			return err
 		}
 	}
@@ -108,6 +109,28 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 	return e.apply(ctx, out, g)
 }
 
+// probeAdvice says what to do about a server that fails the trial. Without probes, a replaced address or a changed check
+// could leave clients with nothing that works, but an added server waits for its first probes while others are up.
+func (e *serviceEdit) probeAdvice() string {
+	switch {
+	case e.outline.Action == "replaceServer":
+		return "Correct the address, or try again once the new server is ready"
+	case e.outline.Action != "addServer":
+		return "Correct the check, or repair the server. If it is meant to be off, first run meridian drain ADDRESS"
+	case slices.ContainsFunc(e.plan.Effects, movesAtOnce), slices.ContainsFunc(e.plan.Changes, addsPool):
+		return "Correct the address, or try again once the server is ready"
+	}
+	return "Correct the address, or pass --no-probe to add the server now; it gets clients once it passes its check"
+}
+
+// addsPool reports whether an edit adds a pool, which would page if its only server were not ready.
+func addsPool(e api.Edit) bool {
+	return e.Op == "add" && e.Field == "" && strings.HasPrefix(e.Object, "pool/")
+}
+
+// movesAtOnce reports whether clients move before the new servers have passed their probes.
+func movesAtOnce(e api.Effect) bool { return e.AtFirst == nil || e.AtFirst.Moved > 0 }
+
 // build asks the node for the change. After the first time, it fails unless the node describes it as it did then.
 func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
 	s, r, err := decode[api.EditSuggestion](readResponse(e.conn.SuggestEdit(ctx, e.outline)))
@@ -120,6 +143,9 @@ func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
 	}
 
 	s.Changes = nil
+	if e.shown != nil && s.KeepFor == 0 && e.shown.KeepFor > 0 { // cached answers have expired since the preview
+		s.KeepFor, s.Notes = e.shown.KeepFor, e.shown.Notes
+	}
 	if e.shown != nil && !reflect.DeepEqual(e.shown, &s) {
 		return errors.New("nothing was changed, because somebody else has changed these services since the preview; run the command again")
 	}
@@ -136,6 +162,11 @@ func (e *serviceEdit) describe(w io.Writer) {
 	owners := warningsWithCode(message.OwnedChanged, plan) // the edit has named them
 	planned := slices.DeleteFunc(slices.Clone(plan.Warnings), func(w string) bool { return slices.Contains(owners, w) })
 	plan.Warnings = slices.Concat(e.shown.Warnings, planned)
+
+	plan.Changes = slices.Clone(plan.Changes)
+	for i := range plan.Changes {
+		plan.Changes[i] = asServerEdit(plan.Changes[i])
+	}
 
 	e.printNotes(w)
 	if len(e.shown.Notes) > 0 && len(plan.Warnings) == 0 {

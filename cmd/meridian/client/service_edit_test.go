@@ -50,3 +50,23 @@ func TestNoRouteIsNotMendedByAllow(t *testing.T) {
 		}
 	}
 }
+
+func TestNoProbeIsAdvisedOnlyIfHarmless(t *testing.T) {
+	later := []api.Effect{{Moved: 0.5, AtFirst: &api.FirstEffect{}}}
+	for name, c := range map[string]struct {
+		outline api.EditOutline
+		plan    api.ConfigResult
+		want    bool
+	}{
+		"a further server":   {api.EditOutline{Action: "addServer"}, api.ConfigResult{Effects: later}, true},
+		"served at once":     {api.EditOutline{Action: "addServer"}, api.ConfigResult{Effects: []api.Effect{{Moved: 1}}}, false},
+		"a new region":       {api.EditOutline{Action: "addServer"}, api.ConfigResult{Effects: later, Changes: []api.Edit{{Op: "add", Object: "pool/p"}}}, false},
+		"a replaced address": {api.EditOutline{Action: "replaceServer"}, api.ConfigResult{Effects: later}, false},
+		"a changed check":    {api.EditOutline{Action: "updateService"}, api.ConfigResult{}, false},
+	} {
+		e := serviceEdit{outline: c.outline, suggestedBatch: suggestedBatch{plan: c.plan}}
+		if got := e.probeAdvice(); strings.Contains(got, "--no-probe") != c.want {
+			t.Errorf("%s: got %q, want --no-probe in it: %v", name, got, c.want)
+		}
+	}
+}

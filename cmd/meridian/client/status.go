@@ -121,7 +121,7 @@ func printStatus(w io.Writer, report api.StatusReport, base string, all bool) {
 		printProblem(w, p, base)
 	}
 	if more := len(report.Problems) - len(problems) + report.MoreProblems; more > 0 && all {
-		fmt.Fprintf(w, "and %s (meridian get health --state down,degraded,unknown)\n", countText(more, "more problem"))
+		fmt.Fprintf(w, "and %s (meridian server list)\n", countText(more, "more problem"))
 	} else if more > 0 {
 		fmt.Fprintf(w, "and %s (meridian status --verbose)\n", countText(more, "more problem"))
 	}
@@ -158,7 +158,7 @@ func printWork(w io.Writer, work []api.StatusWork, more int) {
 		label = ""
 	}
 	if more > 0 {
-		fmt.Fprintf(w, "%-9s and %d more (meridian get controls, meridian drill list)\n", "", more)
+		fmt.Fprintf(w, "%-9s and %d more (meridian get drains, meridian drill list)\n", "", more)
 	}
 }
 

@@ -53,7 +53,7 @@ func TestStatusThroughAnIncident(t *testing.T) {
 
 	setUSEast(policy.Up)
 	wantOutput(t, addr, "drain us-east --reason kernel", 0, "Drained region/us-east")
-	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are in eu-central", "with no end: kernel", "meridian undrain region/us-east")
+	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are in eu-central", "kernel; set by bootstrap", "with no end", "meridian undrain region/us-east")
 	wantOutput(t, addr, "undrain us-east --verbose", 0, "Lifted drain of region/us-east", "ON DISK")
 	wantOutput(t, addr, "status", 0)
 }

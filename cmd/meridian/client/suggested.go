@@ -64,14 +64,14 @@ func (b *suggestedBatch) preview(ctx context.Context) (json.RawMessage, error) {
 	return r.body, nil
 }
 
-// probe has the nodes try the new health checks. Unless they pass, it fails with "nothing was", the participle, and the
-// advice to correct the inputs.
-func (b *suggestedBatch) probe(ctx context.Context, w io.Writer, participle, inputs string) error {
+// probe has the nodes try the new health checks. Unless they pass, it fails with "nothing was", the participle, and some
+// advice, unless a server could not be probed at all.
+func (b *suggestedBatch) probe(ctx context.Context, w io.Writer, participle, advice string) error {
 	trial, _, err := decode[api.Trial](b.send(func(body io.Reader) (*http.Response, error) {
 		return b.conn.ProbeChangesWithBody(ctx, nil, "application/json", body)
 	}))
 	if isErrorKind(err, "conflict") {
-		return fmt.Errorf("%w\nTo go on without probing the servers, pass --no-probe", err)
+		return fmt.Errorf("%w\nIf you know that the servers work, pass --no-probe", err)
 	}
 	if err != nil {
 		return err
@@ -87,13 +87,12 @@ func (b *suggestedBatch) probe(ctx context.Context, w io.Writer, participle, inp
 	if trial.Ok {
 		return nil
 	}
-	return fmt.Errorf("nothing was %s, because a server did not pass its health check\n%s", participle, trialAdvice(trial.Checks, inputs))
+	return fmt.Errorf("nothing was %s, because a server did not pass its health check\n%s", participle, trialAdvice(trial.Checks, advice))
 }
 
-// trialAdvice says what to do about the checks that block a change.
-func trialAdvice(checks []api.TrialCheck, inputs string) string {
+// trialAdvice says what to do about the checks that block a change. advice is for those that failed.
+func trialAdvice(checks []api.TrialCheck, advice string) string {
 	const unprobed = "A server that cannot be probed never fails over. "
-	advice := "Correct " + inputs + ", or pass --no-probe if the server is not ready yet"
 	for _, c := range checks {
 		switch {
 		case !c.Blocking || c.Result != policy.TrialUnknown:

@@ -2,17 +2,21 @@ package client
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // coverage lists the endpoints that a target covers, and the pools and services that depend on them.
 type coverage struct {
 	target    string
-	endpoints []string // POOL/ENDPOINT
-	pools     []string // pools with a covered endpoint
-	services  []string // services that use one of those pools
+	endpoints []string          // POOL/ENDPOINT
+	servers   map[string]string // their names, by POOL/ENDPOINT
+	pools     []string          // pools with a covered endpoint
+	services  []string          // services that use one of those pools
 }
 
 // coverageOf returns the endpoints under a target such as region/us-east, and the pools and services that use them.
@@ -48,7 +52,7 @@ func coverageOfService(cfg *policy.Config, target, id string) coverage {
 
 // coverageWhere returns the coverage of the endpoints for which covers returns true.
 func coverageWhere(cfg *policy.Config, target string, covers func(*policy.Region, *policy.Pool, *policy.Endpoint) bool) coverage {
-	r := coverage{target: target}
+	r := coverage{target: target, servers: map[string]string{}}
 	regions, pools := map[string]*policy.Region{}, map[string]bool{}
 	for i := range cfg.Regions {
 		regions[cfg.Regions[i].Name] = &cfg.Regions[i]
@@ -62,6 +66,7 @@ func coverageWhere(cfg *policy.Config, target string, covers func(*policy.Region
 				continue
 			}
 			r.endpoints = append(r.endpoints, p.Name+"/"+e.Name)
+			r.servers[p.Name+"/"+e.Name] = wording.ServerName(p.Name, e)
 			if !pools[p.Name] {
 				pools[p.Name] = true
 				r.pools = append(r.pools, p.Name)
@@ -84,9 +89,11 @@ func coverageWhere(cfg *policy.Config, target string, covers func(*policy.Region
 // String describes the coverage as a sentence without a final period.
 func (r coverage) String() string {
 	if len(r.endpoints) == 0 {
-		return r.target + " covers no endpoint"
+		return r.target + " covers no server"
 	}
-	text := fmt.Sprintf("%s covers %s (%s) in %s", r.target, countText(len(r.endpoints), "endpoint"), shortList(r.endpoints), countText(len(r.pools), "pool"))
+
+	names := slices.Compact(slices.Sorted(maps.Values(r.servers)))
+	text := fmt.Sprintf("%s covers %s in %s", r.target, shortList(names), countText(len(r.pools), "pool"))
 	if len(r.services) == 0 {
 		return text + ", which no service uses"
 	}

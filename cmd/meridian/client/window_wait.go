@@ -61,7 +61,7 @@ func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) 
 		what += ", and for its traffic to fall below " + wait.percentage
 	}
 	if wait.requireSafe {
-		what += " with the verdict safe"
+		what += " so that it is safe to power off"
 	}
 	announceWait(cmd, what, limit)
 }
@@ -87,7 +87,7 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 		v, err := pollControl(ctx, conn, id, wait)
 		switch {
 		case ctx.Err() != nil:
-			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get controls)")
+			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get drains)")
 		case err != nil && !isTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", id, err)
 		case err != nil:
@@ -124,7 +124,7 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 				printRows(out, v)
 				text = verdictText(v)
 			}
-			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get control %s)", wait.timeout, text, id)
+			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get drain %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(began) > unreachableTimeout(w):
 			endLine()
 			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others", strings.Join(unconfirmedNodes(w), ", "))
@@ -188,7 +188,7 @@ func windowText(w api.Window, live bool) string {
 			return "draining: waiting for secondaries to drop " + strings.Join(w.StillServed, ", ") + " (meridian zone transfer status)"
 		}
 		if len(w.StillServed) > 0 {
-			return "draining: still serving " + strings.Join(w.StillServed, ", ") + " because nothing else is available or another control overrides the drain"
+			return "draining: still serving " + strings.Join(w.StillServed, ", ") + " because nothing else is available or something overrides the drain"
 		}
 		if live {
 			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)

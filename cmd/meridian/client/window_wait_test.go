@@ -53,7 +53,7 @@ func TestWindowTexts(t *testing.T) {
 		{api.Window{State: "incomplete", Nodes: []api.NodeWindow{node("ns1", false, true), node("ns2", false, false)}}, false, "incomplete: ns2 cannot be reached"},
 		{api.Window{State: "draining", ClosesAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), MaxTTL: 30}, false, "draining: the TTL window closes at 2026-01-02 03:04:05Z (largest TTL 30 s)"},
 		{api.Window{State: "draining", ClosesAt: time.Unix(1, 0), MaxTTL: 30}, true, "draining: the TTL window closes in 0s (largest TTL 30 s)"},
-		{api.Window{State: "draining", StillServed: []string{"endpoint/web/a"}}, true, "draining: still serving endpoint/web/a because nothing else is available or another control overrides the drain"},
+		{api.Window{State: "draining", StillServed: []string{"endpoint/web/a"}}, true, "draining: still serving endpoint/web/a because nothing else is available or something overrides the drain"},
 	} {
 		if got := windowText(c.w, c.live); got != c.want {
 			t.Errorf("%q, not %q", got, c.want)

@@ -87,7 +87,7 @@ func (j *simJudge) checkOutages(v *simVantage) {
 
 		switch {
 		case hopeless && at < 0:
-			j.fault("outage unreported", "%s does not say that %s has no working endpoint", v.name, svc.name)
+			j.fault("outage unreported", "%s does not say that %s has no working server", v.name, svc.name)
 		case working != nil && at >= 0 && outages[at].Detail.Kind == "":
 			j.fault("outage invented", "%s says %q, but %s works", v.name, outages[at].Detail.Summary(), working)
 		}

@@ -2,7 +2,6 @@ package status
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -36,7 +35,7 @@ func (v *survey) addressProblem(code assess.Code) (p problem, addresses []policy
 			continue
 		}
 
-		endpoints = append(endpoints, strings.TrimPrefix(f.Target, "endpoint/"))
+		endpoints = append(endpoints, f.Target)
 		findings = append(findings, f.Finding)
 		for _, a := range f.Addresses {
 			if name := a.Address.String(); !named[name] {
@@ -49,12 +48,12 @@ func (v *survey) addressProblem(code assess.Code) (p problem, addresses []policy
 		return p, nil
 	}
 
-	owner := endpoints[0]
-	if len(endpoints) > 1 {
-		owner = count(len(endpoints), "endpoint")
+	owner := "server " + v.servers.Of(endpoints[0]).Name
+	if n := len(v.servers.Names(endpoints...)); n > 1 {
+		owner = count(n, "server")
 	}
 
-	p = newProblem(merge(findings))
+	p = v.newProblem(merge(findings))
 	p.Summary = verb(len(names), "Address ", "Addresses ") + joinNames(names) + " of " + owner
 	p.Summary += " " + verb(len(names), code.Kind().Singular, code.Kind().Plural)
 	p.Cause = addresses[0].Cause

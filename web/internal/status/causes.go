@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/async"
 )
@@ -175,12 +176,18 @@ func certificateProblems(from Sources) []problem {
 		return nil
 	}
 
-	first := list[0]
-	name := strings.TrimPrefix(first.Endpoint, "endpoint/")
+	var endpoints []string
+	for _, c := range list {
+		endpoints = append(endpoints, c.Endpoint)
+	}
+
+	servers := wording.ServersOf(from.State)
+	names := servers.Names(endpoints...)
+	first, name := list[0], names[0]
 	p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 		Kind: "certificate", Tone: toneDegraded, Target: first.Endpoint,
 		Summary: "The certificate of " + name + " expires in " + roughly(first.Expires.Sub(from.Now)),
-		Next:    "Renew it. To see the probes", Command: "meridian get health " + name, Manual: manualCertificate,
+		Next:    "Renew it. To see the probes", Command: "meridian get health " + nameArgument(servers, first.Endpoint), Manual: manualCertificate,
 	}}
 
 	if first.Expires.Before(from.Now) {
@@ -188,8 +195,8 @@ func certificateProblems(from Sources) []problem {
 		p.Summary = "The certificate of " + name + " has expired, but its monitor does not verify it"
 		p.Since = first.Expires.UTC()
 	}
-	if len(list) > 1 {
-		p.Summary += fmt.Sprintf(" (and %d more within %s)", len(list)-1, roughly(assess.CertificateWarning))
+	if len(names) > 1 {
+		p.Summary += fmt.Sprintf(" (and %d more within %s)", len(names)-1, roughly(assess.CertificateWarning))
 	}
 	return []problem{p}
 }

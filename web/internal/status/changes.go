@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -56,12 +57,16 @@ func addSuspects(problems []problem, s *policy.State) {
 	suspects := assess.SuspectsIn(s)
 	for i := range problems {
 		p := &problems[i]
-		began := cmp.Or(p.Since, p.began)
-		if began.IsZero() || p.Control != "" || p.rank == rankAdvice || p.Kind == "recovering" || p.Kind == "primary" {
+		began := cmp.Or(p.began, p.Since)
+		if began.IsZero() || p.Control != "" || p.held || p.rank == rankAdvice || p.Kind == "recovering" || p.Kind == "primary" {
 			continue
 		}
 
-		target := cmp.Or(p.Target, p.sample)
+		target := p.Target
+		if target == "" || strings.HasPrefix(target, "address/") {
+			target = p.sample
+		}
+
 		if revision, text := suspects.Before(began, target, p.Services); revision != 0 {
 			if p.Command != "" {
 				p.Next += ": " + p.Command

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // outageCache holds the outages of the latest snapshot, because a list of controls asks for them once for each.
@@ -57,7 +58,7 @@ func PageWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string
 	list := assess.DesertedBy(snap, c.ID)
 	for _, p := range list[:min(len(list), maxNames)] {
 		warnings = append(warnings, fmt.Sprintf("with this %s, pool %s counts as down, which pages: it gets no clients, because %s failed; "+
-			"to avoid that, first repair or drain what has failed", c.Action, p.Pools[0], hasOrHave(p.Missed)))
+			"to avoid that, first repair or drain what has failed", c.Action, p.Pools[0], hasOrHave(wording.ServersOf(snap.State).Names(p.Missed...))))
 	}
 
 	if more := len(list) - maxNames; more > 0 {
@@ -71,8 +72,8 @@ func PageWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string
 func LeftoverWarnings(snap *snapshot.Snapshot, c *policy.Control) (warnings []string) {
 	list := assess.Of(snap, 0).Leftovers(c)
 	for _, l := range list[:min(len(list), maxNames)] {
-		warnings = append(warnings, fmt.Sprintf("with this %s, service %s still answers with %s, because some clients have no other %s endpoint; "+
-			"add one before you power it off (see meridian explain %[2]s)", c.Action, l.Service, l.Endpoint, l.Kind))
+		warnings = append(warnings, fmt.Sprintf("with this %s, service %s still answers with %s, because some clients have no other %s server; "+
+			"add one before you power it off (see meridian explain %[2]s)", c.Action, l.Service, wording.ServersOf(snap.State).Of(l.Endpoint).Name, l.Kind))
 	}
 
 	if len(list) > maxNames {
@@ -99,5 +100,5 @@ func RequestWarnings(snap *snapshot.Snapshot, c *policy.Control, logs assess.Log
 	if pools == nil {
 		return nil
 	}
-	return []string{"clients may move to endpoints of " + joinNames(pools) + " that fail most of their requests (see meridian status)"}
+	return []string{"clients may move to servers of " + joinNames(pools) + " that fail most of their requests (see meridian status)"}
 }

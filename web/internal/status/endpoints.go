@@ -12,7 +12,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
-	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -84,13 +83,13 @@ func (v *survey) describe(f *finding) problem {
 	p.Cause = k.Cause
 
 	if f.Code == assess.Overloaded {
-		p.addRemedy(k, p.Target)
+		p.addRemedy(v.servers, k, p.Target)
 		return p
 	}
 
 	p.sample = sample.ID
 	p.Since = clockTime(sample.Since)
-	p.addRemedy(k, sample.ID)
+	p.addRemedy(v.servers, k, sample.ID)
 	switch f.Code {
 	case assess.Down:
 		p.Tone = toneDown
@@ -114,7 +113,7 @@ func (v *survey) describe(f *finding) problem {
 	case assess.Recovering:
 		p.sample = ""
 		p.Cause = fmt.Sprintf("it has regained %d%% of its clients", sample.Ramp)
-		p.addRemedy(assess.Down.Kind(), sample.ID)
+		p.addRemedy(v.servers, assess.Down.Kind(), sample.ID)
 		p.Next = "Wait for its ramp to end. To follow it"
 		if sample.Status == policy.Down {
 			p.Cause, p.Next = "it was down when its drain ended, and is being probed again", "Wait a few seconds. To see the probes"
@@ -197,7 +196,7 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 		p.Next = "Repair it; no other place is clearly better. To see the probes"
 	case p.Target != "":
 		p.Next = "Set maxFailureRate on its monitor, or move its clients now"
-		p.Command = "meridian drain " + wording.ShellQuote(p.Target) + " --reason unreliable"
+		p.Command = "meridian drain " + targetArgument(v.servers, p.Target) + " --reason unreliable"
 	default:
 		p.Next = "Set maxFailureRate on the monitors to move clients. To see the probes"
 	}
@@ -211,7 +210,7 @@ func (v *survey) failuresOf(endpoint string) *policy.FailureVerdict {
 	return v.snap.State.IncidentOf(spec, &spec.Endpoints[at]).FailureVerdict
 }
 
-// subject names the endpoints of a finding as briefly as it can, and sets the target of p if one covers just them.
+// subject names the servers of a finding as briefly as it can, and sets the target of p if one covers just them.
 func (v *survey) subject(f *finding, sample *steer.Member, p *problem) (text string, several bool) {
 	region, n := f.Site.Region, len(f.Members)
 	p.Region = region
@@ -220,27 +219,45 @@ func (v *survey) subject(f *finding, sample *steer.Member, p *problem) (text str
 		in = " in " + region
 	}
 
-	switch {
-	case f.Whole:
+	if f.Whole {
 		p.Target = "region/" + region
 		return region, false
-	case f.Site.Pool == "":
-		return fmt.Sprintf("%s of %s%s", count(n, "endpoint"), count(len(f.Pools), "pool"), in), true
 	}
 
-	pool := &v.snap.State.Pools.Ref(f.Site.Pool).Spec
+	endpoints := f.endpoints()
+	names := v.servers.Names(endpoints...)
+	size := 0 // of the pool, if there is only one
+	if f.Site.Pool != "" && len(f.Pools) == 1 {
+		size = len(v.snap.State.Pools.Ref(f.Site.Pool).Spec.Endpoints)
+	}
+
 	switch {
-	case f.Code == assess.Overloaded || n == len(pool.Endpoints):
-		p.Target = "pool/" + pool.Name
-		return "Pool " + pool.Name + in, false
-	case n > 1:
-		return fmt.Sprintf("%s of pool %s%s", countOf(n, len(pool.Endpoints), "endpoint"), pool.Name, in), true
+	case n == size || (size > 0 && f.Code == assess.Overloaded):
+		p.Target = "pool/" + f.Site.Pool
+		if n > 1 || f.Code == assess.Overloaded {
+			return "Pool " + f.Site.Pool + in, false
+		}
+	case n == 1:
+		p.Target = sample.ID
+	default:
+		p.Target = v.servers.AddressTarget(endpoints...)
 	}
 
-	p.Target = sample.ID
-	path := strings.TrimPrefix(sample.ID, "endpoint/")
-	return "Endpoint " + path + v.addressOf(pool.Name, strings.TrimPrefix(path, pool.Name+"/")) + in, false
+	switch {
+	case len(names) == 1 && names[0] != v.servers.Of(sample.ID).Name: // it names the pool
+		return "Server " + names[0], false
+	case len(names) == 1:
+		return "Server " + names[0] + in, false
+	case len(names) <= maxJoined:
+		return "Servers " + joinNames(names) + in, true
+	case size > 0:
+		return fmt.Sprintf("%s of pool %s%s", countOf(n, size, "server"), f.Site.Pool, in), true
+	}
+	return count(len(names), "server") + in, true
 }
+
+// endpoints returns the IDs of the finding's members, sorted.
+func (f *finding) endpoints() []string { return slices.Sorted(maps.Keys(f.Members)) }
 
 // addressOf returns an endpoint's first address in brackets after a space, or "" if it has none.
 func (v *survey) addressOf(pool, name string) string {
@@ -298,8 +315,10 @@ func (f *finding) outcome(several bool) string {
 		return "clients are sent there"
 	case f.Effect == assess.NoEffect && f.Needed:
 		return "no clients can move there"
+	case f.Effect == assess.NoEffect && f.Code != assess.Down:
+		return "no clients have left their pool"
 	case f.Effect == assess.NoEffect:
-		return "all clients still have their first choice of pool"
+		return "clients get other servers"
 	case len(to) == 0:
 		return its + " clients have nowhere to go"
 	case f.Code == assess.Overloaded, f.Code == assess.Recovering && !f.awaitsProbes(), f.regainsClients(), f.keepsClients():

@@ -27,11 +27,11 @@ func (v *survey) findingProblems() (list []problem) {
 		switch k := f.Code.Kind(); {
 		case k.IsOutage(), slices.Contains(groupedElsewhere, f.Code):
 		case f.Code == assess.Depleted:
-			list = append(list, describeDepleted(f))
+			list = append(list, v.describeDepleted(f))
 		case f.Code == assess.ControlRefused:
 			list = append(list, v.describeRefused(f))
 		case k.State == assess.StateDegraded:
-			list = append(list, describeFindings(f))
+			list = append(list, v.describeFindings(f))
 		default:
 			byCode[f.Code] = append(byCode[f.Code], f)
 		}
@@ -41,7 +41,7 @@ func (v *survey) findingProblems() (list []problem) {
 		if code == assess.Unmonitored {
 			list = append(list, v.describeUnmonitored(byCode[code]))
 		} else {
-			list = append(list, describeFindings(byCode[code]...))
+			list = append(list, v.describeFindings(byCode[code]...))
 		}
 	}
 	return list
@@ -67,13 +67,13 @@ func merge(findings []assess.Finding) assess.Finding {
 }
 
 // newProblem returns the line of a finding as its kind declares it, without a summary.
-func newProblem(f assess.Finding) problem {
+func (v *survey) newProblem(f assess.Finding) problem {
 	k := f.Code.Kind()
 	p := problem{StatusProblem: api.StatusProblem{
 		Kind: string(f.Code), Tone: toneDegraded, Target: f.Target, Since: clockTime(f.Since), Cause: cmp.Or(f.Cause, k.Cause),
 		Services: f.Services[:min(len(f.Services), maxNames)], ServiceCount: len(f.Services),
 	}}
-	p.addRemedy(k, f.Target)
+	p.addRemedy(v.servers, k, f.Target)
 	if region, ok := strings.CutPrefix(f.Target, "region/"); ok {
 		p.Region = region
 	}
@@ -96,19 +96,21 @@ func newProblem(f assess.Finding) problem {
 }
 
 // addRemedy adds the next step for a kind of finding about a target.
-func (p *problem) addRemedy(k assess.Kind, target string) {
-	_, name, _ := strings.Cut(target, "/")
-	arguments := strings.NewReplacer("{target}", wording.ShellQuote(target), "{name}", wording.ShellQuote(name))
+func (p *problem) addRemedy(servers wording.Servers, k assess.Kind, target string) {
+	arguments := strings.NewReplacer("{target}", targetArgument(servers, target), "{name}", nameArgument(servers, target))
 	p.Next, p.Command, p.Manual = k.Next, arguments.Replace(k.Command), k.Manual
 }
 
 // describeFindings returns one line for some findings of a kind. Its command is for the first.
-func describeFindings(findings ...assess.Finding) problem {
+func (v *survey) describeFindings(findings ...assess.Finding) problem {
 	all := merge(findings)
-	k, p := all.Code.Kind(), newProblem(all)
-	p.Summary = targetName(all.Target) + " " + k.Singular
-	if more := len(findings) - 1; more > 0 {
-		p.Summary = targetName(all.Target) + " and " + count(more, "other") + " " + k.Plural
+	k, p := all.Code.Kind(), v.newProblem(all)
+	names := v.subjectsOf(findings)
+	p.Summary = names[0] + " " + k.Singular
+	if more := len(names) - 1; more > 0 {
+		p.Summary = names[0] + " and " + count(more, "other") + " " + k.Plural
+	}
+	if len(findings) > 1 {
 		p.Target, p.Region = "", ""
 	}
 
@@ -118,8 +120,25 @@ func describeFindings(findings ...assess.Finding) problem {
 	return p
 }
 
-func describeDepleted(f assess.Finding) problem {
-	p := newProblem(f)
+// subjectsOf names the targets of some findings, and each server once.
+func (v *survey) subjectsOf(findings []assess.Finding) (names []string) {
+	var endpoints []string
+	for _, f := range findings {
+		if strings.HasPrefix(f.Target, "endpoint/") {
+			endpoints = append(endpoints, f.Target)
+		} else {
+			names = append(names, targetName(v.servers, f.Target))
+		}
+	}
+
+	for _, name := range v.servers.Names(endpoints...) {
+		names = append(names, "Server "+name)
+	}
+	return names
+}
+
+func (v *survey) describeDepleted(f assess.Finding) problem {
+	p := v.newProblem(f)
 	p.rank, p.Tone = rankDepleted, toneDegraded
 	p.Summary = strings.ToUpper(f.Text[:1]) + f.Text[1:]
 	return p
@@ -128,9 +147,9 @@ func describeDepleted(f assess.Finding) problem {
 // describeRefused returns the line of a control that was refused when it was due.
 func (v *survey) describeRefused(f assess.Finding) problem {
 	c, _ := v.snap.State.Controls.Get(strings.TrimPrefix(f.Target, "control/"))
-	p := newProblem(f)
+	p := v.newProblem(f)
 	p.Control, p.Target = c.ID, c.Target
-	p.Summary = fmt.Sprintf("The scheduled %s of %s %s", c.Action, c.Target, f.Code.Kind().Singular)
+	p.Summary = fmt.Sprintf("The scheduled %s %s", wording.ControlName(v.snap.State, &c), f.Code.Kind().Singular)
 	return p
 }
 
@@ -142,8 +161,8 @@ func (v *survey) describeUnmonitored(findings []assess.Finding) problem {
 	}
 
 	all := assess.Finding{Code: assess.Unmonitored, Services: merge(findings).Services}
-	p := newProblem(all)
-	p.Summary = "Some clients get endpoints that are not monitored"
+	p := v.newProblem(all)
+	p.Summary = "Some clients get servers that are not monitored"
 	if v.unmonitored.count == p.ServiceCount {
 		p.Summary = v.describeServices(v.unmonitored, all.Code.Kind())
 	}

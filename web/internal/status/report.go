@@ -55,6 +55,7 @@ type problem struct {
 	api.StatusProblem
 	rank   rank
 	sample string    // an endpoint whose probes tell the cause
+	held   bool      // lifting a control would end it
 	began  time.Time // of the first service's outage, if Since cannot speak for all
 }
 

@@ -2,7 +2,9 @@ package status
 
 import (
 	"cmp"
+	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -19,7 +21,7 @@ func (v *survey) serviceProblems() (list []problem) {
 		}
 
 		first := names.first[0]
-		p := newProblem(assess.Finding{Code: k.Code, Target: "service/" + first})
+		p := v.newProblem(assess.Finding{Code: k.Code, Target: "service/" + first})
 		p.Summary = v.describeServices(names, k)
 		p.Services, p.ServiceCount = names.first, names.count
 		if names.count > 1 {
@@ -44,13 +46,8 @@ func (v *survey) serviceProblems() (list []problem) {
 		case names.count == 1 && v.tieOf(first) != "":
 			p.Cause, p.Next = v.tieOf(first), assess.TieRemedy+". To see the answer"
 			p.began = clockTime(o.Since)
-		case len(o.Detail.Holding) > 0:
-			p.Next, p.Command = o.Detail.Holding[0].Target+" works, but is held back. To use it", liftCommand(o.Detail.Holding[0])
 		default:
-			if why := v.probeError(first); why != "" {
-				p.Cause += ": " + why
-			}
-			p.began = clockTime(o.Since)
+			v.describeOutage(o, &p)
 		}
 		list = append(list, p)
 	}
@@ -58,18 +55,55 @@ func (v *survey) serviceProblems() (list []problem) {
 	return list
 }
 
-// probeError returns what the probes say of the endpoint of a service that went down last, or "".
-func (v *survey) probeError(service string) string {
-	var last policy.Verdict
-	for name := range v.snap.State.PoolsOf(&v.snap.State.Services.Ref(service).Spec) {
-		pool := &v.snap.State.Pools.Ref(name).Spec
-		for i := range pool.Endpoints {
-			if verdict, _ := v.snap.State.DecisiveVerdict(pool, &pool.Endpoints[i], nil); verdict.Status == policy.Down && verdict.Since >= last.Since {
-				last = verdict
+// describeOutage completes the line of services whose servers have failed or are held back. o is that of the first.
+func (v *survey) describeOutage(o *assess.Outage, p *problem) {
+	switch errors := v.probeErrors(p.Services); {
+	case errors == "":
+	case o.Code == assess.InPanic:
+		p.Cause = errors + "; " + p.Cause
+	default:
+		p.Cause = errors
+	}
+
+	p.Since = v.earliestStart(o.Code)
+	p.began = clockTime(o.Since)
+	if len(o.Detail.Holding) > 0 {
+		c := o.Detail.Holding[0]
+		p.Next = targetName(v.servers, c.Target) + " works, but is held back. To use it"
+		p.Command = liftCommand(c)
+		p.held = true
+	}
+}
+
+// probeErrors lists the errors with which the endpoints of some services went down, the latest first.
+func (v *survey) probeErrors(services []string) string {
+	s := v.snap.State
+	latest := map[string]int64{} // by error
+	for _, service := range services {
+		for name := range s.PoolsOf(&s.Services.Ref(service).Spec) {
+			pool := &s.Pools.Ref(name).Spec
+			for i := range pool.Endpoints {
+				verdict, _ := s.DecisiveVerdict(pool, &pool.Endpoints[i], nil)
+				if text := snapshot.BallotError(verdict.Ballots); verdict.Status == policy.Down && text != "" {
+					latest[text] = max(latest[text], verdict.Since)
+				}
 			}
 		}
 	}
-	return snapshot.BallotError(last.Ballots)
+
+	list := slices.SortedFunc(maps.Keys(latest), func(a, b string) int { return cmp.Or(cmp.Compare(latest[b], latest[a]), cmp.Compare(a, b)) })
+	return strings.Join(list[:min(len(list), maxJoined)], "; ")
+}
+
+// earliestStart returns the first known start among the outages of a kind.
+func (v *survey) earliestStart(code assess.Code) time.Time {
+	var start int64
+	for _, o := range v.outages {
+		if o.Code == code && o.Since != 0 && (start == 0 || o.Since < start) {
+			start = o.Since
+		}
+	}
+	return clockTime(start)
 }
 
 // commonStart returns the start of an outage if all of its kind have the same, and otherwise the zero time.

@@ -6,15 +6,17 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A survey holds the assessment of a snapshot, arranged for the report.
 type survey struct {
-	snap *snapshot.Snapshot
-	now  time.Time // by the cluster's clock
-	wall time.Time
-	logs assess.Logs
+	snap    *snapshot.Snapshot
+	now     time.Time // by the cluster's clock
+	wall    time.Time
+	logs    assess.Logs
+	servers wording.Servers
 
 	assessment *assess.Assessment
 	causes     []*assess.Cause
@@ -35,7 +37,7 @@ func (r *Reporter) survey(snap *snapshot.Snapshot, now time.Time, logs assess.Lo
 	a := assess.WithLogs(snap, now.UnixNano(), logs)
 	states, causes := cmp.Or(r.Shared, &r.tracer).Trace(a)
 	v := &survey{
-		snap: snap, now: now, logs: logs, assessment: a,
+		snap: snap, now: now, logs: logs, assessment: a, servers: wording.ServersOf(snap.State),
 		causes: causes, findings: a.Findings(), counts: api.StatusServices{All: len(states)},
 		failing: map[assess.Code]nameList{}, outages: map[string]*assess.Outage{},
 		conflicts: map[string]*nameList{}, stranded: map[string]nameList{},

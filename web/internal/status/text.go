@@ -1,10 +1,13 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // maxNames limits the services that a problem lists.
@@ -54,12 +57,14 @@ func verb(n int, singular, plural string) string {
 	return plural
 }
 
+// maxJoined limits the names in a sentence.
+const maxJoined = 3
+
 // joinNames formats names as "a", "a and b" or "a, b, c and 4 more".
 func joinNames(names []string) string {
-	const most = 3
 	switch n := len(names); {
-	case n > most:
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), n-most)
+	case n > maxJoined:
+		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxJoined], ", "), n-maxJoined)
 	case n > 1:
 		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
 	}
@@ -91,10 +96,31 @@ func roughly(d time.Duration) string {
 func countOf(n, all int, noun string) string { return fmt.Sprintf("%d of %s", n, count(all, noun)) }
 
 // targetName returns a target as the subject of a sentence, such as "us-east" or "Pool web".
-func targetName(target string) string {
+func targetName(servers wording.Servers, target string) string {
+	if name, ok := strings.CutPrefix(servers.Target(target), "server "); ok {
+		return "Server " + name
+	}
+
 	kind, name, _ := strings.Cut(target, "/")
 	if kind == "region" {
 		return name
 	}
 	return strings.ToUpper(kind[:1]) + kind[1:] + " " + name
+}
+
+// nameArgument returns a target's name as commands take it. A server goes by its address unless somebody named it.
+func nameArgument(servers wording.Servers, target string) string {
+	kind, name, _ := strings.Cut(target, "/")
+	if kind == "endpoint" && servers.Of(target).Name == servers.Of(target).Address {
+		name = servers.Of(target).Address
+	}
+	return wording.ShellQuote(name)
+}
+
+// targetArgument returns a target as meridian drain takes it: an address, if that covers the same.
+func targetArgument(servers wording.Servers, target string) string {
+	if strings.HasPrefix(target, "endpoint/") && servers.Of(target).Name == servers.Of(target).Address {
+		target = cmp.Or(servers.AddressTarget(target), target)
+	}
+	return wording.ShellQuote(strings.TrimPrefix(target, "address/"))
 }

@@ -55,20 +55,20 @@ func shareOverlaps(s *policy.State) map[string]policy.ControlOverlap {
 // workSummary is like controlSummary, but says so if a share is overridden.
 func workSummary(s *policy.State, c *policy.Control, overlap policy.ControlOverlap) string {
 	if c.Action != policy.Share || len(overlap.OverriddenBy) == 0 {
-		return controlSummary(c)
+		return controlSummary(s, c)
 	}
 
 	for _, id := range overlap.OverriddenBy {
 		if s.Controls.Ref(id).Target == c.Target {
-			return fmt.Sprintf("%s has a share of %d%% without effect, because %s overrides it", targetName(c.Target), c.KeptPercent(), id)
+			return fmt.Sprintf("%s has a share of %d%% without effect, because %s overrides it", targetName(wording.ServersOf(s), c.Target), c.KeptPercent(), id)
 		}
 	}
-	return controlSummary(c) + ", except where overridden by " + strings.Join(overlap.OverriddenBy, ", ")
+	return controlSummary(s, c) + ", except where overridden by " + strings.Join(overlap.OverriddenBy, ", ")
 }
 
 // controlSummary says what a control does to its target, such as "us-east is drained".
-func controlSummary(c *policy.Control) string {
-	subject := targetName(c.Target)
+func controlSummary(s *policy.State, c *policy.Control) string {
+	subject := targetName(wording.ServersOf(s), c.Target)
 	switch {
 	case c.Phase == policy.Refused:
 		return fmt.Sprintf("%s had a %s planned, which was refused", subject, c.Action)
@@ -97,27 +97,22 @@ func controlDetail(s *policy.State, c *policy.Control, now, wall time.Time) stri
 		now = wall
 	}
 
-	who := wording.Actor(s, c.Actor)
-	if c.Drill != "" {
-		who = "drill " + c.Drill
+	age := roughly(now.Sub(clockTime(c.CreatedAt)))
+	if c.Drill != "" { // the reason names the drill
+		return fmt.Sprintf("%s; began %s ago", c.Reason, age)
 	}
 
-	text := fmt.Sprintf("by %s %s ago", who, roughly(now.Sub(clockTime(c.CreatedAt))))
+	text := fmt.Sprintf("set by %s %s ago", wording.Actor(s, c.Actor), age)
+	if c.Reason != "" {
+		text = c.Reason + "; " + text
+	}
 	if starts := clockTime(c.StartsAt); starts.After(now) {
 		text += ", starts in " + roughly(starts.Sub(now))
 	}
-	if c.Drill != "" {
-		text += ", until the drill restores it"
-	} else if c.ExpiresAt != 0 {
-		text += ", ends in " + roughly(clockTime(c.ExpiresAt).Sub(now))
-	} else {
-		text += ", with no end"
+	if c.ExpiresAt != 0 {
+		return text + ", ends in " + roughly(clockTime(c.ExpiresAt).Sub(now))
 	}
-
-	if c.Reason != "" {
-		text += ": " + c.Reason
-	}
-	return text
+	return text + ", with no end"
 }
 
 // liftCommand returns the command that ends a control.
@@ -125,10 +120,10 @@ func liftCommand(c *policy.Control) string {
 	switch {
 	case c.Drill != "":
 		return "meridian drill abort " + c.Drill
-	case c.Local():
+	case c.Local(), c.Action == policy.Drain && strings.HasPrefix(c.Target, "endpoint/"):
 		return "meridian undrain " + c.ID
 	case c.Action == policy.Drain:
-		return "meridian undrain " + wording.ShellQuote(c.Target)
+		return "meridian undrain " + wording.ShellQuote(strings.TrimPrefix(c.Target, "address/"))
 	}
 	return "meridian lift " + c.ID
 }
@@ -137,7 +132,7 @@ func liftCommand(c *policy.Control) string {
 func (v *survey) describeControl(f *finding, p *problem) {
 	c := v.snap.State.Controls.Ref(f.Control)
 	p.Control, p.Target = c.ID, c.Target
-	p.Summary = controlSummary(c) + "; " + f.outcome(false)
+	p.Summary = controlSummary(v.snap.State, c) + "; " + f.outcome(false)
 	p.Cause = controlDetail(v.snap.State, c, v.now, v.wall)
 	p.Since = clockTime(c.Since())
 	p.Command, p.Manual = liftCommand(c), manualDrain
@@ -145,10 +140,12 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Region = region
 	}
 
-	var byStatus [policy.Down + 1]int
-	for _, m := range f.Members {
-		byStatus[m.Measured]++
+	var byStatus [policy.Down + 1][]string
+	for id, m := range f.Members {
+		byStatus[m.Measured] = append(byStatus[m.Measured], id)
 	}
+	all := len(v.servers.Names(f.endpoints()...))
+	down := len(v.servers.Names(byStatus[policy.Down]...))
 
 	switch {
 	case c.Action == policy.ForceUp:
@@ -156,12 +153,14 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	case c.Drill != "":
 		p.Next = "The drill ends this by itself. To end it now"
 		p.Manual = "/docs/traffic/drills#run-a-drill"
-	case byStatus[policy.Down] > 0:
-		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(byStatus[policy.Down], len(f.Members), "endpoint"), verb(byStatus[policy.Down], "is", "are"))
-	case byStatus[policy.Unknown] > 0:
+	case down == all:
+		p.Next = "It is down. After the repair"
+	case down > 0:
+		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(down, all, "server"), verb(down, "is", "are"))
+	case byStatus[policy.Unknown] != nil:
 		p.Next = "If the work is done"
 	default:
-		p.Next = "Its endpoints are healthy. If the work is done"
+		p.Next = "It is healthy. If the work is done"
 	}
 
 	if f.Effect != assess.ServesErrors {
@@ -175,7 +174,7 @@ func controlProblems(s *policy.State) (list []problem) {
 		if c.Problem != "" && c.Phase != policy.Refused { // that is a finding
 			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target,
-				Summary: fmt.Sprintf("The %s of %s is %s", c.Action, c.Target, cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),
+				Summary: fmt.Sprintf("The %s is %s", wording.ControlName(s, c), cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),
 				Next: "Remove the cause, or end it", Command: liftCommand(c), Manual: manualDrain,
 			}})
 		}

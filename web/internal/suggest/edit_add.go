@@ -227,7 +227,7 @@ func (ed *editor) addEndpoints(pool *policy.Pool, s *site, models []*policy.Pool
 		ed.imitate(pool, &e, peers)
 		ed.fitHostname(pool.Name, &e, peers)
 		pool.Endpoints = append(pool.Endpoints, e)
-		ed.note("Adds %s to pool %s as %s.", addressOf(&e), pool.Name, e.Name)
+		ed.note("Adds %s to pool %s.", addressOf(&e), pool.Name)
 	}
 	ed.put("pool", pool)
 }

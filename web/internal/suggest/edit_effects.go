@@ -66,7 +66,7 @@ func (ed *editor) warnOfControls() {
 			list = append(list, ed.controlWarnings(c, t, moves)...)
 		}
 	}
-	ed.out.Warnings = append(ed.out.Warnings, shorten(list, "%d more controls are affected; see meridian get controls")...)
+	ed.out.Warnings = append(ed.out.Warnings, shorten(list, "%d more drains are affected; see meridian get drains")...)
 }
 
 // controlWarnings is like warnOfControls for one control, whose target is t.
@@ -134,18 +134,38 @@ func (ed *editor) describeDeparture(affected []string) (others []string, keepFor
 		ed.warn("the server %s is still used by %s, so do not switch it off yet", hosts, brief(uses))
 	}
 
-	ttl := ed.cacheTime(affected, sortedKeys(gone))
+	window := ed.departureWindow(sortedKeys(gone))
+	ttl := ed.cacheTime(affected, window)
 	if len(affected) == 0 && ttl == 0 {
 		ed.note("No service uses %s.", hosts)
 		return others, 0
 	}
 
-	ed.note("Keep %s working for at least %d s after the change, until cached answers expire. Open connections may last longer.",
-		hosts, ttl/time.Second)
+	switch {
+	case slices.ContainsFunc(ed.moves(), ed.mayWork):
+		ed.note("Keep %s working for at least %d s after the change, until cached answers expire. Open connections may last longer.",
+			hosts, ttl/time.Second)
+	case window.State == policy.WindowDrained && !slices.ContainsFunc(affected, ed.isTransferred):
+		ed.note("The server %s is down, and the cached answers with it have expired.", hosts)
+		return others, 0
+	default:
+		ed.note("The server %s is down, but cached answers may have it for up to %d s after the change.", hosts, ttl/time.Second)
+	}
+
 	if slices.ContainsFunc(affected, ed.isTransferred) {
 		ed.warn("secondaries serve %s until their next transfer, and then for their own TTL; see meridian zone transfer status", hosts)
 	}
 	return others, int(ttl / time.Second)
+}
+
+// mayWork reports whether a move is of an existing endpoint that is not known to be down.
+func (ed *editor) mayWork(m move) bool {
+	if m.was == nil {
+		return false
+	}
+
+	verdict, _ := ed.State.DecisiveVerdict(m.pool, m.was, nil)
+	return verdict.Status != policy.Down
 }
 
 // isTransferred reports whether secondaries have a copy of a service's answers.
@@ -187,21 +207,25 @@ func (ed *editor) remainingUses(hosts map[string]bool) (services, rest []string)
 	return distinct(services), distinct(rest)
 }
 
-// cacheTime returns how long resolvers may keep the answers that some services have given, and any other answers with some
-// hosts. People lower a TTL just before they move a server, so an earlier TTL counts in full until it has run out.
-func (ed *editor) cacheTime(services, hosts []string) time.Duration {
+// departureWindow returns the TTL window of the endpoints that the edit changes or removes, and of some hosts.
+func (ed *editor) departureWindow(hosts []string) policy.Window {
+	if ed.Window == nil {
+		return policy.Window{}
+	}
+
 	q := policy.WindowQuery{Index: ed.State.Index, Hosts: hosts}
 	for _, m := range ed.moves() {
 		if m.was != nil {
 			q.Endpoints = append(q.Endpoints, policy.EndpointID(m.pool.Name, m.was.Name))
 		}
 	}
+	return ed.Window(q)
+}
 
-	var longest uint32
-	if ed.Window != nil {
-		longest = ed.Window(q).MaxTTL
-	}
-
+// cacheTime returns how long resolvers may keep the answers that some services have given, and any others in a window.
+// People lower a TTL just before they move a server, so an earlier TTL counts in full until it has run out.
+func (ed *editor) cacheTime(services []string, window policy.Window) time.Duration {
+	longest := window.MaxTTL
 	for _, id := range services {
 		longest = max(longest, uint32(ed.service(id).TTLRange().Max))
 	}

@@ -110,7 +110,7 @@ func (ed *editor) updateMonitor(svc *policy.Service, name string, m monitor.Moni
 	m.Name, m.Owner = freeName(labelOf(svc.Owners()[0]), ed.next.Monitors.Has), nil
 	ed.put("monitor", &m)
 	if name != "" {
-		ed.note("Monitor %s stays as it is for pool %s. %s gets a copy, %s, whose verdicts start afresh.", name, brief(others), svc.ID(), m.Name)
+		ed.note("Monitor %s stays as it is for pool %s. %s gets a copy, %s, whose probes start afresh.", name, brief(others), svc.ID(), m.Name)
 	}
 
 	for _, id := range pools {

@@ -60,7 +60,7 @@ export default {
       await s.go(page, '/', 'Overview')
       await headline(/^Pool web-us-east is drained; its clients are in /, 60_000)
       await s.sees(users.getByText(/(is|are) healthy\./), 60_000)
-      await s.sees(users.getByText('with no end: INC-1, repair'))
+      await s.sees(users.getByText('INC-1, repair; set by'))
       await s.look(page, 'forgotten drain')
       await s.go(page, '/services', 'Services')
       await s.sees(page.getByRole('table', { name: 'Services' }).getByText('on a fallback'))

@@ -79,7 +79,7 @@ func withSuspects(s *policy.State, list []notification.Notice) []notification.No
 func describeSuspect(suspects *assess.Suspects, v notification.Notice) string {
 	target, remedy := v.Key, "Repair it"
 	if v.Event == "service" { // one key may stand for several services
-		target, remedy = "", "Bring an endpoint back"
+		target, remedy = "", "Bring a server back"
 	}
 	if strings.HasPrefix(v.Key, string(assess.NameHidden)) {
 		remedy = "Delete those records, or the service"

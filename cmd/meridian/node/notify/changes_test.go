@@ -174,7 +174,7 @@ func TestUndoIsAdvisedOnlyIfItCouldHelp(t *testing.T) {
 		judge(policy.Down, c.after)
 
 		got := noticesOf(n, "service/"+www)
-		if len(got) != 1 || strings.Contains(got[0].Text, "Bring an endpoint back. It began soon after") != c.want {
+		if len(got) != 1 || strings.Contains(got[0].Text, "Bring a server back. It began soon after") != c.want {
 			t.Errorf("%s: got %+v, want an undo after the remedy: %v", name, got, c.want)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -29,6 +30,7 @@ type condition struct {
 	changed           int64 // the time of the notice that last opened or closed it
 	severity          string
 	regions, services []string
+	server            string // the name of a failing endpoint's server
 	text              string // details for the standard "is down" message
 	downText, upText  string // if set, they replace the standard messages
 	event             string // the event type for downText; default "pool"
@@ -76,23 +78,35 @@ func describeDownVotes(v policy.Verdict) string {
 		return "it passes its probes, but is held down; see meridian get health"
 	}
 
-	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
+	text := fmt.Sprintf("seen from %d of %d locations", agreed, len(v.Ballots))
 	if observed := snapshot.BallotError(v.Ballots); observed != "" {
-		text += ": " + observed
+		text = observed + ", " + text
 	}
 	return text
 }
 
+// subject names the object of the condition with a key, as in "pool web" or "server 192.0.2.1". s may be nil.
+func (c condition) subject(s *policy.State, key string) string {
+	switch endpoint := strings.TrimPrefix(key, assess.AddressDown.Kind().NoticeKey+"/"); {
+	case c.server != "":
+		return "server " + c.server
+	case s != nil && strings.HasPrefix(endpoint, "endpoint/"):
+		return "server " + wording.ServersOf(s).Of(endpoint).Name
+	}
+	return strings.Replace(key, "/", " ", 1)
+}
+
 // notice returns the firing or resolving notice for a condition.
 func (c condition) notice(s *policy.State, key string) notification.Notice {
-	event, name, _ := strings.Cut(key, "/")
+	event, _, _ := strings.Cut(key, "/")
+	subject := c.subject(s, key)
 	n := notification.Notice{Event: event, What: "down", Firing: true, Severity: c.severity, Key: key, Regions: c.regions, Services: c.services,
-		Cause: cmp.Or(c.cause, key), Text: fmt.Sprintf("%s %s is down: %s%s", event, name, c.text, c.clients)}
+		Cause: cmp.Or(c.cause, key), Text: fmt.Sprintf("%s is down: %s%s", subject, c.text, c.clients)}
 	if !c.down {
 		n.What = "up"
 		n.Firing = false
 		n.Resolves = true
-		n.Text = fmt.Sprintf("%s %s is up again", event, name)
+		n.Text = subject + " is up again"
 	}
 
 	if c.downText != "" {
@@ -170,6 +184,7 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 
 		if !c.down { // the recovery must reach the receivers that got the problem
 			c.severity = before.severity
+			c.server = before.server
 		}
 		if before.unreliable && !c.down {
 			c.event, c.downText, c.upText = before.event, before.downText, before.upText
@@ -177,10 +192,10 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 
 		n := c.notice(next, key)
 		if !c.down && before.deserted && c.weakened {
-			n.Text = strings.Replace(key, "/", " ", 1) + " no longer loses clients to the failure, but some of its endpoints are still down"
+			n.Text = c.subject(next, key) + " no longer loses clients to the failure, but some of its servers are still down"
 		}
 		if !c.down && lostMonitor(next, key, oldConds, nextConds) {
-			n.Text = unmonitoredText(key)
+			n.Text = c.subject(next, key) + noLongerMonitored
 		}
 		list = append(list, n)
 	}
@@ -190,7 +205,7 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 			before.down, before.changed = false, max(next.Clock, before.changed+1)
 			n := before.notice(next, key)
 			if before.downText == "" || before.unreliable || strings.HasPrefix(key, "service/") {
-				n.Text = unmonitoredText(key)
+				n.Text = before.subject(next, key) + noLongerMonitored
 			}
 			list = append(list, n)
 		}
@@ -210,9 +225,7 @@ func lostMonitor(s *policy.State, key string, oldConds, nextConds conditions) bo
 	return nextConds[key].unmonitored && (oldConds[key].down || !oldConds[key].unmonitored)
 }
 
-func unmonitoredText(key string) string {
-	return strings.Replace(key, "/", " ", 1) + " is no longer monitored"
-}
+const noLongerMonitored = " is no longer monitored"
 
 // noticeList collects the notices that one state gives rise to.
 type noticeList struct {
@@ -232,13 +245,13 @@ func (l *noticeList) addControls(old, next *policy.State) {
 		before, ok := old.Controls.Get(id)
 		switch {
 		case c.Phase == policy.Refused && before.Phase != policy.Refused:
-			l.add("safety", "refused", "control/"+id, notification.Warning, fmt.Sprintf("the planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem)), 0)
+			l.add("safety", "refused", "control/"+id, notification.Warning, fmt.Sprintf("the planned %s was refused: %s", wording.ControlName(next, &c), wording.WithTokenNames(next, c.Problem)), 0)
 		case c.Phase == policy.Paused && before.Phase != policy.Paused && ok, c.Phase == policy.Returning && c.Problem != "" && before.Phase != policy.Returning:
 			what, phrase := "paused", "paused"
 			if c.Phase == policy.Returning {
 				what, phrase = "returning", "rolling back"
 			}
-			l.add("control", what, "control/"+id, notification.Warning, fmt.Sprintf("the %s of %s is %s at %d %% of its traffic: %s", c.Action, c.Target, phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
+			l.add("control", what, "control/"+id, notification.Warning, fmt.Sprintf("the %s is %s at %d %% of its traffic: %s", wording.ControlName(next, &c), phrase, c.KeptPercent(), wording.WithTokenNames(next, c.Problem)), 0)
 		case !ok:
 			l.add("control", "put", "control/"+id, notification.Info, wording.Control(next, c), c.CreatedAt)
 		case c.Active() && !before.Active():
@@ -256,7 +269,7 @@ func (l *noticeList) addControls(old, next *policy.State) {
 			what = "expired"
 		}
 		if why, ok := wording.ControlEnd(next, c); ok {
-			l.add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s of %s %s", c.Action, c.Target, why), 0)
+			l.add("control", what, "control/"+id, notification.Info, fmt.Sprintf("%s %s", wording.ControlName(old, &c), why), 0)
 		}
 	}
 }

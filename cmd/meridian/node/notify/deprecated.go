@@ -21,7 +21,7 @@ func (n *Notifier) SetMemberLost(node string, lost, isLeader bool, silent time.D
 	s := n.cfg.State()
 	var found *watched
 	if lost {
-		found = Problems{Lost: map[string]time.Duration{node: silent}, Spare: tolerance()}.byCause(nil)[memberKey+node]
+		found = Problems{Lost: map[string]time.Duration{node: silent}, Spare: tolerance()}.byCause(s, nil)[memberKey+node]
 	}
 
 	n.mu.Lock()

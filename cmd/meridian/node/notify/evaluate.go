@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // bootGrace is how long a new endpoint that has never been up may be down without a notice.
@@ -21,10 +22,12 @@ const bootGrace = 5 * time.Minute
 func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	a := assess.Of(snap, 0)
 	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: snap.State.ServicesByPool(), probes: map[string]probeSummary{}}
+	ev.servers = wording.ServersOf(ev.state)
 	ev.calm = map[string]int64{}
 	ev.conds = make(conditions, ev.state.Verdicts.Len()+ev.state.Pools.Len()+ev.state.Services.Len())
 
 	a.EachPlace(func(p assess.Place) { ev.addPlace(p, last) })
+	ev.nameServers()
 	ev.addCauses()
 	ev.addServices(a.SteeringOutages())
 	ev.addNames(a.NameOutages())
@@ -41,6 +44,7 @@ type evaluation struct {
 	snap     *snapshot.Snapshot
 	state    *policy.State
 	services map[string][]string // by pool
+	servers  wording.Servers
 	conds    conditions
 	failing  []assess.Place
 	calm     map[string]int64        // by pool: the latest calmSince among its endpoints
@@ -90,13 +94,13 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 
 	switch {
 	case !p.Down:
-		c.markUnreliable(p, ev.calmSince(p), ev.state.Clock)
+		c.markUnreliable(ev.state, p, ev.calmSince(p))
 	case kind == "endpoint":
 		c.text = cmp.Or(c.tie, describeDownVotes(p.Verdict))
 		c.passes = p.Verdict.Waits == policy.WaitsForPenalty
 		ev.addProbes(p, c.passes)
 	default:
-		c.text = cmp.Or(c.tie, ev.snap.DownDomain(p.Target), p.Domain, describeFailed(p))
+		c.text = cmp.Or(c.tie, ev.snap.DownDomain(p.Target), p.Domain, ev.describeFailed(p))
 		c.passes = p.Failed > 0 && ev.probes[p.Target].passing == p.Failed
 		c.probeError = ev.probes[p.Target].sample
 		switch {
@@ -122,9 +126,10 @@ func (ev *evaluation) addPlace(p assess.Place, last conditions) {
 
 // probeSummary sums up the probes of a place's endpoints that are down.
 type probeSummary struct {
-	passing int    // those that only the flap penalty keeps down
-	matters bool   // some are neither drained nor in an unused pool
-	sample  string // one of their errors
+	endpoints []string
+	passing   int    // those that only the flap penalty keeps down
+	matters   bool   // some are neither drained nor in an unused pool
+	sample    string // one of their errors
 }
 
 // addProbes adds an endpoint that is down to the summaries of its pool and region.
@@ -136,6 +141,7 @@ func (ev *evaluation) addProbes(endpoint assess.Place, passes bool) {
 
 	for _, place := range places {
 		sum := ev.probes[place]
+		sum.endpoints = append(sum.endpoints, endpoint.Target)
 		sum.sample = cmp.Or(sum.sample, snapshot.BallotError(endpoint.Verdict.Ballots))
 		sum.matters = sum.matters || (!endpoint.Planned && len(ev.services[endpoint.Pools[0]]) > 0)
 		if passes {

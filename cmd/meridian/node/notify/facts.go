@@ -31,6 +31,8 @@ func (f facts) survive() {
 	}
 }
 
+func (f facts) Name(key string) string { return f.conds[key].subject(f.state, key) }
+
 func (f facts) HasClients(place notification.Notice) (has bool) {
 	defer f.survive()
 

@@ -16,17 +16,6 @@ const (
 	maxTracedServices = 5 // for each pool or region
 )
 
-// describeFailed says how many endpoints of a pool or region are down.
-func describeFailed(p assess.Place) string {
-	switch {
-	case p.Failed != 1:
-		return fmt.Sprintf("%d of its %d endpoints are down", p.Failed, p.All)
-	case p.All == 1:
-		return "its only endpoint is down"
-	}
-	return fmt.Sprintf("1 of its %d endpoints is down", p.All)
-}
-
 // describeClients names a service of a pool or region that is down, and says where its clients went if they moved.
 func (ev *evaluation) describeClients(p assess.Place, services []string) string {
 	traced := services[:min(len(services), maxTracedServices)]

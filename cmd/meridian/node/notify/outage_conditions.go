@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/safety"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // addServices adds the conditions of the services. The pools must have been added.
@@ -74,7 +75,7 @@ func (ev *evaluation) addNames(outages []*assess.Outage) {
 // addHolding adds a condition for each control that withholds a working endpoint from a service.
 func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
 	for _, control := range o.Holding {
-		upText := fmt.Sprintf("the %s of %s no longer covers the last working endpoints of a service", control.Action, control.Target)
+		upText := fmt.Sprintf("the %s no longer covers the last working servers of a service", wording.ControlName(ev.state, control))
 		if o.GaveWay {
 			ev.addShared("gave-way/"+control.ID, service, notification.Warning, o.String(), upText)
 		} else {
@@ -114,7 +115,7 @@ func leaderlessFailures(old, next *policy.State) (list []notification.Notice) {
 		}
 
 		n := notification.Notice{Event: "endpoint", What: "was-down", Severity: notification.Warning, Key: "report/" + id}
-		subject, wholeRegion := drill.Abridge(v.Targets), true
+		subject, wholeRegion := drill.Abridge(wording.ServersOf(next).Failed(v.Targets)), true
 
 		regions, pools := map[string]bool{}, map[string]bool{}
 		for _, target := range v.Targets {

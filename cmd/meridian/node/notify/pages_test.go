@@ -295,7 +295,7 @@ func TestOutagePageNamesTheDrainToLift(t *testing.T) {
 	s.change(drainUS)
 	s.set(policy.Down, "eu ap", 0, 1)
 	s.wait(100, "+service/app0.example.com")
-	s.says("service/app0.example.com", "Also, region/us has healthy endpoints", "meridian undrain region/us")
+	s.says("service/app0.example.com", "Also, region/us works but is drained", "meridian undrain region/us")
 }
 
 func TestSharedOutagePageFollowsItsServices(t *testing.T) {
@@ -580,4 +580,22 @@ func TestNodeSharesThePageOfItsRegionDuringAnOutage(t *testing.T) {
 	s.wait(5, "+service/app0.example.com")
 	s.poll(Problems{Lost: map[string]time.Duration{"ns1": 11 * time.Second}})
 	s.wait(100, "+region/us")
+}
+
+func TestSharedServerIsOnePage(t *testing.T) {
+	s := newShift(t, 3, notification.Route{Events: []string{"endpoint"}})
+	s.set(policy.Down, "us", 0, 2)
+	s.wait(9, "+endpoint/us0/a")
+
+	text := s.open["endpoint/us0/a"]
+	if !strings.HasPrefix(text, "server a (us.example.net) in 2 of its 3 pools is down") || strings.Contains(text, "Also failing") {
+		t.Errorf("got the page %q, want the server named once", text)
+	}
+}
+
+func TestRegionPageCountsAServerOnce(t *testing.T) {
+	s := newShift(t, 3, onlyCritical)
+	s.set(policy.Down, "us", 0, 3)
+	s.wait(9, "+region/us")
+	s.says("region/us", "its only server, a (us.example.net), is down")
 }

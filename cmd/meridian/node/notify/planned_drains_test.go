@@ -80,7 +80,7 @@ func TestDrainedHealthyRegionPages(t *testing.T) {
 	s := newScenario(t)
 	s.step(drainUS)
 	text := s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down", "service/www.example.com down", "stranded/c1 down")
-	if !strings.Contains(text, "region/us has healthy endpoints but is drained (to use them: meridian undrain region/us)") {
+	if !strings.Contains(text, "region/us works but is drained (to use it: meridian undrain region/us)") {
 		t.Error(text)
 	}
 	s.step(liftUS, "service/www.example.com up", "stranded/c1 up")

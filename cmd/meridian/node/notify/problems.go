@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // holdFor is how long an alarm must last to fire, and be gone to resolve.
@@ -119,15 +120,19 @@ func (p Problems) isCause(alarm policy.Alarm) bool {
 var holdsBack = []string{"not-participating", "not-following", "compile-failed", "publisher-stuck"}
 
 // byCause returns one problem for each cause, by key. conds holds what has been announced in other ways.
-func (p Problems) byCause(conds conditions) map[string]*watched {
+func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched {
 	found := map[string]*watched{}
 	texts := map[string][]string{}
+	said := map[string]bool{}
 	add := func(key, event, what, severity, text string) *watched {
 		if found[key] == nil {
 			found[key] = new(watched)
 			found[key].Notice = notification.Notice{Key: key, Event: event, What: what, Severity: severity}
 		}
-		texts[key] = append(texts[key], text)
+		if what == "alarm" || !said[key+text] { // a server has the same text in each of its pools
+			said[key+text] = true
+			texts[key] = append(texts[key], text)
+		}
 		return found[key]
 	}
 
@@ -164,9 +169,10 @@ func (p Problems) byCause(conds conditions) map[string]*watched {
 		}
 	}
 
+	servers := wording.ServersOf(s)
 	for _, c := range p.Certificates { // servers that share a certificate have the same expiry
 		expires := c.Expires.UTC().Format(time.RFC3339)
-		text := fmt.Sprintf("the certificate of %s is valid only until %s; renew it", strings.TrimPrefix(c.Endpoint, "endpoint/"), expires)
+		text := fmt.Sprintf("the certificate of %s is valid only until %s; renew it", servers.Of(c.Endpoint).Name, expires)
 		w := add("certificate/"+expires, "endpoint", "expiring", notification.Warning, text)
 		w.Witnesses = append(w.Witnesses, c.Check)
 		if c.SeenBy != "" {
@@ -195,7 +201,7 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 
-	found := p.byCause(n.conds)
+	found := p.byCause(s, n.conds)
 	for key, w := range found {
 		n.watched[key] = cmp.Or(n.watched[key], w)
 	}

@@ -174,7 +174,7 @@ func TestDrainInALastResortWarnsAndPagesNobody(t *testing.T) {
 		"lastResort: {failover: [{pool: us}, {pool: dual-eu}]}"
 	w := fleetWorld(t, feature.Latest, service, "")
 	warnings := w.dryRun(policy.Control{Target: "pool/dual-eu", Action: policy.Drain}).Warnings
-	w.require(strings.Contains(jsonOf(warnings), "still answers with endpoint/dual-eu/a"), "the drain warns")
+	w.require(strings.Contains(jsonOf(warnings), "still answers with a ("), "the drain warns")
 
 	w = w.must(drainOf("pool/dual-eu"))
 	w.require(w.pages() == nil && !w.failsCheck(), "the drain pages nobody")

@@ -5,6 +5,7 @@ import (
 	"math"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -36,17 +37,17 @@ func (ev *evaluation) calmSince(p assess.Place) int64 {
 
 // markUnreliable keeps the condition of a place open while it is unreliable, although it is not down, and for holdFor
 // after calm.
-func (c *condition) markUnreliable(p assess.Place, calm, now int64) {
-	if calm == 0 || now-int64(holdFor) >= calm {
+func (c *condition) markUnreliable(s *policy.State, p assess.Place, calm int64) {
+	if calm == 0 || s.Clock-int64(holdFor) >= calm {
 		return
 	}
 	if calm != notCalm {
 		c.mended, c.due = true, calm+int64(holdFor)
 	}
 
-	event, name, _ := strings.Cut(p.Target, "/")
+	event, _, _ := strings.Cut(p.Target, "/")
 	c.down, c.unreliable = true, true
 	c.since, c.event = p.Incident.Began, event
-	c.downText = fmt.Sprintf("%s %s is %s; %s", event, name, p.Incident.Text(), p.Incident.Effect())
-	c.upText = fmt.Sprintf("%s %s is reliable again", event, name)
+	c.downText = fmt.Sprintf("%s is %s; %s", c.subject(s, p.Target), p.Incident.Text(), p.Incident.Effect())
+	c.upText = c.subject(s, p.Target) + " is reliable again"
 }

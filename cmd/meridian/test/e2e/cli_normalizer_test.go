@@ -49,7 +49,7 @@ func newNormalizer(c *harness.Cluster) *normalizer {
 		{`-r\d+\.(zone|yaml|backup)`, "-r12.$1"},
 		{`of cluster [0-9a-f]{16}`, "of cluster 5c0a1e2f3b4d5c6e"},
 		{`; \d+ (KiB|bytes)`, "; 12 KiB"},
-		{`by [23]/3 vantages`, "by 3/3 vantages"},
+		{`from [23]/3 locations`, "from 3/3 locations"},
 		{`(vantages  at \S+): .*`, "$1: connection reset"}, // or a timeout, on a busy machine
 		{`previously \d+`, "previously 11"},
 		{`\b(Revision|entry|ends at) \d+`, "$1 12"},
@@ -130,7 +130,7 @@ func normalizeTable(lines []string) []string {
 				row[i] = "expires 2027-01-02"
 			case (h == "ID" || h == "BY") && tokenID.MatchString(cell):
 				row[i] = "0a1b2c3d"
-			case slices.Contains(heading, "VANTAGE") && durationPattern.MatchString(cell):
+			case (slices.Contains(heading, "VANTAGE") || slices.Contains(heading, "FROM")) && durationPattern.MatchString(cell):
 				row[i] = "1.23ms"
 			case h == "VOTED" && cell == "pending":
 				row[i] = "up"

@@ -126,7 +126,7 @@ func TestFaultDeadAgents(t *testing.T) {
 	}
 
 	f.Must(f.checkLocalAnswer(0, 0, endpointOf(0)))
-	harness.Eventually(t, 30*time.Second, "six vantages vote", func() error { return f.checkClusterCheck(0, 0, "can lose 2 more vantages") })
+	harness.Eventually(t, 30*time.Second, "six vantages vote", func() error { return f.checkClusterCheck(0, 0, "can lose 2 more probing nodes") })
 	for _, i := range agents {
 		f.Nodes[i].Kill()
 	}
@@ -145,7 +145,7 @@ func TestFaultDeadAgents(t *testing.T) {
 	for _, i := range agents {
 		f.Start(i)
 	}
-	harness.Eventually(t, 30*time.Second, "the agents count again", func() error { return f.checkClusterCheck(0, 0, "can lose 2 more vantages") })
+	harness.Eventually(t, 30*time.Second, "the agents count again", func() error { return f.checkClusterCheck(0, 0, "can lose 2 more probing nodes") })
 }
 
 // A node that is cut off together with its region keeps its answers, because it cannot reach the two reference targets

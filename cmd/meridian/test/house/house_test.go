@@ -104,7 +104,7 @@ var allowedImports = map[string][]string{
 	"policy/internal/whatif":    {"policy", "policy/edition", "policy/health", "policy/steer"},
 	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/steer"},
 	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer"},
-	"policy/drill":              {"policy/capacity", "policy", "policy/health", "policy/safety"},
+	"policy/drill":              {"policy/wording", "policy/capacity", "policy", "policy/health", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/zonefile"},
 	"policy/zonefile":           {"policy"},
@@ -114,7 +114,7 @@ var allowedImports = map[string][]string{
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
 	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/zonefile"}, // records are text in State and are converted to wire format here
+	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/wording", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"policy/internal/auditscan": {"policy/auditlog"},
 	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/internal/auditscan", "policy/internal/grade", "policy/internal/whatif", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
 	"policy/shed":               {"policy", "policy/change", "policy/snapshot"},
@@ -214,7 +214,7 @@ var allowedImports = map[string][]string{
 	component + "traffic":    {"policy/assess", "dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
 	component + "transfers":  {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
 	component + "vantage":    {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc", component + "timing", "cmd/meridian/internal/resolver"},
-	component + "window":     {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/edition", "policy/snapshot", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
+	component + "window":     {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/edition", "policy/snapshot", "policy/wording", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
 }
 
 // bannedImports lists direct imports that packages must not have, with the reasons.

@@ -11,7 +11,7 @@ import (
 // leader assesses its own answers, and so would not notice.
 func AddBreakGlassOutage(a *policy.Alarms, outages []*assess.Outage) {
 	if i := slices.IndexFunc(outages, (*assess.Outage).Down); i >= 0 {
-		a.RaiseCritical("break-glass-outage", "it has a break-glass drain, and no working endpoint for service %s; "+
+		a.RaiseCritical("break-glass-outage", "it has a break-glass drain, and no working server for service %s; "+
 			"lift that drain if its target works", outages[i].Detail.Service)
 	}
 }

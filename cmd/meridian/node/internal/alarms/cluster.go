@@ -91,9 +91,9 @@ func AddMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 
 	switch {
 	case c.Leader == "":
-		a.RaiseCritical("no-leader", "the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark endpoints up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
+		a.RaiseCritical("no-leader", "the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark servers up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case tolerance.Vantages < 0:
-		a.RaiseCritical("too-few-vantages", "too few vantages vote on health (a vantage is a node or agent that probes endpoints), so endpoints cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
+		a.RaiseCritical("too-few-vantages", "too few nodes and agents vote on health, so servers cannot be marked up or down and failover cannot happen: %s", tolerance.DescribeVerdicts())
 	case tolerance.Vantages == 0 && (gone || len(silent) > 0):
 		a.RaiseWarning("no-spare-vantage", "%s", tolerance.DescribeVerdicts())
 	}
@@ -105,7 +105,7 @@ func AddMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 		a.RaiseWarning("agent-silent", "%s silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing", describeAgents(silent))
 	}
 	if len(absent) > 0 {
-		a.RaiseWarning("agent-absent", "%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before an endpoint is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
+		a.RaiseWarning("agent-absent", "%s absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before a server is marked down. If an agent is gone for good, run meridian cluster remove %s", describeAgents(absent), absent[0])
 	}
 }
 
@@ -198,6 +198,6 @@ func AddUnresolvedHostnames(s *policy.State, a *policy.Alarms) {
 	}
 
 	if more > most {
-		a.RaiseWarning("hostname-unresolved", "%d more endpoint hostnames cannot be resolved; see meridian get health", more-most)
+		a.RaiseWarning("hostname-unresolved", "%d more server hostnames cannot be resolved; see meridian get health", more-most)
 	}
 }

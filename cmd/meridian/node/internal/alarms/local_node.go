@@ -81,7 +81,7 @@ func AddAbstention(a *policy.Alarms, abstains, onlyNode bool) {
 	case abstains && onlyNode:
 		a.RaiseCritical("abstaining", "this node cannot reach any reference target (an address that it contacts to test its own network), so it ignores failed probes and does not fail over; check its network, and list two reachable targets outside your regions in probing.reference")
 	case abstains:
-		a.RaiseWarning("abstaining", "this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, and the nodes and endpoints in other regions")
+		a.RaiseWarning("abstaining", "this node or agent cannot reach any reference target, so it distrusts its own probes and does not vote on health: check its network. The targets are the addresses in probing.reference, and the nodes and servers in other regions")
 	}
 }
 

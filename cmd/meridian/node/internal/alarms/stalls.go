@@ -21,7 +21,7 @@ func (s Stalls) Add(a *policy.Alarms) {
 		a.RaiseCritical("prober-stuck", "the prober is stuck, so failures may go unnoticed: %v; restart the process, after meridian debug if it is a node", s.Prober)
 	}
 	if s.Publisher != nil {
-		a.RaiseCritical("publisher-stuck", "the publisher is stuck, so verdicts and drains may not reach this node's answers: %v; run meridian debug, then restart the node", s.Publisher)
+		a.RaiseCritical("publisher-stuck", "the publisher is stuck, so failovers and drains may not reach this node's answers: %v; run meridian debug, then restart the node", s.Publisher)
 	}
 }
 

@@ -20,7 +20,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 		case was.Phase != c.Phase || was.KeptPercent() != c.KeptPercent():
 			text = stepText(next, c, was)
 		case was.Problem != c.Problem && c.Problem != "":
-			text = fmt.Sprintf("%s of %s: %s", c.Action, c.Target, wording.WithTokenNames(next, c.Problem))
+			text = fmt.Sprintf("%s: %s", wording.ControlName(next, &c), wording.WithTokenNames(next, c.Problem))
 		}
 
 		if text != "" {
@@ -42,7 +42,7 @@ func (log *Log) emitControls(old, next *policy.State) {
 		}
 
 		log.Emit(notification.Event{Type: "control", Index: next.Index, Object: "control/" + id, Data: c,
-			Text: fmt.Sprintf("%s of %s %s", c.Action, c.Target, why)})
+			Text: fmt.Sprintf("%s %s", wording.ControlName(old, &c), why)})
 	}
 }
 
@@ -50,11 +50,11 @@ func (log *Log) emitControls(old, next *policy.State) {
 func controlText(s *policy.State, c policy.Control) string {
 	switch c.Phase {
 	case policy.Planned:
-		return fmt.Sprintf("%s scheduled a %s of %s for %s: %s", wording.Actor(s, c.Actor), c.Action, c.Target, time.Unix(0, c.StartsAt).UTC().Format(time.RFC3339), c.Reason)
+		return fmt.Sprintf("%s scheduled a %s for %s: %s", wording.Actor(s, c.Actor), wording.ControlName(s, &c), time.Unix(0, c.StartsAt).UTC().Format(time.RFC3339), c.Reason)
 	case policy.Imminent:
-		return fmt.Sprintf("%s of %s starts soon: services with a TTL range now use their minimum TTL", c.Action, c.Target)
+		return fmt.Sprintf("%s starts soon: services with a TTL range now use their minimum TTL", wording.ControlName(s, &c))
 	case policy.Refused:
-		return fmt.Sprintf("planned %s of %s was refused: %s", c.Action, c.Target, wording.WithTokenNames(s, c.Problem))
+		return fmt.Sprintf("planned %s was refused: %s", wording.ControlName(s, &c), wording.WithTokenNames(s, c.Problem))
 	}
 	return wording.Control(s, c)
 }
@@ -63,14 +63,14 @@ func controlText(s *policy.State, c policy.Control) string {
 func stepText(s *policy.State, c, was policy.Control) string {
 	switch {
 	case c.Phase == policy.Paused:
-		return fmt.Sprintf("%s of %s paused with %d %% of its traffic left: %s", c.Action, c.Target, c.KeptPercent(), wording.WithTokenNames(s, c.Problem))
+		return fmt.Sprintf("%s paused with %d %% of its traffic left: %s", wording.ControlName(s, &c), c.KeptPercent(), wording.WithTokenNames(s, c.Problem))
 	case c.Phase == policy.Returning && was.Phase != policy.Returning && c.Problem != "":
-		return fmt.Sprintf("%s of %s is rolling back, now at %d %% of its traffic: %s", c.Action, c.Target, c.KeptPercent(), wording.WithTokenNames(s, c.Problem))
+		return fmt.Sprintf("%s is rolling back, now at %d %% of its traffic: %s", wording.ControlName(s, &c), c.KeptPercent(), wording.WithTokenNames(s, c.Problem))
 	case c.Phase == policy.Returning:
-		return fmt.Sprintf("%s of %s is being lifted, now at %d %% of its traffic", c.Action, c.Target, c.KeptPercent())
+		return fmt.Sprintf("%s is being lifted, now at %d %% of its traffic", wording.ControlName(s, &c), c.KeptPercent())
 	case c.Phase == policy.Ramping && was.Phase == policy.Paused && was.KeptPercent() == c.KeptPercent():
-		return fmt.Sprintf("%s of %s resumed", c.Action, c.Target)
+		return fmt.Sprintf("%s resumed", wording.ControlName(s, &c))
 	}
 
-	return fmt.Sprintf("%s of %s: %d %% of its traffic left (step %d of %d)", c.Action, c.Target, c.KeptPercent(), c.Ramp.Done, len(c.Ramp.Steps))
+	return fmt.Sprintf("%s: %d %% of its traffic left (step %d of %d)", wording.ControlName(s, &c), c.KeptPercent(), c.Ramp.Done, len(c.Ramp.Steps))
 }

@@ -64,7 +64,7 @@ func (log *Log) emitMembers(old, next *policy.State) {
 		case !m.Voter && was.Voter:
 			emit(m, "node %s is no longer a voter")
 		case m.Absent && !was.Absent:
-			emit(m, "agent %s is absent: other vantages take over its probes")
+			emit(m, "agent %s is absent: others take over its probes")
 		case !m.Absent && was.Absent:
 			emit(m, "agent %s is reporting again, and its votes count")
 		}

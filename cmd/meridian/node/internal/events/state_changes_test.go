@@ -30,18 +30,18 @@ func TestEventTexts(t *testing.T) {
 			func(s *policy.State) {
 				s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Down, Ballots: ballots})
 			},
-			[]string{"verdict endpoint/web/a: endpoint/web/a is down, was up: circuit open (2 of 3 vantages: connection refused)"},
+			[]string{"verdict endpoint/web/a: server a (203.0.113.1) is down (connection refused, seen from 2 of 3 locations)"},
 		},
 		"up again says no error": {
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Down}) },
 			func(s *policy.State) {
 				s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Up, Ballots: []policy.Ballot{{Status: policy.Up, Error: "before"}}})
 			},
-			[]string{"verdict endpoint/web/a: endpoint/web/a is up, was down: circuit half-open (1 of 1 vantages)"},
+			[]string{"verdict endpoint/web/a: server a (203.0.113.1) is up (seen from 1 of 1 locations)"},
 		},
 		"a verdict by a signal": {nil, func(s *policy.State) {
 			s.Verdicts.Set("web/a@billing", policy.Verdict{Status: policy.Down, Ballots: []policy.Ballot{{Vantage: "signal/ok", Status: policy.Down, Error: "spent"}}})
-		}, []string{"verdict endpoint/web/a: endpoint/web/a is down, was unknown: circuit open (signal/ok: spent)"}},
+		}, []string{"verdict endpoint/web/a: server a (203.0.113.1) is down (signal/ok: spent)"}},
 		"shedding": {
 			func(s *policy.State) {
 				for _, target := range []string{"pool/a", "pool/b", "pool/c"} {
@@ -98,7 +98,7 @@ func TestEventTexts(t *testing.T) {
 		"a resume": {
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Down}) },
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Down, Resumed: true}) },
-			[]string{"verdict endpoint/web/a: endpoint/web/a was resumed: it comes up when the vantages agree"},
+			[]string{"verdict endpoint/web/a: server a (203.0.113.1) was resumed: it comes up when its probes pass"},
 		},
 		"a step of a ramp": {
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Up, Ramp: 10}) },
@@ -107,7 +107,7 @@ func TestEventTexts(t *testing.T) {
 		"the end of a ramp": {
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Up, Ramp: 90}) },
 			func(s *policy.State) { s.Verdicts.Set("web/a@tcp", policy.Verdict{Status: policy.Up, Ramp: 100}) },
-			[]string{"verdict endpoint/web/a: endpoint/web/a is back at full weight: circuit closed"},
+			[]string{"verdict endpoint/web/a: server a (203.0.113.1) is back at full weight"},
 		},
 		"a drain": {nil, func(s *policy.State) {
 			s.Controls.Set("c1", policy.Control{ID: "c1", Target: "region/us", Action: policy.Drain, Actor: "anna", Reason: "repair"})
@@ -188,7 +188,7 @@ func TestEventTexts(t *testing.T) {
 				s.Members.Set("a1", policy.Member{ID: "a1", Node: "p1", Agent: true, Absent: true})
 				s.Members.Set("a2", policy.Member{ID: "a2", Node: "p2", Agent: true})
 			},
-			[]string{"member member/p1: agent p1 is absent: other vantages take over its probes", "member member/p2: agent p2 is reporting again, and its votes count"}},
+			[]string{"member member/p1: agent p1 is absent: others take over its probes", "member member/p2: agent p2 is reporting again, and its votes count"}},
 	} {
 		old := base.Clone()
 		if c.old != nil {

@@ -8,10 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // emitVerdicts emits events for verdicts that changed status or circuit state. The steps of a ramp produce none.
 func (log *Log) emitVerdicts(old, next *policy.State) {
+	servers := wording.ServersOf(next)
 	for id, v := range next.Verdicts.All {
 		was, _ := old.Verdicts.Get(id)
 		if policy.IsAddressCheck(id) {
@@ -21,7 +23,7 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 
 		if v.Resumed && !was.Resumed {
 			log.Emit(notification.Event{Type: "verdict", Index: next.Index, Object: find.EndpointOfCheck(id), Data: v,
-				Text: fmt.Sprintf("%s was resumed: it comes up when the vantages agree", find.EndpointOfCheck(id))})
+				Text: servers.Target(find.EndpointOfCheck(id)) + " was resumed: it comes up when its probes pass"})
 		}
 		if was.Failures.Unreliable() != v.Failures.Unreliable() && v.Status != policy.Unknown {
 			log.emitReliability(next, v)
@@ -32,10 +34,10 @@ func (log *Log) emitVerdicts(old, next *policy.State) {
 
 		edge := policy.VerdictEvent{Edge: policy.VerdictChange{Verdict: v, Was: was.Status}, Circuit: v.Circuit(), Index: next.Index, At: time.Unix(0, next.Clock).UTC()}
 		endpoint := find.EndpointOfCheck(id)
-		text := fmt.Sprintf("%s is back at full weight: circuit %s", endpoint, v.Circuit())
+		text := servers.Target(endpoint) + " is back at full weight"
 		if was.Status != v.Status {
 			edge.At = time.Unix(0, v.Since).UTC()
-			text = fmt.Sprintf("%s is %s, was %s: circuit %s (%s)", endpoint, v.Status, was.Status, orUnknown(v.Circuit()), describeBallots(v))
+			text = fmt.Sprintf("%s is %s (%s)", servers.Target(endpoint), v.Status, describeBallots(v))
 		}
 
 		log.recordVerdictChange(edge)
@@ -58,28 +60,21 @@ func (log *Log) emitAddress(s *policy.State, was, v policy.Verdict) {
 
 	endpoint := find.EndpointOfCheck(v.Check)
 	_, address := policy.SplitCheckID(v.Check)
-	text := fmt.Sprintf("address %s of %s is %s (%s)", address, endpoint, v.Status, describeBallots(v))
+	text := fmt.Sprintf("address %s of %s is %s (%s)", address, wording.ServersOf(s).Target(endpoint), v.Status, describeBallots(v))
 	log.Emit(notification.Event{Type: "address", Index: s.Index, Object: endpoint, Data: v, Text: text})
 }
 
 // emitReliability emits the event for a check that has become unreliable, or is no longer so.
 func (log *Log) emitReliability(s *policy.State, v policy.Verdict) {
 	endpoint := find.EndpointOfCheck(v.Check)
-	text := endpoint + " is no longer unreliable"
+	server := wording.ServersOf(s).Target(endpoint)
+	text := server + " is no longer unreliable"
 	if v.Failures.Unreliable() {
-		text = endpoint + " is " + v.Failures.Text()
+		text = server + " is " + v.Failures.Text()
 	}
 
 	edge := policy.VerdictEvent{Edge: policy.VerdictChange{Verdict: v, Was: v.Status}, Circuit: v.Circuit(), Index: s.Index, At: time.Unix(0, s.Clock).UTC()}
 	log.Emit(notification.Event{Type: "verdict", Index: s.Index, Object: endpoint, Data: edge, Text: text})
-}
-
-// orUnknown returns circuit, or "unknown" if it is empty.
-func orUnknown(circuit string) string {
-	if circuit == "" {
-		return "unknown"
-	}
-	return circuit
 }
 
 // recordVerdictChange adds a verdict change to its check's recent history, and passes it on to be saved.
@@ -117,9 +112,9 @@ func describeBallots(v policy.Verdict) string {
 		}
 	}
 
-	text := fmt.Sprintf("%d of %d vantages", agreed, len(v.Ballots))
+	text := fmt.Sprintf("seen from %d of %d locations", agreed, len(v.Ballots))
 	if observed != "" {
-		text += ": " + observed
+		text = observed + ", " + text
 	}
 	return text
 }

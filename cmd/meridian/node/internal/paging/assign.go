@@ -39,7 +39,7 @@ func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice)
 		case len(active) == 0 && len(untold) > 0 && now.Sub(untold.began()) >= p.timing.Gather:
 			untold.moveTo(nil)
 			if !untold.isIdle(facts) {
-				brief = append(brief, untold.mention(now))
+				brief = append(brief, untold.mention(facts, now))
 			}
 		}
 	}

@@ -13,6 +13,7 @@ import (
 type noFacts struct{}
 
 func (noFacts) HasClients(notification.Notice) bool       { return true }
+func (noFacts) Name(key string) string                    { return key }
 func (noFacts) Destinations([]notification.Notice) string { return "" }
 func (noFacts) Suspect([]notification.Notice) string      { return "" }
 

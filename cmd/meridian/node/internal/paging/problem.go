@@ -40,6 +40,8 @@ type Problem struct {
 
 // Facts answers the questions that cost too much to ask about every problem.
 type Facts interface {
+	// Name returns what people call the object with a key. The endpoints of a server that fail together have one name.
+	Name(key string) string
 	// HasClients reports whether a place has clients, or would have some if it worked.
 	HasClients(place notification.Notice) bool
 	// Destinations lists where the clients of some places went, or returns "".

@@ -32,7 +32,7 @@ func (pg *page) header() *notification.Notice {
 func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Notice {
 	pg := p.pages[key]
 	if pg.isOver() {
-		return pg.resolve(now)
+		return pg.resolve(facts, now)
 	}
 
 	all := pg.sorted()
@@ -56,11 +56,11 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 }
 
 // resolve returns the notice that closes a page.
-func (pg *page) resolve(now time.Time) notification.Notice {
+func (pg *page) resolve(facts Facts, now time.Time) notification.Notice {
 	v := *pg.header()
 	v.Event, _, _ = strings.Cut(pg.key, "/")
 	v.What, v.Resolves, v.At = "up", true, now.UTC()
-	v.Text = cmp.Or(pg.recovery, "the trouble with "+strings.Replace(pg.topic(), "/", " ", 1)+" is over")
+	v.Text = cmp.Or(pg.recovery, "the trouble with "+facts.Name(pg.topic())+" is over")
 
 	if pg.topic() == overflowKey {
 		v.Text = "the problems that shared one page are over"
@@ -72,10 +72,10 @@ func (pg *page) resolve(now time.Time) notification.Notice {
 }
 
 // mention returns a notice about a failure that was too short for a page. It neither fires nor resolves.
-func (b batch) mention(now time.Time) notification.Notice {
+func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 	v := b[0].Notice
 	v.What, v.Firing, v.Severity, v.Services = "was-down", false, notification.Warning, b.extent().Services
-	v.Text = strings.Replace(v.Key, "/", " ", 1) + " had a short failure, which is over"
+	v.Text = facts.Name(v.Key) + " had a short failure, which is over"
 
 	if len(v.Services) > 0 {
 		v.Text += ". That affected " + describeServices(v.Services)
@@ -91,11 +91,15 @@ func (b batch) describe(affected []string, facts Facts) string {
 
 	var alike []notification.Notice
 	var names, remarks []string
+	named := map[string]bool{}
 	for _, t := range b {
 		switch {
 		case t.width == first.width:
 			alike = append(alike, t.Notice)
-			names = append(names, t.Key)
+			if name := facts.Name(t.Key); !named[name] {
+				named[name] = true
+				names = append(names, name)
+			}
 		case !t.width.isPlace() && len(remarks) < maxRemarks:
 			remarks = append(remarks, remark(t.Text, first.Text))
 		}

@@ -55,7 +55,7 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 			case m.ID == c.Self():
 				r.Value, r.Err = local(ctx)
 			case silence > 0 && name != "status":
-				r.Err = apierr.Errorf(apierr.Unavailable, "this node has had no contact for %s with that cluster member, so it did not send the request there", units.Duration(silence).Brief())
+				r.Err = apierr.Errorf(apierr.Unavailable, "no contact for %s", units.Duration(silence).Brief())
 			case silence > 0:
 				brief, cancel := context.WithTimeout(ctx, silentTimeout)
 				defer cancel()

@@ -1,6 +1,7 @@
 package window
 
 import (
+	"cmp"
 	"slices"
 	"time"
 
@@ -34,6 +35,7 @@ func (r *Recorder) RecordSwap(l publish.Swap) {
 	left := GroupByDecision(gone)
 	r.OnPublished(l.Next, l.UnusedAt, failovers(left))
 	for _, g := range left {
+		g.before = cmp.Or(l.Old, l.Next).State
 		r.Watcher.follow(g)
 	}
 	r.Prober.watchDepartures(l, gone)

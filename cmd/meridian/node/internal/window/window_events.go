@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 const (
@@ -33,9 +34,10 @@ type Watcher struct {
 
 // decisionGroup holds the departures caused by one decision.
 type decisionGroup struct {
-	query policy.WindowQuery
-	cause string
-	by    string
+	query  policy.WindowQuery
+	cause  string
+	by     string
+	before *policy.State // the last that served the endpoints
 }
 
 // NewWatcher returns a watcher that reads windows with query, and passes events to emit.
@@ -133,6 +135,9 @@ func (w *Watcher) Run(ctx context.Context) error {
 
 // watch emits events when a window opens and closes. It stops if the endpoints are served again.
 func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
+	servers := describeServers(g.before, g.query.Endpoints)
+	g.before = nil // a window can outlast many states
+
 	began, open := time.Now(), false
 	for {
 		v := w.query(ctx, g.query)
@@ -145,22 +150,22 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 		case onlySecondariesServe(v):
 			pause = min(watchPoll+time.Since(began), maxLagPoll)
 			if time.Since(began) > watchGiveUp {
-				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more%s, but secondaries still may", g.names(), g.forServices())))
+				w.emit(g.event(v, fmt.Sprintf("%s left the nodes' answers%s, but secondaries may lag", servers, g.forServices())))
 				return
 			}
 		case v.State == policy.WindowDraining || v.State == policy.WindowDrained:
 			if !open {
 				open = true
-				w.emit(g.event(v, fmt.Sprintf("no node returns %s any more%s; the TTL window closes at %s", g.names(), g.forServices(), v.ClosesAt.UTC().Format(time.RFC3339))))
+				w.emit(g.event(v, fmt.Sprintf("%s left the answers%s; cached ones expire at %s", servers, g.forServices(), v.ClosesAt.UTC().Format(time.RFC3339))))
 			}
 			if v.State == policy.WindowDrained {
-				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is closed: resolvers that respect TTLs no longer return it%s", g.names(), g.forServices())))
+				w.emit(g.event(v, fmt.Sprintf("cached answers%s with %s have expired", g.forServices(), servers)))
 				return
 			}
 			pause = max(time.Millisecond, time.Until(v.ClosesAt))
 		default:
 			if time.Since(began) > watchGiveUp {
-				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is incomplete: cannot reach %v", g.names(), v.Unreachable())))
+				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is incomplete: cannot reach %v", servers, v.Unreachable())))
 				return
 			}
 		}
@@ -179,12 +184,14 @@ func onlySecondariesServe(w policy.Window) bool {
 	return len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves)
 }
 
-// names names the group's first endpoint, and counts the others.
-func (g *decisionGroup) names() string {
-	if n := len(g.query.Endpoints); n > 1 {
-		return fmt.Sprintf("%s and %d more", g.query.Endpoints[0], n-1)
+// describeServers names the first server of some endpoints, and counts the others.
+func describeServers(s *policy.State, endpoints []string) string {
+	servers := wording.ServersOf(s)
+	text := "server " + servers.Of(endpoints[0]).Name
+	if n := len(servers.Names(endpoints...)); n > 1 {
+		text += fmt.Sprintf(" and %d more", n-1)
 	}
-	return g.query.Endpoints[0]
+	return text
 }
 
 // forServices names the services that the endpoints have left. Others may still return them, as a last resort.

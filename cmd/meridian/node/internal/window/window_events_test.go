@@ -28,17 +28,17 @@ func TestWindowEvents(t *testing.T) {
 				return policy.Window{State: policy.WindowDraining}
 			}
 			return policy.Window{State: policy.WindowDrained}
-		}, []string{"2s draining no node returns endpoint/web/a and 1 more", "33s drained the TTL window of endpoint/web/a and 1 more is closed"}},
+		}, []string{"2s draining server web/a and 1 more left the answers", "33s drained cached answers for www.example.com with server web/a and 1 more have expired"}},
 		{"one that is served again", func(since time.Duration) policy.Window {
 			w := policy.Window{State: policy.WindowDraining}
 			if since > 0 {
 				w.StillServed = []string{epA}
 			}
 			return w
-		}, []string{"0s draining no node returns endpoint/web/a and 1 more"}},
+		}, []string{"0s draining server web/a and 1 more left the answers"}},
 		{"a node that stays out of reach", func(time.Duration) policy.Window {
 			return policy.Window{State: policy.WindowIncomplete, Nodes: []policy.NodeWindow{{Publication: policy.Publication{Node: "ns3"}}}}
-		}, []string{"5m1s incomplete the TTL window of endpoint/web/a and 1 more is incomplete: cannot reach [ns3]"}},
+		}, []string{"5m1s incomplete the TTL window of server web/a and 1 more is incomplete: cannot reach [ns3]"}},
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			began := time.Now()
@@ -63,6 +63,7 @@ func TestWindowEvents(t *testing.T) {
 				{service: www, endpoint: epB, cause: "drain", by: "control/c17", index: 17},
 				{service: www, endpoint: epA, cause: "drain", by: "control/c17", index: 17},
 			}) {
+				g.before = policy.NewState()
 				w.follow(g)
 			}
 

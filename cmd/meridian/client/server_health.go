@@ -1,0 +1,91 @@
+package client
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// maxHealthPools limits the pools for which the probes of a server are printed.
+const maxHealthPools = 5
+
+// looksLikeHost reports whether an argument is an address or a hostname, and not POOL/ENDPOINT.
+func looksLikeHost(text string) bool {
+	return !strings.Contains(text, "/") && strings.ContainsAny(text, ".:")
+}
+
+// poolOf returns the pool in the ID of an endpoint or a check.
+func poolOf(id string) string {
+	pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	return pool
+}
+
+// getServerHealth prints the server with an address, and its probes in each pool. Programs get its endpoints' health.
+func getServerHealth(cmd *cobra.Command, g *globalFlags, conn *apiClient, address string) error {
+	ctx, out := cmd.Context(), cmd.OutOrStdout()
+	servers, _, err := decode[api.ServerList](readResponse(conn.ListServers(ctx, &api.ListServersParams{Address: address})))
+	if err != nil {
+		return err
+	}
+	if len(servers.Items) == 0 {
+		return fmt.Errorf("no server has the address %q; meridian server list shows them all", address)
+	}
+
+	var failing, working []api.EndpointHealth
+	for _, server := range servers.Items {
+		host, _, _ := strings.Cut(server.Address, "+")
+		found, _, err := decode[api.HealthList](readResponse(conn.ListHealth(ctx, &api.ListHealthParams{Q: host})))
+		if err != nil {
+			return err
+		}
+
+		for _, h := range found.Items {
+			switch {
+			case !slices.Contains(server.Endpoints, h.Endpoint):
+			case h.State == "up":
+				working = append(working, h)
+			default:
+				failing = append(failing, h)
+			}
+		}
+	}
+
+	all := slices.Concat(failing, working)
+	if done, err := g.printStructuredValue(out, map[string]any{"items": all}); done || err != nil {
+		return err
+	}
+
+	printServers(out, servers)
+	for _, listed := range all[:min(len(all), maxHealthPools)] {
+		h, _, err := decode[api.EndpointHealth](readResponse(conn.GetHealth(ctx, strings.TrimPrefix(listed.Endpoint, "endpoint/"))))
+		if err != nil {
+			return err
+		}
+		printPoolProbes(out, h)
+	}
+
+	if more := len(all) - maxHealthPools; more > 0 {
+		fmt.Fprintf(out, "\nand %s (-o json lists them)\n", countText(more, "more pool"))
+	}
+	return nil
+}
+
+// printPoolProbes prints what each node sees of a server in one pool.
+func printPoolProbes(w io.Writer, h api.EndpointHealth) {
+	if len(h.Checks) == 0 {
+		fmt.Fprintf(w, "\nPool %s: not monitored\n", h.Pool)
+	}
+
+	for _, c := range h.Checks {
+		fmt.Fprintf(w, "\nPool %s, monitor %s: %s\n", h.Pool, c.Monitor, colourStatus(w, string(c.Verdict.Status)))
+		printHoldReason(w, h.Endpoint, c.Verdict)
+		printVantageReports(w, c)
+		printLatestError(w, c)
+	}
+	printHealthNotes(w, h)
+}

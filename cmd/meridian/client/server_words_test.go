@@ -1,0 +1,101 @@
+package client
+
+import (
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+var jargon = regexp.MustCompile(`(?i)endpoint|control|vantage|verdict|circuit|server-\d`)
+
+// A smallTeam has two services on the same three machines, which it made with meridian service create.
+type smallTeam struct {
+	t    *testing.T
+	node *webtest.Node
+	addr string
+}
+
+func newSmallTeam(t *testing.T) *smallTeam {
+	node := loadedNode(t)
+	for _, check := range []string{"web-eu/a@web", "web-us-east/a@web", "web-us-east/b@web"} {
+		node.SetVerdict(check, policy.Up)
+	}
+
+	s := &smallTeam{t, node, apiServer(t, node).URL}
+	for _, name := range []string{"one", "two"} {
+		s.reads("service create "+name+".example.com --check tcp://:80 --no-probe --server us-east=192.0.2.71,192.0.2.72 --server eu-central=192.0.2.73", "Created")
+		for _, endpoint := range []string{"-us-east/server-1@", "-us-east/server-2@", "-eu-central/server-1@"} {
+			node.SetVerdict(name+endpoint+name, policy.Up)
+		}
+	}
+	return s
+}
+
+func (s *smallTeam) fail(checks ...string) {
+	ballots := []policy.Ballot{{Vantage: "ns1", Status: policy.Down, Error: "connection refused"}}
+	for _, check := range checks {
+		verdict := policy.Verdict{Check: check, Status: policy.Down, Since: webtest.Start.UnixNano(), Ballots: ballots, Ramp: 100}
+		s.node.RecordVerdicts(policy.VerdictChange{Was: policy.Up, Verdict: verdict})
+	}
+}
+
+// reads runs a command, and checks that its output has each part and no jargon.
+func (s *smallTeam) reads(line string, parts ...string) string {
+	s.t.Helper()
+
+	out, _ := runLine(s.t, s.addr, line, "")
+	if word := jargon.FindString(out); word != "" {
+		s.t.Errorf("%s: got the word %q in\n%s", line, word, out)
+	}
+	for _, part := range parts {
+		if !strings.Contains(out, part) {
+			s.t.Errorf("%s: want %q in\n%s", line, part, out)
+		}
+	}
+	return out
+}
+
+func TestFailedServerIsNamedOnce(t *testing.T) {
+	s := newSmallTeam(t)
+	s.fail("one-us-east/server-2@one")
+	s.reads("status", "Server 192.0.2.72 in pool one-us-east is down")
+
+	s.fail("two-us-east/server-2@two")
+	out := s.reads("status", "Server 192.0.2.72 in us-east is down", "meridian get health 192.0.2.72")
+	if n := strings.Count(out, " is down"); n != 1 {
+		t.Errorf("got %d problems, want 1:\n%s", n, out)
+	}
+
+	s.reads("get health 192.0.2.72", "Pool one-us-east, monitor one: down", "Pool two-us-east, monitor two: down")
+	s.reads("get health 192.0.2.7", "no server has the address")
+	s.reads("explain one.example.com", "skips 192.0.2.72: down")
+	s.reads("server remove 192.0.2.72 --dry-run", "The server 192.0.2.72 is down")
+	s.reads("server remove 192.0.2.73 --dry-run", "Keep 192.0.2.73 working")
+}
+
+func TestOutageGivesItsErrorAndStart(t *testing.T) {
+	s := newSmallTeam(t)
+	s.fail("one-us-east/server-1@one", "one-us-east/server-2@one", "one-eu-central/server-1@one")
+	s.reads("status", "one.example.com is down (connection refused)", "meridian explain one.example.com\n          Since ")
+}
+
+func TestPreviewsNameServers(t *testing.T) {
+	s := newSmallTeam(t)
+	s.reads("server replace 192.0.2.71 192.0.2.80 --dry-run", "192.0.2.71 -> 192.0.2.80")
+	s.reads("server add us-east=192.0.2.80 --service one.example.com --dry-run", "192.0.2.71 -> 192.0.2.80")
+	s.reads("server add us-west=192.0.2.80 --service one.example.com --dry-run", "pool/one-us-west")
+	s.reads("service delete one.example.com --dry-run", "-> no answer")
+}
+
+func TestUndrainNamesOtherDrains(t *testing.T) {
+	s := newSmallTeam(t)
+	wantOutput(t, s.addr, "drain endpoint/one-us-east/server-1 --reason disk", 0)
+	s.reads("undrain 192.0.2.71", "nothing was lifted", `in pool one-us-east, by bootstrap for "disk"; to lift that: meridian undrain c`)
+
+	out := s.reads("drain 192.0.2.71 --reason kernel", "Drained")
+	s.reads("get drain "+regexp.MustCompile(`c\d+`).FindString(out), "192.0.2.71  two-us-east")
+	s.reads("undrain 192.0.2.71", "Lifted", "192.0.2.71 stays drained in pool one-us-east")
+}
