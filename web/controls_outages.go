@@ -80,7 +80,7 @@ func (s *server) predictOutages(state *policy.State, id string) []string {
 		if other := slices.IndexFunc(o.Holding, func(c *policy.Control) bool { return c.ID != id }); other >= 0 {
 			return o.Summary() + "; " + safety.Remedy(o.Holding[other])
 		}
-		return fmt.Sprintf("%s; %s has healthy servers, which this %s would take out", o.Summary(), o.Holding[0].Target, o.Holding[0].Action)
+		return fmt.Sprintf("%s; this %s would take out the last that work", o.Summary(), o.Holding[0].Action)
 	})
 	return warnings
 }

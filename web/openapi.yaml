@@ -446,6 +446,7 @@ paths:
       parameters:
         - {name: service, in: query, description: 'List only the servers of this service, with their endpoints and health in it.', schema: {type: string}, example: www.example.com}
         - {name: address, in: query, description: List only the servers with this IP address or hostname., schema: {type: string}, example: 192.0.2.10}
+        - {name: brief, in: query, description: 'Leave each server''s `services` empty, which is much quicker if thousands of services share servers.', schema: {type: boolean}}
       responses:
         '200':
           description: The servers.

@@ -142,7 +142,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 		},
 		"everything is dead": {
 			prepare: func(r *rig) { r.fail("web-us-east/a", "web-us-east/b", "web-eu/a") },
-			tone:    "down", headline: "www.example.com is down", command: "meridian explain www.example.com", counts: api.StatusServices{Down: 1},
+			tone:    "down", headline: "www.example.com is down", command: "meridian server list --service www.example.com", counts: api.StatusServices{Down: 1},
 		},
 		"the only working region is drained": {
 			prepare: func(r *rig) {

@@ -62,7 +62,7 @@ type Failover struct {
 	Removed                   bool  // some ended only because their endpoints were deleted
 
 	Nodes       []policy.EvacuationNode
-	Unconfirmed []string // the nodes and secondaries that may have gone on returning the servers
+	Unconfirmed []string // the nodes and secondaries that may have gone on returning the endpoints
 	Transferred int64    // when the answers of the secondaries that follow health expired; 0 if there are none
 
 	Elected   int64           // if it began without a leader, when there was one again
@@ -103,7 +103,7 @@ func (f Failover) Report(s *policy.State, now int64) (v policy.EvacuationReport,
 
 	switch {
 	case f.Minority:
-		v.Title = fmt.Sprintf("Seen only by %s: %s failed", summarizeNames(f.Witnesses), summarizeNames(f.Endpoints))
+		v.Title = fmt.Sprintf("Seen only by %s: %s failed", summarizeNames(f.Witnesses), f.servers(s))
 		v.Code = CodeOneView
 		v.Problem = "most nodes did not see this failure, so the cause was probably the network of " + summarizeNames(f.Witnesses)
 		f.Unconfirmed = nil // the others had no reason to remove anything
@@ -141,9 +141,14 @@ func (f Failover) checks() []policy.DrillCheck {
 	return []policy.DrillCheck{unreliableCheck(f.Rate, len(f.Relapses) > 0)}
 }
 
+// servers names the servers that failed.
+func (f Failover) servers(s *policy.State) string {
+	return Abridge(wording.ServersOf(s).Failed(slices.Sorted(maps.Keys(f.Endpoints))))
+}
+
 // timeline returns the known events of a failover, in order of time.
 func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []policy.DrillNote) {
-	targets := Abridge(wording.ServersOf(s).Failed(slices.Sorted(maps.Keys(f.Endpoints))))
+	targets := f.servers(s)
 	add := func(at int64, phase, text string) {
 		if at != 0 {
 			list = append(list, policy.DrillNote{At: at, Phase: phase, Text: text})
@@ -164,7 +169,7 @@ func (f Failover) timeline(s *policy.State, v *policy.EvacuationReport) (list []
 	}
 
 	if f.Minority {
-		add(v.At.Published, "published", summarizeNames(f.Witnesses)+" stopped returning the endpoints")
+		add(v.At.Published, "published", summarizeNames(f.Witnesses)+" stopped returning the servers")
 	} else {
 		add(v.At.Published, "published", "all nodes stopped returning the failed servers")
 	}

@@ -85,11 +85,18 @@ func (o *Outage) String() string {
 
 // Remedy returns the advice that a control keeps working endpoints out of service, with the command that lifts it.
 func Remedy(c *policy.Control) string {
-	target := strings.TrimPrefix(c.Target, "address/")
-	if c.Action == policy.Drain {
-		return fmt.Sprintf("%s works but is drained (to use it: meridian undrain %[1]s)", target)
+	subject := strings.TrimPrefix(c.Target, "address/")
+	argument := subject
+	if path, ok := strings.CutPrefix(c.Target, "endpoint/"); ok {
+		pool, _, _ := strings.Cut(path, "/")
+		subject = "a server of pool " + pool
+		argument = c.ID
 	}
-	return fmt.Sprintf("%s works but is under a %s (to use it: meridian lift %[1]s)", target, c.Action)
+
+	if c.Action == policy.Drain {
+		return fmt.Sprintf("%s works but is drained (to use it: meridian undrain %s)", subject, argument)
+	}
+	return fmt.Sprintf("%s works but is under a %s (to use it: meridian lift %s)", subject, c.Action, argument)
 }
 
 // Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify

@@ -161,6 +161,7 @@ func (c *Comparison) Difference(svc *Service, typ uint16) Effect {
 
 	e := c.effectForKind(t, k, c.blendOf(weighted))
 	e.Service, e.Inside = svc.ID, svc.isInside
+	c.addLabels(&e)
 	return e
 }
 

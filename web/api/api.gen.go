@@ -12151,6 +12151,9 @@ type ListServersParams struct {
 
 	// Address List only the servers with this IP address or hostname.
 	Address string `form:"address,omitempty" json:"address,omitempty,omitzero"`
+
+	// Brief Leave each server's `services` empty, which is much quicker if thousands of services share servers.
+	Brief bool `form:"brief,omitempty" json:"brief,omitempty,omitzero"`
 }
 
 // DeleteServiceParams defines parameters for DeleteService.
@@ -29334,6 +29337,14 @@ func NewListServersRequest(server string, params *ListServersParams) (*http.Requ
 		}
 
 		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "address", params.Address, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "brief", params.Brief, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 			return nil, err
 		} else {
 			for _, qp := range strings.Split(queryFrag, "&") {

@@ -20,8 +20,8 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 			t.Errorf("%s: exit code %d, want %d and %q in\n%s", line, code, wantCode, want, out)
 		}
 	}
-	const warning = "warning: service www.example.com has no working server in service; region/us-east "
-	run("drain region/us-east --reason x --dry-run", "", 0, warning+"has healthy servers, which this drain would take out")
+	const warning = "warning: service www.example.com has no working server in service; "
+	run("drain region/us-east --reason x --dry-run", "", 0, warning+"this drain would take out the last that work")
 	run("drain region/us-east --reason x --in 1h --dry-run", "", 0, warning)
 	run("drain region/us-east --reason x --over 10m", "", 0, warning)
 	run("undrain region/us-east", "", 0, "")

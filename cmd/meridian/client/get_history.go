@@ -3,6 +3,7 @@ package client
 import (
 	"fmt"
 	"io"
+	"net/netip"
 	"strings"
 	"time"
 
@@ -21,6 +22,9 @@ func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args 
 		return fmt.Errorf("--history %v is not a positive duration, such as 24h", period)
 	}
 
+	if _, err := netip.ParseAddr(args[1]); err == nil {
+		return fmt.Errorf("history is kept for each pool of a server; give a name from meridian get health --search %s", args[1])
+	}
 	if name := strings.TrimPrefix(args[1], "service/"); !strings.Contains(name, "/") && strings.Contains(name, ".") {
 		return showAvailability(cmd, g, name, api.GetAvailabilityParams{Over: period.String()})
 	}

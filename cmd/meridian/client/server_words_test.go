@@ -79,7 +79,7 @@ func TestFailedServerIsNamedOnce(t *testing.T) {
 func TestOutageGivesItsErrorAndStart(t *testing.T) {
 	s := newSmallTeam(t)
 	s.fail("one-us-east/server-1@one", "one-us-east/server-2@one", "one-eu-central/server-1@one")
-	s.reads("status", "one.example.com is down (connection refused)", "meridian explain one.example.com\n          Since ")
+	s.reads("status", "one.example.com is down (connection refused)", "meridian server list --service one.example.com\n          Since ")
 }
 
 func TestPreviewsNameServers(t *testing.T) {

@@ -16,7 +16,10 @@ import (
 )
 
 // A finding is a cause, with the methods that put it into words.
-type finding struct{ *assess.Cause }
+type finding struct {
+	*assess.Cause
+	uneven bool // it spans pools, and some of those have other servers, so its worst effect is not that on all clients
+}
 
 // effectRanks holds the rank of a finding by its worst effect.
 var effectRanks = [...]rank{
@@ -27,7 +30,7 @@ var effectRanks = [...]rank{
 // their first choice are no problem.
 func (v *survey) endpointProblems() (list []problem) {
 	for _, cause := range v.causes {
-		f := &finding{cause}
+		f := &finding{Cause: cause, uneven: v.isUneven(cause)}
 		if f.Effect != assess.NoEffect || (f.Code != assess.Controlled && f.Code != assess.Recovering) {
 			list = append(list, v.describe(f))
 		}
@@ -37,6 +40,14 @@ func (v *survey) endpointProblems() (list []problem) {
 		return cmp.Or(strings.Compare(a.Summary, b.Summary), strings.Compare(a.Control, b.Control))
 	})
 	return list
+}
+
+func (v *survey) isUneven(c *assess.Cause) bool {
+	endpoints := 0
+	for pool := range c.Pools {
+		endpoints += len(v.snap.State.Pools.Ref(pool).Spec.Endpoints)
+	}
+	return c.Code != assess.Controlled && !c.Whole && len(c.Pools) > 1 && len(c.Members) < endpoints
 }
 
 // describe puts a finding into words. addCauses adds what its probes say.
@@ -187,9 +198,10 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 	case f.Effect != assess.ServesErrors:
 	case f.Holding != "":
 		c := v.snap.State.Controls.Ref(f.Holding)
-		p.Next = "Repair it. " + c.Target + " works, but is held back. To use it"
+		held := v.servers.Target(c.Target)
+		p.Next = "Repair it. " + held + " works, but is held back. To use it"
 		if !sample.Failures.Avoided {
-			p.Next = "Repair it, or drain it. " + c.Target + " works, but is held back. Before you drain, bring " + c.Target + " back"
+			p.Next = "Repair it, or drain it. " + held + " works, but is held back. Before you drain, bring " + held + " back"
 		}
 		p.Command = liftCommand(c)
 	case sample.Failures.Avoided:
@@ -309,6 +321,8 @@ func (f *finding) outcome(several bool) string {
 	case f.Effect == assess.ServesErrors && len(f.Affects[assess.Diverts]) > 0:
 		stay := len(f.Affects[assess.ServesErrors])
 		return fmt.Sprintf("clients are still sent there for %d of %d services", stay, stay+len(f.Affects[assess.Diverts]))
+	case f.Effect == assess.ServesErrors && f.uneven && several:
+		return "clients are still sent to some of them"
 	case f.Effect == assess.ServesErrors:
 		return "clients are still sent there"
 	case f.Effect == assess.ServesUnknown:
@@ -321,7 +335,7 @@ func (f *finding) outcome(several bool) string {
 		return "clients get other servers"
 	case len(to) == 0:
 		return its + " clients have nowhere to go"
-	case f.Code == assess.Overloaded, f.Code == assess.Recovering && !f.awaitsProbes(), f.regainsClients(), f.keepsClients():
+	case f.Code == assess.Overloaded, f.Code == assess.Recovering && !f.awaitsProbes(), f.regainsClients(), f.keepsClients(), f.uneven:
 		return "some of " + its + " clients are in " + joinNames(to)
 	default:
 		return its + " clients are in " + joinNames(to)

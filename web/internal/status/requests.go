@@ -74,7 +74,7 @@ func (v *survey) describeRequests(target string, findings ...assess.Finding) pro
 	}
 
 	if c := v.snap.State.Controls.Ref(v.assessment.WithholdingDrain(endpoints)); c != nil {
-		p.Next = "Repair it, or bring " + c.Target + " back if that is ready (" + liftCommand(c) + "). To move the clients that remain"
+		p.Next = "Repair it, or bring " + v.servers.Target(c.Target) + " back if that is ready (" + liftCommand(c) + "). To move the clients that remain"
 	}
 	return p
 }

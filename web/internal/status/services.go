@@ -59,7 +59,9 @@ func (v *survey) serviceProblems() (list []problem) {
 func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 	switch errors := v.probeErrors(p.Services); {
 	case errors == "":
-	case o.Code == assess.InPanic:
+	case len(o.Detail.Holding) > 0:
+		p.Cause = controlSummary(v.snap.State, o.Detail.Holding[0]) + ", and other servers fail: " + errors
+	case o.Code == assess.InPanic, o.Code == assess.NoAnswer:
 		p.Cause = errors + "; " + p.Cause
 	default:
 		p.Cause = errors

@@ -142,7 +142,7 @@ func (ed *editor) describeDeparture(affected []string) (others []string, keepFor
 	}
 
 	switch {
-	case slices.ContainsFunc(ed.moves(), ed.mayWork):
+	case slices.ContainsFunc(ed.moves(), ed.mayWork), len(window.StillServed) > 0: // a last resort may work despite its probes
 		ed.note("Keep %s working for at least %d s after the change, until cached answers expire. Open connections may last longer.",
 			hosts, ttl/time.Second)
 	case window.State == policy.WindowDrained && !slices.ContainsFunc(affected, ed.isTransferred):

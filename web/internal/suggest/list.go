@@ -28,6 +28,10 @@ func Servers(s *policy.State, filter api.ListServersParams, health map[string]He
 		return nil, err
 	}
 
+	if filter.Brief {
+		users = nil
+	}
+
 	type key struct {
 		region, address string
 		first           netip.Addr
