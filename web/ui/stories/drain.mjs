@@ -36,7 +36,7 @@ export default {
       await box.getByRole('button', { name: 'Drain' }).click()
     })
     await s.step('the overview counts down until the node reports the drain complete', async () => {
-      await s.sees(planned.getByText(/^Safe to power off in \d:\d\d$/))
+      await s.sees(planned.getByText(/^Keep it running for \d:\d\d$/))
       await s.sees(planned.getByText('Safe to power off', { exact: true }), 90_000)
       const [drain] = (await s.put('GET', '/controls')).body.items
       assert.equal(drain.window.state, 'drained')
@@ -81,7 +81,7 @@ export default {
       const fast = await s.login() // a browser whose clock is an hour ahead
       await fast.clock.setSystemTime(Date.now() + 3_600_000)
       await s.go(fast, '/', 'Overview')
-      const timer = fast.getByText(/^Safe to power off in about/)
+      const timer = fast.getByText(/^Keep it running for about/)
       const left = await seconds(timer)
       assert.ok(left > 660 && left < 1500, `${left} s left, with two steps of 10 min to go`)
       await s.until('the countdown runs', async () => assert.ok((await seconds(timer)) < left))

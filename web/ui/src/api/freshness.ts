@@ -60,11 +60,13 @@ export function watchFreshness(client: QueryClient, resumed: () => void): () => 
     const deadline = performance.now() - (paused ? patienceAfterPause : patience)
     const overdue = [...waiting].flatMap(([query, since]) => (since <= deadline && query.state.data ? query : []))
     const updates = overdue.map((query) => query.state.dataUpdatedAt)
+    const silent = overdue.some((query) => query.queryKey[0] === '/cluster')
+    const lastUpdate = silent ? Math.max(...updates) : Math.min(...updates) // the last response, or the oldest data
 
     publish({
       paused,
-      silent: overdue.some((query) => query.queryKey[0] === '/cluster') || undefined,
-      lastUpdate: updates.length > 0 ? Math.max(...updates) : undefined,
+      silent: silent || undefined,
+      lastUpdate: updates.length > 0 ? lastUpdate : undefined,
     })
     if (wasPaused && !paused) resumed()
   }

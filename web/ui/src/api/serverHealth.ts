@@ -15,14 +15,18 @@ export interface ServerHealth {
 
 /** Polls a long list less often. Events still refresh it at once. */
 function pollEvery(items: Schemas['ServerSummary'][] = []): number {
-  const size = items.reduce((sum, item) => sum + item.endpoints.length + item.services.length, 0)
+  const size = items.reduce((sum, item) => sum + item.endpoints.length, 0)
   return size < 5_000 ? 5_000 : 30_000
 }
 
 /** Every server with its state. `list` is undefined until that has loaded. */
 export function useServerHealth(enabled = true) {
   const servers = useServers()
-  const query = useQuery({ ...get('/servers'), enabled, refetchInterval: (q) => pollEvery(q.state.data?.body.items) })
+  const query = useQuery({
+    ...get('/servers', { params: { query: { brief: true } } }),
+    enabled,
+    refetchInterval: (q) => pollEvery(q.state.data?.body.items),
+  })
   const items = query.data?.body.items
 
   const list = useMemo(() => {

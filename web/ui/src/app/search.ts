@@ -41,7 +41,7 @@ const aliasesOf = (server: Server) => [...server.addresses, ...server.endpoints.
 const fixed = [
   ...pages.map((p) => entry('Page', p.label, p.to, { about: p.about })),
   entry('Page', 'Live events', '/changes/events'),
-  entry('Create', 'New server', '/new/endpoint', { keys: ['new server', 'new server'] }),
+  entry('Create', 'New server', '/new/endpoint', { keys: ['new server', 'new endpoint'] }),
   ...creators.map((c) => entry('Create', c.label, c.search ? `${c.to}?${new URLSearchParams(c.search)}` : c.to)),
 ]
 const places = countries.map((c) => ({ ...whatIf('Country', `country/${c.code}`), keys: c.keys }))

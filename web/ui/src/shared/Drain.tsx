@@ -25,26 +25,27 @@ const LiftOptions = later(() => import('./LiftOptions'))
 const touches = ['/controls', '/health', '/servers', '/pool-health', '/safety', '/windows', '/answers', '/explain'] as const
 
 /** Takes a part of the world out of answers: shows whom it moves, and is disabled with the reason when a safety rule forbids it. */
-export function DrainAction({ target, service, button }: { target: string; service?: string; button?: ButtonProps }) {
+export function DrainAction({ target, narrow, service, button }: { target: string; narrow?: boolean; service?: string; button?: ButtonProps }) {
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
   const controls = useQuery(get('/controls')).data?.body.items
   const servers = useServers()
   const there = machineTargets(target, servers).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
   const unsafe = outlook && !outlook.allowed ? servers.inText(outlook.problems.join('; '), 'partName') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
-  return <ControlAction label="Drain" target={target} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
+  return <ControlAction label="Drain" target={target} narrow={narrow} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
 }
 
 /** The button of a list's row: Lift if the target has a control, or if one of `covering` drains it, and otherwise Drain. */
-export function DrainOrLift({ target, covering, service, button = { size: 'compact-xs' } }: { target: string; covering?: string[]; service?: string; button?: ButtonProps }) {
+export function DrainOrLift({ target, narrow, covering, service, button = { size: 'compact-xs' } }: { target: string; narrow?: boolean; covering?: string[]; service?: string; button?: ButtonProps }) {
   const controls = useQuery(get('/controls')).data?.body.items.filter((c) => !c.local)
   const addresses = useServers().of(target)?.addresses.map((a) => `address/${a}`)
   const control = controls?.find((c) => c.target === target || addresses?.includes(c.target)) ?? controls?.find((c) => drains(c) && covering?.includes(c.id))
-  return control ? <LiftAction id={control.id} what={control.target} button={button} /> : <DrainAction target={target} service={service} button={button} />
+  return control ? <LiftAction id={control.id} what={control.target} button={button} /> : <DrainAction target={target} narrow={narrow} service={service} button={button} />
 }
 
 interface ControlProps {
   label: string
   target: string // empty until `children` have chosen one
+  narrow?: boolean // start with only this endpoint, and not its whole server
   service?: string // the service whose clients are listed first
   button?: ButtonProps
   refused?: string
@@ -53,7 +54,7 @@ interface ControlProps {
 }
 
 /** Sets a control. The dialog starts as a plain drain, so a reason and Enter are all that it needs. */
-export function ControlAction({ label, target, service, button, refused, onOpen, children }: ControlProps) {
+export function ControlAction({ label, target, narrow, service, button, refused, onOpen, children }: ControlProps) {
   const [plan, setPlan] = useState(plainDrain)
   const [rejected, setRejected] = useState(false)
   const controls = useQuery(get('/controls')).data
@@ -75,7 +76,7 @@ export function ControlAction({ label, target, service, button, refused, onOpen,
     <ConfirmAction label={label} title={target ? question(plan.action, name) : label} submit={plan.start === 'now' ? verbs[plan.action] : 'Schedule'} needs="operator" button={button}
       refused={refused} incomplete={!target || loading || rejected || Object.keys(mistakes).length > 0} run={(reason) => make.mutateAsync(reason)}
       does={(reason) => ({ curl: { method: 'POST', ...callOf(reason) }, cli: targets.length === 1 ? commandOf(current().request, reason) : undefined })}
-      onOpen={() => { setPlan(plainDrain); setRejected(false); setNarrowed(undefined); onOpen?.() }}>
+      onOpen={() => { setPlan(plainDrain); setRejected(false); setNarrowed(narrow ? { of: target, to: target } : undefined); onOpen?.() }}>
       {children}
       {servers.of(target) && <Scope target={target} only={only} narrow={(to) => setNarrowed({ of: target, to })} />}
       {target && <Outlook {...{ targets, service, plan, mistakes, setRejected }} change={(next) => setPlan((old) => ({ ...old, ...next }))} />}

@@ -20,12 +20,15 @@ export default function DrainScope({ target, only = '', narrow }: Props) {
   if (endpoints.size < 2 && !only) return null
 
   const choices = [...new Set([target, ...endpoints])].filter((id) => endpoints.has(id)).slice(0, most)
-  const data = [...Map.groupBy(choices, (id) => some(servicesOf([id])))].flatMap(([services, ids]) =>
-    ids.map((id) => ({
-      value: id,
-      label: services && ids.length === 1 ? `Only ${services}` : `Only ${servers.name(id)} in pool ${poolOf(id)}`,
-    })),
+  const uses = Map.groupBy(
+    choices.flatMap((id) => servicesOf([id])),
+    (service) => service,
   )
+  const data = choices.map((id) => {
+    const services = servicesOf([id])
+    const alone = services.length > 0 && services.every((service) => uses.get(service)!.length === 1)
+    return { value: id, label: alone ? `Only ${some(services)}` : `Only ${servers.name(id)} in pool ${poolOf(id)}` }
+  })
 
   return (
     <NativeSelect

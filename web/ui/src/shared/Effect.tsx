@@ -40,18 +40,14 @@ export function EffectTable({ effect, rows = 6, folded }: { effect: Schemas['Eff
     <Stack gap={4}>
       <Text size="sm"><b className="mono">{effect.service}</b>{effect.inside && ' (inside)'}{types}: <b>{percent(effect.moved)}</b> of all clients get a different answer.{atFirst} <Text span size="xs" c="dimmed">Client percentages are {weightedBy(effect.source ? [effect.source] : [])}.</Text></Text>
       {alike
-        ? <Text size="sm">{effect.more ? 'The largest groups' : 'They'} move from <b className="mono"><Destination name={first.from} /></b> to <b className="mono"><Destination name={first.to} /></b>.</Text>
+        ? <Text size="sm">{effect.more ? 'The largest groups' : 'They'} move from <b className="mono">{destination(effect, first.from)}</b> to <b className="mono">{destination(effect, first.to)}</b>.</Text>
         : <MovesTable effect={effect} rows={rows} />}
     </Stack>
   )
 }
 
-/** One end of a move. If it has an endpoint's records, those name it, because its address may be what changes. */
-export function Destination({ name }: { name: string }) {
-  const servers = useServers()
-  if (name === 'nothing') return 'no answer'
-  return /^\S+\/\S+ \((.+)\)$/.exec(name)?.[1] ?? servers.inText(name).replace(/^\S+\/server-\d+$/, 'the new server')
-}
+/** One end of a move. */
+const destination = ({ labels }: Schemas['Effect'], name: string) => (name === 'nothing' ? 'no answer' : name.startsWith('endpoint/') ? (labels?.[name] ?? name) : name)
 
 /** A region's name stays on one line. An endpoint with its address is too long for that. */
 const nameClass = (name: string) => (name.includes('/') ? 'mono anywhere' : 'mono nowrap')
@@ -67,7 +63,7 @@ export function MovesTable({ effect, rows, down }: { effect: Schemas['Effect']; 
           {shown.map((m) => (
             <Table.Tr key={`${m.country} ${m.from} ${m.to}`}>
               <Table.Td>{countryName(m.country)}{m.ofCountry < 0.995 && <> <Text span size="xs" c="dimmed" className="nowrap">({percent(m.ofCountry)} of them)</Text></>}</Table.Td>
-              <Table.Td className={nameClass(m.from)}><Destination name={m.from} /></Table.Td><Table.Td className={nameClass(m.to)}><Destination name={m.to} />{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
+              <Table.Td className={nameClass(m.from)}>{destination(effect, m.from)}</Table.Td><Table.Td className={nameClass(m.to)}>{destination(effect, m.to)}{down?.has(m.to) && <Text span size="xs" fw={600} c="var(--m-down-text)"> (down)</Text>}</Table.Td><Table.Td ta="right">{percent(m.share)}</Table.Td>
             </Table.Tr>
           ))}
         </Table.Tbody>

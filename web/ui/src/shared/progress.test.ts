@@ -23,8 +23,8 @@ const tail = { state: 'gone', text: '', source: 'requests', startAt: at(0), thro
 const judged = (result: string) => ({ window: closed, tail, verdict: { result, text: '', below: 0.01, rows: [] } })
 
 test.each<[Partial<Control>, string]>([
-  [{}, 'Safe to power off in 0:52'],
-  [{ action: 'share', share: 0 }, 'Safe to power off in 0:52'],
+  [{}, 'Keep it running for 0:52'],
+  [{ action: 'share', share: 0 }, 'Keep it running for 0:52'],
   [{ window: closed }, 'DNS caches have expired; traffic not measured'],
   [judged('safe'), 'Safe to power off'],
   [judged('quiet'), 'Traffic has left'],
@@ -34,7 +34,7 @@ test.each<[Partial<Control>, string]>([
   [{ target: 'service/www.example.com', window: closed }, 'Drained for this service'],
   [{ covers: { count: 1, endpoints: [], sharedWith: ['endpoint api/a'] } }, 'Drained in 0:52'],
   [{ covers: { count: 0, endpoints: [] }, window: closed }, 'Not safe to power off'],
-  [{ phase: 'ramping', kept: 50, ramp, window: served }, 'Safe to power off in about 3:11'],
+  [{ phase: 'ramping', kept: 50, ramp, window: served }, 'Keep it running for about 3:11'],
   [{ phase: 'paused', kept: 50, ramp }, 'Ramp paused'],
   [{ phase: 'returning', window: closed }, 'Traffic is returning'],
   [{ phase: 'planned', startsAt: at(600) }, 'Starts in 10:00'],

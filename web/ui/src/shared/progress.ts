@@ -12,6 +12,9 @@ export interface Progress {
 }
 
 const safe = 'Safe to power off'
+
+/** The words before a countdown. At a glance, "Safe to power off in" would read as safe now. */
+const until = (goal: string) => (goal === safe ? 'Keep it running for' : `${goal} in`)
 const windowSlack = 1000 // the node adds this to each TTL window, because resolvers count whole seconds
 
 /** Time left, rounded up: 0:52, 1:02:03, 2 d 4 h. */
@@ -82,12 +85,12 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
   if (ramping)
     return {
       state: 'drained',
-      text: `${goal} in about ${timeLeft(end - now)}`,
+      text: `${until(goal)} about ${timeLeft(end - now)}`,
       detail: `Ramping down. The target still gets ${keeps(c)}.`,
     }
   if (end <= now) return { state: 'drained', text: 'Confirming with every node…' }
   const detail = `Waiting for cached DNS answers to expire${c.tail ? ', and then for the measured traffic to drop' : ''}.`
-  return { state: 'drained', text: `${goal} in ${timeLeft(end - now)}`, detail }
+  return { state: 'drained', text: `${until(goal)} ${timeLeft(end - now)}`, detail }
 }
 
 /** Once DNS caches have expired, the node's verdict decides. */

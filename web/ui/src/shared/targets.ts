@@ -48,9 +48,13 @@ export function servicesAt(config: Config, ...targets: string[]): string[] {
     .map(serviceName)
 }
 
-/** The targets that cover the whole server behind a target. Any other target stands for itself. */
+/** The targets that cover the whole server behind an endpoint. Any other target stands for itself. */
 export function machineTargets(target: string, servers: Servers): string[] {
-  const addresses = servers.of(target)?.addresses ?? []
+  if (!target.startsWith('endpoint/')) return [target]
+
+  // A second address of the same family may be another machine's.
+  const all = servers.of(target)?.addresses ?? []
+  const addresses = [false, true].flatMap((ipv6) => all.find((address) => address.includes(':') === ipv6) ?? [])
   const endpoints = addresses.map((address) => servers.at(address))
   return addresses.length > 0 ? serverTargets(addresses, endpoints) : [target]
 }

@@ -25,6 +25,7 @@ import { Addresses } from './Addresses'
 import { Check } from './Check'
 import { endpointWord } from './matrix'
 import { Probe } from './Probe'
+import { qualified } from './rows'
 import { ServiceHealth, useParts } from './ServiceHealth'
 import { Timeline, ranges } from './Timeline'
 
@@ -49,10 +50,10 @@ export default function Endpoint() {
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
   const resumable = waits ? undefined : 'There is nothing to resume. This server is not waiting for an operator to put it back in service.'
   const advice = e.requests?.failing && e.measured !== 'down' ? 'errors' : e.unreliable ? 'unreliable' : e.measured === 'down' ? 'down' : e.state === 'unknown' && e.checks.length > 0 ? 'unknown' : undefined
-  const state = merged([e, ...parts].map((part) => part.state))
+  const { state, word } = qualified(merged([e, ...parts].map((part) => part.state)), [e, ...parts])
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
-    <Page title={title} manual={advice} status={<StatusBadge state={state} word={state === e.state ? endpointWord(e) : e.state === 'up' ? undefined : `partly ${e.state}`} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
+    <Page title={title} manual={advice} status={<StatusBadge state={state} word={word ?? (state === e.state ? endpointWord(e) : undefined)} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}
       actions={(
         <>
           <ConfirmAction label="Resume" title={`Resume ${title}?`} does={(why) => ({ curl: { method: 'POST', path: `/health/${id}/resume`, body: { reason: why } }, cli: `resume ${shell(id)}${because(why)}` })} needs="operator" refused={resumable} danger={false} run={(reason) => resume.mutateAsync(reason)}>

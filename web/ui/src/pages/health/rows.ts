@@ -18,20 +18,28 @@ export interface Row {
   details: EndpointHealth[] // the most urgent first; of a large fleet, only some are loaded
 }
 
+/** A server's state, with a word for it if some endpoints are worse. It is up only if they all are. */
+export function qualified(whole: State, parts: readonly { state: State }[]): { state: State; word?: string } {
+  const worse = (['down', 'drained', 'unknown'] as const).find((s) => s !== whole && parts.some((p) => p.state === s))
+  if (!worse || (whole === 'down' && worse === 'unknown')) return { state: whole }
+
+  return { state: whole === 'up' ? worse : whole, word: `partly ${worse}` }
+}
+
 export function rowOf({ server, state: summary, parts }: ServerHealth, loaded: Map<string, EndpointHealth>): Row {
   const details = server.endpoints.flatMap((id) => loaded.get(id) ?? [])
   details.sort((a, b) => endpointUrgency(a) - endpointUrgency(b))
 
   const [worst] = details
-  const state = details.length === server.endpoints.length ? merged(details.map((e) => e.state)) : summary
-  const partly = details.find((e) => e.state !== state && ['down', 'drained'].includes(e.state))
+  const whole = details.length === server.endpoints.length ? merged(details.map((e) => e.state)) : summary
+  const { state, word } = qualified(whole, details)
   const alike = worst?.state === state ? worst : undefined
 
   return {
     id: server.endpoints[0]!,
     server,
     state,
-    word: partly ? `partly ${partly.state}` : alike && endpointWord(alike),
+    word: word ?? (alike && endpointWord(alike)),
     urgency: alike ? endpointUrgency(alike) : urgency[state],
     why: (worst && reason(worst)) || (parts.find((part) => part.why)?.why ?? ''),
     controls: [...parts, ...details].flatMap((part) => part.controls ?? []),

@@ -29,11 +29,12 @@ function useDetails({ q: typed, monitor, after }: Filters, many: boolean) {
 
   const page = useQuery({ ...polled(many ? { q, monitor, after } : {}), placeholderData: keepPreviousData }).data
   const failures = useQuery({ ...polled({ state: 'down,degraded,drained' }), enabled: many }).data
+  const unknown = useQuery({ ...polled({ state: 'unknown' }), enabled: many }).data // apart, so as to hide no failure
 
   return useMemo(() => {
-    const items = [...((many && failures?.body.items) || []), ...(page?.body.items ?? [])]
+    const items = (many ? [unknown, failures, page] : [page]).flatMap((got) => got?.body.items ?? [])
     return new Map(items.map((e) => [e.endpoint, e]))
-  }, [page, failures, many])
+  }, [page, failures, unknown, many])
 }
 
 /** One page of the servers that match the filters. `found` ignores the filter by state. */

@@ -111,6 +111,16 @@ function Endpoints({ trouble: { kind, target = '', region } }: { trouble: Troubl
   )
 }
 
+/** Drains what has failed. A server that works for its other services keeps those, unless the user widens the drain. */
+function DrainFailed({ target }: { target: string }) {
+  const servers = useServers()
+  const pool = useQuery(get('/pools')).data?.body.items.find((p) => `pool/${p.name}` === target)
+  const failed = pool?.endpoints.length === 1 ? `endpoint/${pool.name}/${pool.endpoints[0]!.name}` : target
+  const partial = failed.startsWith('endpoint/') && (servers.of(failed)?.endpoints.length ?? 0) > 1
+
+  return <DrainOrLift target={failed} narrow={partial} button={{}} />
+}
+
 /** The button that deals with a problem, or a link to the page that does, unless the advice is already linked. */
 function Actions({ trouble: { kind, target, command, control: id }, linked }: { trouble: Trouble; linked: boolean }) {
   const control = useQuery(get('/controls')).data?.body.items.find((c) => c.id === id)
@@ -129,7 +139,7 @@ function Actions({ trouble: { kind, target, command, control: id }, linked }: { 
   if (/^meridian (undrain|lift|drill abort) /.test(command ?? '')) return <Go to="/controls">Drains</Go>
 
   if (['down', 'unreliable', 'failing-requests'].includes(kind)) {
-    return target && <DrainOrLift target={target} button={{}} />
+    return target && <DrainFailed target={target} />
   }
   if (kind === 'certificate' || kind.startsWith('address-')) return target && <EndpointLink id={target} />
   if (linked) return null

@@ -51,7 +51,22 @@ const links: [RegExp, (first: string, second: string) => ReactNode][] = [
       </Go>
     ),
   ],
-  [/^undrain '?(endpoint\/[\w./-]+)'?$/, () => <Go to="/controls">lift the drain</Go>],
+  [
+    /^server list$/,
+    () => (
+      <Go to="/health" search={{}}>
+        open Health
+      </Go>
+    ),
+  ],
+  [
+    /^server list --service '?([\w.*-]+)'?$/,
+    (name) => (
+      <Go to="/services/$name" params={{ name }}>
+        open the list of servers
+      </Go>
+    ),
+  ],
   [/^get pools$/, () => <Go to="/pools">open Pools</Go>],
   [/^capacity$/, () => <Go to="/capacity">open Capacity</Go>],
   [/^safety$/, () => <Go to="/safety-rules">open Safety rules</Go>],

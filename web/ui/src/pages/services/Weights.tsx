@@ -7,6 +7,7 @@ import { useState } from 'react'
 import { type Got, type Schemas, read, write } from '../../api/client'
 import { useWhyNot } from '../../api/guard'
 import { useWrite } from '../../api/queries'
+import { Servers } from '../../api/servers'
 import { Guarded } from '../../shared/Guarded'
 import { Go } from '../../shared/Go'
 import { EffectTable, byRank } from '../../shared/Effect'
@@ -51,7 +52,7 @@ export function weighable(service: string, node: SteerNode, siblings: number): S
     return {
       title: `Server weights of ${name}`, name, kind: 'pool',
       load: () => read('/pools/{name}', { params: { path: { name } } }),
-      names: (p) => (p as Schemas['Pool']).endpoints.map((e) => ({ name: e.name, weight: e.weight ?? 1 })),
+      names: (p) => (p as Schemas['Pool']).endpoints.map((e) => ({ name: new Servers([{ name, endpoints: [e] }]).all[0]!.name, weight: e.weight ?? 1 })),
       change: (p, weights) => { const next = copy(p as Schemas['Pool']); next.endpoints.forEach((e, i) => { e.weight = weights[i] }); return next },
       document: (p) => ({ pools: [p as Schemas['Pool']] }),
       save: (body, etag, reason) => write('put', '/pools/{name}', { params: { path: { name } }, body } as never, { etag, reason }),
