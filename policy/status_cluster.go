@@ -85,7 +85,7 @@ func (s FailureTolerance) DescribeChanges() string {
 
 // DescribeVerdicts describes how losing more vantages affects verdicts.
 func (s FailureTolerance) DescribeVerdicts() string {
-	return describeTolerance(s.Vantages, "probing node", "health cannot be decided")
+	return describeTolerance(s.Vantages, "probing node", "the cluster cannot vote on health")
 }
 
 // describeTolerance returns a sentence saying that n more members of a kind can be lost before the consequence follows.

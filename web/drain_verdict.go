@@ -250,13 +250,15 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 		return nil
 	}
 
-	switch t := s.twinsOf(state, v); {
+	t := s.twinsOf(state, v)
+	text := wording.ReplaceEndpoints(t.String(), wording.ServersOf(state).Target)
+	switch {
 	case len(t.InUse) == 0:
 		return nil
 	case strings.HasPrefix(v.Target, "address/"):
-		return []string{t.String() + "; a drain of an address does not cover a flattened hostname, so drain that endpoint too"}
+		return []string{text + "; a drain covers only the pools that list its address, so drain the other address or the hostname too"}
 	default:
-		return []string{wording.ReplaceEndpoints(t.String(), wording.ServersOf(state).Target) + "; to take a server out of every pool, drain its address, and any flattened hostname that has it"}
+		return []string{text + "; to take a server out of every pool, drain its address, and any flattened hostname that has it"}
 	}
 }
 

@@ -33,7 +33,7 @@ func confirmOutages(cmd *cobra.Command, conn *apiClient, body api.ControlRequest
 func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 	advice := "to take a server out of every pool, drain its address, and any flattened hostname that has it"
 	if strings.HasPrefix(v.Target, "address/") {
-		advice = "a drain of an address does not cover a flattened hostname, so drain that endpoint too"
+		advice = "a drain covers only the pools that list its address, so drain the other address or the hostname too"
 	}
 
 	cannotHelp := wait.below > 0 && v.Verdict != nil && trafficLeft(v, wait) // the drained servers are broken too

@@ -17,7 +17,7 @@ import (
 func loadCommand(g *globalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "load",
-		Short: "Report the load on regions, pools, endpoints and services",
+		Short: "Report the load on regions, pools, servers and services",
 		Long:  "Report load in the same unit as the configured capacity. View it with meridian get load.",
 	}
 	c.AddCommand(loadSetCommand(g), loadPullCommand(g), loadRetractCommand(g))

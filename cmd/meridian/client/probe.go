@@ -16,7 +16,7 @@ func probeCommand(g *globalFlags) *cobra.Command {
 	var request api.ProbeRequest
 	c := &cobra.Command{
 		Use:   "probe POOL/ENDPOINT",
-		Short: "Probe an endpoint now and show the timings",
+		Short: "Probe a server now and show the timings",
 		Long: `Run an endpoint's health check once and show the result. This does not affect its verdict.
 Use --vantage to probe from another node.
 

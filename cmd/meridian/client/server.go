@@ -55,7 +55,7 @@ for only some of them; --service shows what one of them sees.`,
 func printServers(w io.Writer, list api.ServerList) {
 	var rows [][]string
 	var owners []string
-	for _, s := range list.Items {
+	for _, s := range mergeFamilies(list.Items) {
 		rows = append(rows, []string{s.Address, orDash(s.Region), string(s.State), orDash(shortList(s.Services)), orDash(s.Why)})
 		owners = append(owners, strings.Join(s.Owners, ", "))
 	}

@@ -99,3 +99,14 @@ func TestUndrainNamesOtherDrains(t *testing.T) {
 	s.reads("get drain "+regexp.MustCompile(`c\d+`).FindString(out), "192.0.2.71  two-us-east")
 	s.reads("undrain 192.0.2.71", "Lifted", "192.0.2.71 stays drained in pool one-us-east")
 }
+
+func TestDualStackServerIsListedOnce(t *testing.T) {
+	s := newSmallTeam(t)
+	s.reads("server add us-east=192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
+	wantOutput(t, s.addr, "drain endpoint/two-us-east/server-1 --reason disk", 0)
+
+	out := s.reads("server list 192.0.2.71", "192.0.2.71+2001:db8::71  us-east  up", "drained in pool two-us-east")
+	if rows := strings.Count(out, "\n") - 1; rows != 1 {
+		t.Errorf("got %d rows, want 1:\n%s", rows, out)
+	}
+}

@@ -241,7 +241,7 @@ func (ed *editor) extend(pool *policy.Pool, e *policy.Endpoint, addrs []netip.Ad
 	}
 
 	setAddresses(e, slices.Concat(e.Addrs(), more))
-	ed.note("Changes %s/%s to %s.", pool.Name, e.Name, addressOf(e))
+	ed.note("In pool %s, the server becomes %s.", pool.Name, addressOf(e))
 }
 
 // imitate gives a new endpoint the monitors, probe port and weight that all its peers have.
@@ -271,7 +271,7 @@ func (ed *editor) imitate(pool *policy.Pool, e *policy.Endpoint, peers []policy.
 	}
 
 	if slices.ContainsFunc(peers, func(p policy.Endpoint) bool { return len(p.Records)+len(p.Labels) > 0 || p.AZ != "" }) {
-		ed.note("Other servers have an az, labels or records, which %s/%s does not get.", pool.Name, e.Name)
+		ed.note("Other servers have an az, labels or records, which %s does not get.", addressOf(e))
 	}
 }
 

@@ -25,7 +25,7 @@ func (ed *editor) removeServer() string {
 
 			ed.checkPrimary(pool, &e)
 			if len(e.Addrs()) > len(server.Addrs()) {
-				ed.warn("%s/%s goes with all its addresses; to keep one, replace %s with it instead", name, e.Name, addressOf(&e))
+				ed.warn("the server %s goes with all its addresses, in pool %s; to keep one, use server replace", addressOf(&e), name)
 			}
 			return true
 		})

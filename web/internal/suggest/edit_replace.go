@@ -82,7 +82,8 @@ func (ed *editor) replaceServer() string {
 
 // readdress replaces the addresses that an endpoint shares with old by those of successor.
 func (ed *editor) readdress(pool *policy.Pool, e, old, successor *policy.Endpoint) {
-	was, id := *e, pool.Name+"/"+e.Name
+	was := *e
+	id := "the server in pool " + pool.Name
 
 	// A service that uses one family of a server does not gain the other.
 	added := slices.DeleteFunc(slices.Clone(successor.Addrs()), func(a netip.Addr) bool {
@@ -97,7 +98,7 @@ func (ed *editor) readdress(pool *policy.Pool, e, old, successor *policy.Endpoin
 	if len(kept) > 0 && successor.Hostname != "" {
 		ed.problems.Add("/address", "a hostname must replace all addresses of %s; write %s", id, addressOf(&was))
 	} else if len(kept) > 0 {
-		ed.warn("%s keeps its address %s; if the whole machine goes, replace %s", id, kept[0], addressOf(&was))
+		ed.warn("%s keeps its address %s; if the whole machine goes, replace that too", id, kept[0])
 	}
 
 	e.Hostname = successor.Hostname

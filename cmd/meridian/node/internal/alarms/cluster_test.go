@@ -74,12 +74,12 @@ func TestMissingMemberAlarms(t *testing.T) {
 	}{
 		{"vvvaaa", "v1", policy.FailureTolerance{Voters: 1, Vantages: 2}, nil, nil},
 		{"v", "v1", policy.FailureTolerance{}, nil, nil}, // one node, with no member missing
-		{"vvg", "v1", policy.FailureTolerance{}, nil, []string{"node g3 cannot be reached from v1", "if one more probing node is lost, health cannot be decided", "if one more voter is lost, changes are blocked"}},
+		{"vvg", "v1", policy.FailureTolerance{}, nil, []string{"node g3 cannot be reached from v1", "if one more probing node is lost, the cluster cannot vote on health", "if one more voter is lost, changes are blocked"}},
 		{"vvvvg", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil, []string{"node g5 cannot be reached from v1"}},
 		{"vgg", "", policy.FailureTolerance{Voters: -1, Vantages: -1},
 			[]string{"the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark servers up or down; 1 of 3 voting nodes can be reached from v1, and 2 are needed"},
 			[]string{"node g2 cannot be reached from v1", "node g3 cannot be reached from v1"}},
-		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few nodes and agents vote on health, so servers cannot be marked up or down and failover cannot happen: health cannot be decided until 1 more probing node can be reached"},
+		{"vvvsss", "v1", policy.FailureTolerance{Voters: 1, Vantages: -1}, []string{"too few nodes and agents vote on health, so servers cannot be marked up or down and failover cannot happen: the cluster cannot vote on health until 1 more probing node can be reached"},
 			[]string{"agents s4, s5, s6 are silent (sending no probe results); if that lasts for a minute, other nodes and agents will take over the probing"}},
 		{"vvvx", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil,
 			[]string{"agent x4 is absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before a server is marked down. If an agent is gone for good, run meridian cluster remove x4"}},

@@ -110,7 +110,7 @@ func (b batch) describe(affected []string, facts Facts) string {
 	}
 	if first.width.isPlace() {
 		if to := facts.Destinations(alike); to != "" {
-			sentences = append(sentences, "Clients went to "+to)
+			sentences = append(sentences, b.whoMoved()+" went to "+to)
 		} else if len(alike) == 1 && first.Severity == notification.Critical && !facts.HasClients(first.Notice) {
 			sentences = append(sentences, "It is a standby, so no clients moved")
 		}
@@ -129,6 +129,16 @@ func (b batch) describe(affected []string, facts Facts) string {
 		sentences = append(sentences, suspect)
 	}
 	return strings.Join(sentences, ". ")
+}
+
+// whoMoved names the clients that have left a batch's failed pools or regions. A failed server's other services may have
+// stayed in their pools.
+func (b batch) whoMoved() string {
+	moved := b.filter(func(t *tracked) bool { return t.width != endpoint }).extent().Services
+	if len(moved) == 0 || len(moved) == len(b.extent().Services) {
+		return "Clients"
+	}
+	return "Clients of " + Abridge(moved, maxPlaceBytes)
 }
 
 // remark returns a sentence about a further problem, without its first clause if that has been said.

@@ -1,0 +1,74 @@
+package client
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// mergeFamilies returns one entry for each machine. The API has several, one after another, if only some pools list its
+// further addresses.
+func mergeFamilies(list []api.ServerSummary) (merged []api.ServerSummary) {
+	place := func(s api.ServerSummary) [2]string {
+		lowest, _, _ := strings.Cut(s.Address, "+")
+		return [2]string{s.Region, lowest}
+	}
+
+	for len(list) > 0 {
+		n := 1
+		for n < len(list) && place(list[n]) == place(list[0]) {
+			n++
+		}
+
+		merged = append(merged, mergeServer(list[:n]))
+		list = list[n:]
+	}
+	return merged
+}
+
+// mergeServer combines the entries of one machine. If their states differ, Why says where it is not up.
+func mergeServer(parts []api.ServerSummary) api.ServerSummary {
+	all := parts[0]
+	states := map[api.EndpointState]bool{}
+	var addresses, reasons, exceptions []string
+	for _, s := range parts {
+		for address := range strings.SplitSeq(s.Address, "+") {
+			if !slices.Contains(addresses, address) {
+				addresses = append(addresses, address)
+			}
+		}
+
+		all.Services = sortedDistinct(slices.Concat(all.Services, s.Services))
+		all.Owners = sortedDistinct(slices.Concat(all.Owners, s.Owners))
+		states[s.State] = true
+		if s.Why != "" {
+			reasons = append(reasons, s.Why)
+		}
+		if s.State != "up" {
+			exceptions = append(exceptions, string(s.State)+" in pool "+shortList(poolsOf(s.Endpoints)))
+		}
+	}
+
+	switch {
+	case len(states) == 1:
+		exceptions = nil
+	case states["down"] || states["degraded"]:
+		all.State = "degraded"
+	case states["unknown"]:
+		all.State = "unknown"
+	default: // it is drained only in part, so it still has clients
+		all.State = "up"
+	}
+
+	all.Address = strings.Join(addresses, "+")
+	all.Why = strings.Join(append(exceptions, sortedDistinct(reasons)...), "; ")
+	return all
+}
+
+func poolsOf(endpoints []string) (pools []string) {
+	for _, id := range endpoints {
+		pools = append(pools, poolOf(id))
+	}
+	return pools
+}
