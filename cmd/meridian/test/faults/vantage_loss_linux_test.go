@@ -132,7 +132,7 @@ func TestFaultDeadAgents(t *testing.T) {
 	}
 
 	began := time.Now()
-	harness.Eventually(t, 30*time.Second, "an alarm reports that nothing fails over", func() error { return f.checkClusterCheck(1, 2, "critical: too few vantages vote on health") })
+	harness.Eventually(t, 30*time.Second, "an alarm reports that nothing fails over", func() error { return f.checkClusterCheck(1, 2, "critical: too few nodes and agents vote on health") })
 	endpoints[0].Close()
 	for i := range harness.TestRegions {
 		harness.Eventually(t, 100*time.Second, "the region leaves the answers", func() error { return f.checkLocalAnswer(i, 0, endpointOf(1)) })
