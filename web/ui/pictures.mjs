@@ -62,7 +62,7 @@ async function atRest(page) {
   await take(page, 'draft-light', `/changes/drafts/${draft.id}`, 900)
   await take(page, 'service-form-light', '/new/service', 800, () => fillService(page))
   await take(page, 'records-light', '/zones/example.com', 760)
-  await take(page, 'cluster-light', '/cluster', 860)
+  await take(page, 'cluster-light', '/cluster', 680)
   await take(page, 'queries-light', '/queries', 800)
   await take(page, 'drain-light', '/?drain=region/us-east', 860, () => s.field(page, 'Reason').fill('new switches'))
   await s.put('DELETE', `/drafts/${draft.id}`)
