@@ -242,5 +242,5 @@ func TestDrainedOfOneServiceIsBounded(t *testing.T) {
 func TestAddressDrainCannotEmptyAService(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Endpoints)
 	drain := Change{Reason: "work", Body: PutControl{Target: "address/192.0.2.2", Action: policy.Drain}}
-	cl.rejectChange(apierr.Unsafe, "no undrained IPv6 endpoint", drain)
+	cl.rejectChange(apierr.Unsafe, "no undrained IPv6 server", drain)
 }

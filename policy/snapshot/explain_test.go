@@ -57,14 +57,14 @@ func TestTiers(t *testing.T) {
 		reasons       []string // substrings expected in the explanation
 	}{
 		"all well":             {"", "", "ab", steer.Available, []string{"pool q: a higher-priority branch is available", "scope 0"}},
-		"the second":           {"ab", "", "c", steer.Available, []string{"endpoint/p/a: down", "pool p: nothing available for IPv4"}},
+		"the second":           {"ab", "", "c", steer.Available, []string{"a (192.0.2.1): down", "pool p: nothing available for IPv4"}},
 		"fewer than needed":    {"b", "", "c", steer.Available, []string{"1 of its servers are available, 2 needed", "below minAvailable"}},
-		"and nothing else":     {"bc", "", "a", steer.BelowMin, []string{"endpoint/p/b: down", "endpoint/q/c: down"}},
-		"drained goes first":   {"", "ab", "c", steer.Available, []string{"endpoint/p/a: drained by ca"}},
-		"down before drained":  {"ab", "c", "ab", steer.LastResort, []string{"endpoint/q/c: drained by cc"}},
+		"and nothing else":     {"bc", "", "a", steer.BelowMin, []string{"b (192.0.2.2): down", "c (192.0.2.3): down"}},
+		"drained goes first":   {"", "ab", "c", steer.Available, []string{"a (192.0.2.1): drained by ca"}},
+		"down before drained":  {"ab", "c", "ab", steer.LastResort, []string{"c (192.0.2.3): drained by cc"}},
 		"all down":             {"abc", "", "ab", steer.LastResort, []string{"pool q: nothing is healthy, and a higher-priority branch comes first"}},
 		"all drained":          {"", "abc", "ab", steer.Drained, nil},
-		"drained, partly down": {"ab", "abc", "c", steer.Drained, []string{"endpoint/p/a: down"}},
+		"drained, partly down": {"ab", "abc", "c", steer.Drained, []string{"a (192.0.2.1): down"}},
 		"drained and down":     {"abc", "abc", "ab", steer.DrainedDown, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -99,7 +99,7 @@ func TestTiers(t *testing.T) {
 			}
 
 			text := x.Text()
-			for _, part := range append(c.reasons, "answered from: "+x.Tier, "TTL") {
+			for _, part := range append(c.reasons, "answered from: "+strings.ReplaceAll(x.Tier, "endpoints", "servers"), "TTL") {
 				if !strings.Contains(text, part) {
 					t.Errorf("%q is not in the explanation:\n%s", part, text)
 				}
