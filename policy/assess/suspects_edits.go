@@ -136,7 +136,8 @@ func (x *Suspects) compare(old, pool *policy.Pool, r *revision) *poolEdit {
 			kept++
 		}
 
-		harmless := len(lost) == 0 && passed[e.ProbeHost(nil)] // it worked, and replaced nothing that did
+		replacesDead := slices.Contains(r.Down, policy.EndpointID(pool.Name, e.Name))
+		harmless := len(lost) == 0 && (passed[e.ProbeHost(nil)] || replacesDead) // an undo would bring back nothing better
 		if (had && e.WeightOr1() > weight) || (!had && !harmless) {
 			edit.endpoints[e.Name] = true
 		}

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -176,6 +177,25 @@ func TestUndoIsAdvisedOnlyIfItCouldHelp(t *testing.T) {
 		got := noticesOf(n, "service/"+www)
 		if len(got) != 1 || strings.Contains(got[0].Text, "Bring a server back. It began soon after") != c.want {
 			t.Errorf("%s: got %+v, want an undo after the remedy: %v", name, got, c.want)
+		}
+	}
+}
+
+// A node that is cut off finds the new server down before the state does.
+func TestUndoNeverRestoresADeadAddress(t *testing.T) {
+	for before, want := range map[policy.Status]bool{policy.Up: true, policy.Down: false} {
+		w := newTestCluster(t, 2, webhookTo(newFakeReceiver(t)))
+		w.setVerdicts(before, "us0/e1@web")
+
+		pool := w.State().Pools.Ref("us0").Spec
+		pool.Endpoints = slices.Clone(pool.Endpoints)
+		pool.Endpoints[1].Address = netip.MustParseAddr("192.0.2.9")
+		w.apply(change.PutConfig{Config: policy.Config{Pools: []policy.Pool{pool}}, Merge: true})
+		w.setVerdicts(policy.Up, "us0/e1@web")
+
+		s := w.State()
+		if _, text := assess.SuspectsIn(s).Before(time.Unix(0, s.Clock), "endpoint/us0/e1", nil); (text != "") != want {
+			t.Errorf("the old address was %v: got %q, want an undo: %v", before, text, want)
 		}
 	}
 }
