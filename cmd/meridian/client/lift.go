@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -293,9 +292,8 @@ func recreateArgs(v api.Control) []string {
 		args = append(args, "--in", durationUntil(v.StartsAt))
 	}
 	if r := v.Ramp; r != nil && r.Done < len(r.Steps) { // resume the ramp at its current step
-		every, _ := time.ParseDuration(r.Every) // a node has formatted it
 		steps := fmt.Sprint(r.Steps[max(0, r.Done-1):])
-		args = append(args, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", units.Duration(every.Round(10*time.Millisecond)).String())
+		args = append(args, "--steps", strings.ReplaceAll(strings.Trim(steps, "[]"), " ", ","), "--every", r.Every)
 	}
 
 	if !v.ExpiresAt.IsZero() { // keep the remaining duration
