@@ -53,8 +53,9 @@ const phaseAbsorbed = "absorbed"
 // state's clock.
 type Failover struct {
 	Endpoints map[string]bool
-	Absorbed  bool // their pools kept the clients
-	Rate      int  // the highest share of failed probes, in percent, if they were unreliable
+	Servers   []string // their names when they failed; if empty, the report takes those in the state
+	Absorbed  bool     // their pools kept the clients
+	Rate      int      // the highest share of failed probes, in percent, if they were unreliable
 
 	First, Decided, Committed int64
 	Relapses                  []int64
@@ -87,7 +88,7 @@ func (f Failover) Report(s *policy.State, now int64) (v policy.EvacuationReport,
 		v.At.Restored, v.At.Ended = f.Recovered, max(f.Recovered, v.At.Closed, f.Elected)
 	case f.Recovered == 0 && now-v.At.Closed >= recoveryWait:
 		v.Result, v.At.Ended = "ended", now
-		v.Problem = "some endpoints were still down 30 minutes after the TTL window closed"
+		v.Problem = "some servers were still down 30 minutes after the TTL window closed"
 	default:
 		return v, false
 	}
@@ -143,6 +144,9 @@ func (f Failover) checks() []policy.DrillCheck {
 
 // servers names the servers that failed.
 func (f Failover) servers(s *policy.State) string {
+	if len(f.Servers) > 0 {
+		return Abridge(f.Servers)
+	}
 	return Abridge(wording.ServersOf(s).Failed(slices.Sorted(maps.Keys(f.Endpoints))))
 }
 

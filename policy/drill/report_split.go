@@ -82,7 +82,7 @@ func (s *Split) LostText() string {
 
 	text := fmt.Sprintf("%s missed the decision, and may have served old answers until %s returned", strings.Join(s.Lost, ", "), subject)
 	if s.Until != 0 {
-		text += fmt.Sprintf("; %s had removed the endpoints by %s", subject, formatTime(s.Until))
+		text += fmt.Sprintf("; %s had removed the servers by %s", subject, formatTime(s.Until))
 	}
 	return text
 }

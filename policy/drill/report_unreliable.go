@@ -126,9 +126,9 @@ func (n *FailureNotes) addUnreliable(v *policy.EvacuationReport, one incident) {
 
 // unreliableCheck returns the warning about endpoints that failed a share of their probes, or that flapped if it is 0.
 func unreliableCheck(rate int, relapsed bool) policy.DrillCheck {
-	text := "the endpoints were unreliable: they failed again soon after they had recovered"
+	text := "the servers were unreliable: they failed again soon after they had recovered"
 	if rate > 0 {
-		text = fmt.Sprintf("the endpoints were unreliable: up to %d%% of their probes failed", rate)
+		text = fmt.Sprintf("the servers were unreliable: up to %d%% of their probes failed", rate)
 	}
 	if relapsed {
 		text += "; they returned to the answers and left again, and the times are those of their first departure"

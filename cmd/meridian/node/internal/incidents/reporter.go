@@ -121,6 +121,7 @@ func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Depa
 	first.addDepartures(departures)
 
 	f := drill.Failover{Endpoints: map[string]bool{}, Absorbed: len(a.effects) == 0, Decided: first.From, Witnesses: first.seenBy}
+	var failures []*failure
 	for _, w := range waves {
 		if slices.ContainsFunc(w.failures, func(one *failure) bool { return f.Endpoints[one.target] }) {
 			f.Relapses = append(f.Relapses, w.From)
@@ -128,7 +129,9 @@ func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Depa
 		for _, one := range w.failures {
 			f.Endpoints[one.target] = true
 		}
+		failures = append(failures, w.failures...)
 	}
+	f.Servers = serverNames(failures, true)
 
 	confirmed := false
 	for _, one := range a.causes {

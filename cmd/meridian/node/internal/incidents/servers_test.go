@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -167,6 +168,19 @@ func TestReplacementFailsWithItsRegion(t *testing.T) {
 
 		if got := w.List(w.Context(), api.ListIncidentsParams{Limit: 9}).Items; len(got) != 2 || got[1].Duration != "5s" {
 			w.Errorf("got %+v, want two incidents, of which the first ended with the replacement", got)
+		}
+	})
+}
+
+func TestReportNamesTheReplacedServer(t *testing.T) {
+	replaced := stateOf(t, shared, strings.ReplaceAll(shared, "192.0.2.1}", "192.0.2.9}"))
+	simulate(t, stateOf(t, shared), func(w *world) {
+		w.failAndReplace(replaced)
+		w.pass(400)
+
+		text := drill.Markdown(w.wantReports(1))
+		if !strings.Contains(text, "192.0.2.1 marked down") || strings.Contains(text, "192.0.2.9 marked") {
+			w.Errorf("want 192.0.2.1 marked down, and not its replacement, in:\n%s", text)
 		}
 	})
 }
