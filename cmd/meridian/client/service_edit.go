@@ -143,7 +143,7 @@ func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
 	}
 
 	s.Changes = nil
-	if e.shown != nil && s.KeepFor == 0 && e.shown.KeepFor > 0 { // cached answers have expired since the preview
+	if e.shown != nil && e.shown.KeepFor > 0 && s.KeepFor <= e.shown.KeepFor { // the notes follow the old server's health
 		s.KeepFor, s.Notes = e.shown.KeepFor, e.shown.Notes
 	}
 	if e.shown != nil && !reflect.DeepEqual(e.shown, &s) {
