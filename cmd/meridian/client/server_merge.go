@@ -27,7 +27,8 @@ func mergeFamilies(list []api.ServerSummary) (merged []api.ServerSummary) {
 	return merged
 }
 
-// mergeServer combines the entries of one machine. If their states differ, Why says where it is not up.
+// mergeServer combines the entries of one machine, as the node combines endpoints. If their states differ, Why says
+// where it is not up.
 func mergeServer(parts []api.ServerSummary) api.ServerSummary {
 	all := parts[0]
 	states := map[api.EndpointState]bool{}
@@ -53,6 +54,8 @@ func mergeServer(parts []api.ServerSummary) api.ServerSummary {
 	switch {
 	case len(states) == 1:
 		exceptions = nil
+	case states["down"] && !states["up"] && !states["degraded"]:
+		all.State = "down"
 	case states["down"] || states["degraded"]:
 		all.State = "degraded"
 	case states["unknown"]:
