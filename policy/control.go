@@ -160,7 +160,7 @@ func (s *State) TTLLeadTime() units.Duration {
 // Target is the parsed target of a control, which selects a set of endpoints.
 type Target struct {
 	Kind string // "region", "provider", "az", "pool", "endpoint", "service", "label" or "address"
-	Name string // the region, provider, pool, service, label's key or address; for az and endpoint the part before the last slash
+	Name string // the region, provider, pool, service, label's key, address or hostname; for az and endpoint the part before the last slash
 	Sub  string // the az or endpoint, or the label's value
 }
 
@@ -168,18 +168,32 @@ type Target struct {
 const TargetForms = "region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, service/NAME or label/KEY=VALUE"
 
 // ParseTarget parses a target such as "region/us-east", "endpoint/web/a", "service/www.example.com",
-// "label/tier=gold" or "address/192.0.2.10".
+// "label/tier=gold", "address/192.0.2.10" or "address/lb.example.net".
 func ParseTarget(id string) (Target, error) {
 	text, ok := strings.CutPrefix(id, "address/")
 	if !ok {
 		return ParseNamedTarget(id)
 	}
 
-	a, err := netip.ParseAddr(text)
-	if err != nil {
-		return Target{}, apierr.Errorf(apierr.Invalid, "%q is not an IP address, such as 192.0.2.10", text)
+	if a, err := netip.ParseAddr(text); err == nil {
+		return Target{Kind: "address", Name: a.Unmap().String()}, nil
 	}
-	return Target{Kind: "address", Name: a.Unmap().String()}, nil
+	if host := TargetHostname(id); host != "" {
+		return Target{Kind: "address", Name: host}, nil
+	}
+	return Target{}, apierr.Errorf(apierr.Invalid, "%q is not an IP address, such as 192.0.2.10, or a hostname", text)
+}
+
+// TargetHostname returns the normalized hostname in a target such as "address/lb.example.net", and otherwise "". Such a
+// target needs feature.HostnameDrains.
+func TargetHostname(id string) string {
+	text, ok := strings.CutPrefix(id, "address/")
+	if !ok || strings.ContainsAny(text, ":/") || strings.Trim(text, "0123456789.") == "" { // an address, or a mistyped one
+		return ""
+	}
+
+	name, _ := dnszone.ParseName(text) // the empty name if it is invalid
+	return name.String()
 }
 
 // ParseNamedTarget is like ParseTarget, but rejects addresses. Only a control may target one, from feature.Evidence,
@@ -207,10 +221,13 @@ func ParseNamedTarget(id string) (Target, error) {
 }
 
 // CanonicalTarget returns a target in the form that State uses. It normalizes a service name that has capitals, a final dot
-// or non-ASCII characters, and an IP address with or without "address/".
+// or non-ASCII characters, a hostname likewise, and an IP address with or without "address/".
 func CanonicalTarget(id string) string {
 	if a, err := netip.ParseAddr(strings.TrimPrefix(id, "address/")); err == nil {
 		return "address/" + a.Unmap().String()
+	}
+	if host := TargetHostname(id); host != "" {
+		return "address/" + host
 	}
 	if name, ok := strings.CutPrefix(id, "service/"); ok {
 		if n, err := dnszone.ParseName(name); err == nil {
@@ -238,8 +255,10 @@ func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 		v, ok := e.Labels[t.Name]
 		return ok && v == t.Sub
 	case "address":
-		a, _ := netip.ParseAddr(t.Name)
-		return slices.Contains(e.Addrs(), a)
+		if a, err := netip.ParseAddr(t.Name); err == nil {
+			return slices.Contains(e.Addrs(), a)
+		}
+		return e.Hostname != "" && e.Hostname.String() == t.Name
 	}
 
 	return false

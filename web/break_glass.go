@@ -59,7 +59,7 @@ func (noLocal) Drain(_ context.Context, c policy.Control, _ units.Duration) (pol
 	return c, apierr.Errorf(apierr.Unsupported, "cannot make an emergency drain: break-glass access is not available on this node")
 }
 func (noLocal) Lift(_ context.Context, id string) error {
-	return apierr.Errorf(apierr.NotFound, "there is no control %q (a control is an override, such as a drain)", id)
+	return apierr.Errorf(apierr.NotFound, "there is no drain or other override %q", id)
 }
 func (noLocal) Note(auditlog.LocalEntry) error       { return nil }
 func (noLocal) Acts() ([]auditlog.LocalEntry, error) { return nil, nil }

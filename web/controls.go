@@ -96,7 +96,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	// The next control can be committed while this one is assessed. The wait fails only if the client is gone, or the
 	// node is stopping.
 	if err := budgetOf(c).move(c.Request.Context(), assessClass); err != nil {
-		s.writeError(c, apierr.Errorf(apierr.Unavailable, "the control %s was created, but the request was interrupted; see meridian get controls", out.Made))
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "%s was created, but the request was interrupted; see meridian get drains", out.Made))
 		return
 	}
 
@@ -221,7 +221,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 
 	v, ok := state.Controls.Get(id)
 	if !ok {
-		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drain or other override %q; it may have expired or been lifted", id))
 		return
 	}
 

@@ -6695,7 +6695,7 @@ components:
       additionalProperties: false
       required: [target, action, reason]
       properties:
-        target: {type: string, description: 'region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, label/KEY=VALUE (every endpoint with that label), or for a drain address/IP (every endpoint with that address). force-up and force-down also take service/NAME, which does not affect other services that use the same endpoints.', examples: [region/us-east]}
+        target: {type: string, description: 'region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, label/KEY=VALUE (every endpoint with that label), or for a drain address/IP or address/HOSTNAME (every endpoint that has it; a hostname needs feature level 16). force-up and force-down also take service/NAME, which does not affect other services that use the same endpoints.', examples: [region/us-east]}
         action: {type: string, description: 'drain: remove the target from answers, unless nothing else is left. force-up, force-down: override its verdicts. share: keep only a percentage of its clients.', examples: [drain]}
         share: {type: integer, minimum: 0, maximum: 100, x-go-type: '*int', description: 'For the share action: the percentage of its usual clients that the target keeps. 0 acts as a drain.', examples: [20]}
         ramp: {$ref: '#/components/schemas/RampPlan', x-go-type: '*RampPlan', description: Apply a drain or share gradually. Immediate by default.}

@@ -230,7 +230,7 @@ func (s *server) residualQuery(c *gin.Context, state *policy.State, params api.G
 	case params.Control != "":
 		v, ok := state.Controls.Get(params.Control)
 		if !ok {
-			return q, nil, apierr.Errorf(apierr.NotFound, `there is no control %q (a drain or other override); if it expired or was lifted, use the parameters "target" and "since" instead (see GET /windows)`, params.Control)
+			return q, nil, apierr.Errorf(apierr.NotFound, `there is no drain or other override %q; if it expired or was lifted, use the parameters "target" and "since" instead (see GET /windows)`, params.Control)
 		}
 		w := s.controlWindow(c.Request.Context(), state, v)
 		if w.ClosesAt.IsZero() {

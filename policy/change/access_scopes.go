@@ -7,7 +7,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
@@ -44,7 +43,7 @@ var scopeRules = map[string]scopeRule{
 		return append(changedObjects(before, after), changedZones(before, after)...)
 	},
 	"control.put": typedScopeRule(func(s *policy.State, b *PutControl) []string {
-		if s.Feature < feature.Evidence && strings.HasPrefix(b.Target, "address/") { // not a target yet
+		if isUnknownForm(s, b.Target) {
 			return []string{b.Target}
 		}
 		return s.ObjectsInTarget(b.Target)

@@ -84,7 +84,7 @@ func TestRequestIsAppliedOnce(t *testing.T) {
 
 	// A rejection is stored like any other outcome.
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
-	cl.rejectChange(apierr.NotFound, "no control", gone)
+	cl.rejectChange(apierr.NotFound, "no drain or other override", gone)
 	if o := cl.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != apierr.NotFound {
 		t.Fatalf("%+v", o)
 	}

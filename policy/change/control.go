@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // maxExpiresIn is the longest lifetime of an expiring control: ten years, well within the range of the state's clock.
@@ -303,10 +304,18 @@ func (tx *txn) markTTLLowered(c *policy.Control) {
 	}
 }
 
+// isUnknownForm reports whether a target has an address or hostname that the cluster's feature level does not accept.
+func isUnknownForm(s *policy.State, target string) bool {
+	if policy.TargetHostname(target) != "" {
+		return s.Feature < feature.HostnameDrains
+	}
+	return s.Feature < feature.Evidence && strings.HasPrefix(target, "address/")
+}
+
 // checkTargetExists rejects a target that covers no endpoint. The error lists some targets that do exist.
 func (tx *txn) checkTargetExists(target string) error {
 	parse := policy.ParseTarget
-	if tx.Feature < feature.Evidence {
+	if isUnknownForm(tx.State, target) {
 		parse = policy.ParseNamedTarget
 	}
 
@@ -340,9 +349,10 @@ func (tx *txn) checkTargetExists(target string) error {
 		known = tx.labelTargets()
 	case "address":
 		if ids := tx.EndpointsByHost()[t.Name]; len(ids) > 0 && tx.Feature >= feature.FlattenedHints {
-			return apierr.Errorf(apierr.NotFound, "only a flattened hostname has the address %s, and an address does not cover that; name the endpoint instead: %s", t.Name, strings.Join(ids[:min(len(ids), 8)], ", "))
+			host := wording.ServersOf(tx.State).Of(ids[0]).Address
+			return apierr.Errorf(apierr.NotFound, "only a flattened hostname has the address %s, and an address does not cover that; name the hostname instead: address/%s", t.Name, host)
 		}
-		return apierr.Errorf(apierr.NotFound, "no endpoint has the address %s; see meridian get pools", t.Name)
+		return apierr.Errorf(apierr.NotFound, "no server has the address %s; see meridian server list", t.Name)
 	}
 
 	if len(known) > 8 {
@@ -401,11 +411,11 @@ func (b DeleteControl) apply(tx *txn) error {
 	c, ok := tx.Controls.Get(b.ID)
 	if d, ended := tx.EmptiedDrains.Get(b.ID); !ok && ended {
 		tx.outcome.Revision = tx.Revision
-		tx.warnf("the drain of %s had already ended, after its last endpoint was deleted", d.Target)
+		tx.warnf("the drain of %s had already ended, after its last server was deleted", d.Target)
 		return nil
 	}
 	if !ok {
-		return apierr.Errorf(apierr.NotFound, "there is no control %q; it may have expired or been lifted (a control is a drain or other traffic override)", b.ID)
+		return apierr.Errorf(apierr.NotFound, "there is no drain or other override %q; it may have expired or been lifted", b.ID)
 	}
 	if err := tx.checkIfMatch("the state", tx.base.Revision); err != nil {
 		return err

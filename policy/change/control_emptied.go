@@ -87,6 +87,9 @@ func serverTargets(s *policy.State, pools []string) map[string][]string {
 				target := "address/" + a.String()
 				byTarget[target] = append(byTarget[target], id)
 			}
+			if target := "address/" + e.Hostname.String(); policy.TargetHostname(target) != "" {
+				byTarget[target] = append(byTarget[target], id)
+			}
 		}
 	}
 	return byTarget

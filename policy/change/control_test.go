@@ -41,8 +41,8 @@ func TestDrain(t *testing.T) {
 		{apierr.NotFound, "there is no endpoint/us/z; there are pool/", Change{Reason: "x", Body: drain("endpoint/us/z")}},
 		{apierr.NotFound, "there is no provider/gcp", Change{Reason: "x", Body: drain("provider/gcp")}},
 		{apierr.NotFound, "there is no az/us/a", Change{Reason: "x", Body: drain("az/us/a")}},
-		{apierr.NotFound, "no control \"c0\"", Change{Body: DeleteControl{ID: "c0"}}},
-		{apierr.NotFound, "no control \"\"", Change{Body: DeleteControl{}}}, // I-05
+		{apierr.NotFound, "no drain or other override \"c0\"", Change{Body: DeleteControl{ID: "c0"}}},
+		{apierr.NotFound, "no drain or other override \"\"", Change{Body: DeleteControl{}}}, // I-05
 	} {
 		cl.rejectChange(c.kind, c.fragment, c.change)
 	}

@@ -78,6 +78,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	}
 	if c, ok := bodyValue(b).(PutControl); ok && strings.HasPrefix(c.Target, "address/") {
 		what, level = "a control on an address", feature.Evidence
+		if policy.TargetHostname(c.Target) != "" {
+			what, level = "draining a server by its hostname", feature.HostnameDrains
+		}
 	}
 	if s.Feature < feature.Failover && objectLevel(s, b) >= feature.Failover {
 		level = feature.Failover

@@ -126,7 +126,7 @@ func (tx *txn) replaceRecords(services []policy.Service) error {
 
 			for k := policy.IPv4; k <= policy.IPv6 && len(types) > 0; k++ {
 				if z.Owner(n).Find(k.Type()) != nil && !slices.Contains(types, k.Type()) {
-					tx.warnLimited(fmt.Sprintf("service %s has no %s endpoint, so the %s records of %s stay, and their clients never fail over; give its endpoints %[2]s addresses, or delete the records", services[i].ID(), k, k.TypeName(), n))
+					tx.warnLimited(fmt.Sprintf("service %s has no %s server, so the %s records of %s stay, and their clients never fail over; give its servers %[2]s addresses, or delete the records", services[i].ID(), k, k.TypeName(), n))
 				}
 			}
 		}

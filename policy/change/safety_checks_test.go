@@ -244,3 +244,20 @@ func TestAddressDrainCannotEmptyAService(t *testing.T) {
 	drain := Change{Reason: "work", Body: PutControl{Target: "address/192.0.2.2", Action: policy.Drain}}
 	cl.rejectChange(apierr.Unsafe, "no undrained IPv6 server", drain)
 }
+
+func TestHostnameDrainNeedsItsLevel(t *testing.T) {
+	pool := policy.Pool{Name: "cdn", Endpoints: []policy.Endpoint{{Name: "a", Hostname: name("lb.example.net")}}}
+	drain := Change{Reason: "work", Body: PutControl{Target: "address/lb.example.net", Action: policy.Drain}}
+
+	old := startCluster(t).withLevel(feature.HostnameDrains - 1)
+	old.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+	old.rejectChange(apierr.Invalid, "is not a target", drain)
+	if err := CheckProposal(old.s, drain.Body); err == nil {
+		t.Error("the proposal passed below its level, want the advice to upgrade")
+	}
+
+	cl := startCluster(t).withLevel(feature.HostnameDrains)
+	cl.accept(PutObject{Config: policy.Config{Pools: []policy.Pool{pool}}})
+	id := cl.acceptChange(drain).Made
+	mustEqual(t, "the drain of the endpoint", cl.s.ActiveControls("").EffectOn(&pool, &pool.Endpoints[0]).Drained, id)
+}

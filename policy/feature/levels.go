@@ -90,6 +90,7 @@ const (
 	DivergedRivals  = 16 // a rival that lacks the primary's writes does not take over when the primary fails
 	Receipts        = 16 // the state records what each receiver has accepted, and which are failing
 	RemovedFailures = 16 // an audit entry lists the endpoints that were down when its change removed them
+	HostnameDrains  = 16 // a control can target a server by its hostname
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

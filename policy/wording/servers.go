@@ -10,6 +10,7 @@ import (
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // A Server is a machine as people know it. The endpoints that have one address in one region are one server, however
@@ -24,13 +25,14 @@ type Server struct {
 // Servers finds the servers behind the endpoints of a state. It is safe for concurrent use.
 type Servers struct {
 	index func() *serverIndex
+	level int // the state's feature level
 }
 
 type serverIndex struct {
 	pools       uint64 // the sum of the pools that it was built from
 	byEndpoint  map[string]*Server
-	inRegion    map[string]int     // servers
-	withAddress map[netip.Addr]int // endpoints
+	inRegion    map[string]int // servers
+	withAddress map[string]int // endpoints, by address or hostname
 }
 
 // lastIndex spares each new state in an outage from reading all pools again.
@@ -38,7 +40,7 @@ var lastIndex atomic.Pointer[serverIndex]
 
 // ServersOf returns the servers of a state. It does no work until the first lookup.
 func ServersOf(s *policy.State) Servers {
-	return Servers{sync.OnceValue(func() *serverIndex {
+	return Servers{level: s.Feature, index: sync.OnceValue(func() *serverIndex {
 		x := lastIndex.Load()
 		if x == nil || x.pools != s.Pools.Sum() {
 			x = indexServers(s)
@@ -51,7 +53,7 @@ func ServersOf(s *policy.State) Servers {
 func indexServers(s *policy.State) *serverIndex {
 	type place struct{ region, address string }
 
-	x := &serverIndex{pools: s.Pools.Sum(), byEndpoint: map[string]*Server{}, inRegion: map[string]int{}, withAddress: map[netip.Addr]int{}}
+	x := &serverIndex{pools: s.Pools.Sum(), byEndpoint: map[string]*Server{}, inRegion: map[string]int{}, withAddress: map[string]int{}}
 	byPlace := map[place]*Server{}
 	for pool, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -72,7 +74,10 @@ func indexServers(s *policy.State) *serverIndex {
 			server.Endpoints = append(server.Endpoints, id)
 			x.byEndpoint[id] = server
 			for _, a := range e.Addrs() {
-				x.withAddress[a]++
+				x.withAddress[a.String()]++
+			}
+			if e.Hostname != "" {
+				x.withAddress[at.address]++
 			}
 		}
 	}
@@ -192,19 +197,25 @@ func (s Servers) Target(target string) string {
 	return target
 }
 
-// AddressTarget returns the target address/IP if it covers exactly some distinct endpoints, and otherwise "".
+// AddressTarget returns the target address/IP or address/HOSTNAME if it covers exactly some distinct endpoints, and otherwise "".
 func (s Servers) AddressTarget(endpoints ...string) string {
 	server := s.Of(endpoints[0])
 	isOther := func(id string) bool { return s.Of(id) != server }
 
-	address, err := netip.ParseAddr(server.Address)
-	if err != nil || s.index().withAddress[address] != len(endpoints) || slices.ContainsFunc(endpoints, isOther) {
+	target := "address/" + server.Address
+	switch {
+	case s.index().withAddress[server.Address] != len(endpoints), slices.ContainsFunc(endpoints, isOther):
+		return ""
+	case policy.TargetHostname(target) != "" && s.level < feature.HostnameDrains:
 		return ""
 	}
-	return "address/" + server.Address
+	return target
 }
 
-// ReplaceEndpoints returns a message with names in place of endpoint IDs. The message must not have them in a command.
+// InText returns a message with servers in place of endpoint IDs. The message must not have them in a command.
+func (s Servers) InText(text string) string { return ReplaceEndpoints(text, s.Target) }
+
+// ReplaceEndpoints is like [Servers.InText], but takes the names from a function.
 func ReplaceEndpoints(text string, name func(id string) string) string {
 	return endpointID.ReplaceAllStringFunc(text, name)
 }

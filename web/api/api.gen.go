@@ -2113,7 +2113,7 @@ type ControlRequest struct {
 	// Examples: 30s
 	StartsIn Duration `json:"startsIn,omitempty,omitzero"`
 
-	// Target region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, label/KEY=VALUE (every endpoint with that label), or for a drain address/IP (every endpoint with that address). force-up and force-down also take service/NAME, which does not affect other services that use the same endpoints.
+	// Target region/NAME, provider/NAME, az/REGION/AZ, pool/NAME, endpoint/POOL/NAME, label/KEY=VALUE (every endpoint with that label), or for a drain address/IP or address/HOSTNAME (every endpoint that has it; a hostname needs feature level 16). force-up and force-down also take service/NAME, which does not affect other services that use the same endpoints.
 	//
 	// Examples: region/us-east
 	Target string `json:"target"`

@@ -177,7 +177,7 @@ func TestWatchStopsOnPermanentError(t *testing.T) {
 		t.Fatal(text)
 	}
 
-	errs.await(t, "there is no control", 1)
+	errs.await(t, "there is no drain or other override", 1)
 	if code := stop(); code != 1 {
 		t.Errorf("exit code %d", code)
 	}

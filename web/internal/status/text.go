@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -122,5 +123,8 @@ func targetArgument(servers wording.Servers, target string) string {
 	if strings.HasPrefix(target, "endpoint/") && servers.Of(target).Name == servers.Of(target).Address {
 		target = cmp.Or(servers.AddressTarget(target), target)
 	}
-	return wording.ShellQuote(strings.TrimPrefix(target, "address/"))
+	if policy.TargetHostname(target) == "" { // a bare hostname could be taken for a service
+		target = strings.TrimPrefix(target, "address/")
+	}
+	return wording.ShellQuote(target)
 }
