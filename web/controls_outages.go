@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 )
@@ -56,7 +57,7 @@ func (s *server) outagesWith(state *policy.State, id string, fullEffect bool) []
 
 // addOutages adds to a the services that the control currently leaves with no working endpoint.
 func (s *server) addOutages(a *api.Control, state *policy.State) {
-	a.Outages, a.GaveWay = describeOutages(s.outagesWith(state, a.Id, false), a.Id, (*safety.Outage).String)
+	a.Outages, a.GaveWay = describeOutages(state, s.outagesWith(state, a.Id, false), a.Id, (*safety.Outage).String)
 }
 
 // couldEndOutage reports whether the control id keeps a working endpoint from a service that has no other.
@@ -68,12 +69,12 @@ func (s *server) couldEndOutage(state *policy.State, id string) bool {
 
 // outageWarnings describes the services that a control leaves with no working endpoint once it has taken full effect.
 func (s *server) outageWarnings(state *policy.State, id string) (warnings []string, gaveWay bool) {
-	return describeOutages(s.outagesWith(state, id, true), id, (*safety.Outage).String)
+	return describeOutages(state, s.outagesWith(state, id, true), id, (*safety.Outage).String)
 }
 
 // predictOutages is like outageWarnings for the dry run of a control, which nobody can lift.
 func (s *server) predictOutages(state *policy.State, id string) []string {
-	warnings, _ := describeOutages(s.outagesWith(state, id, true), id, func(o *safety.Outage) string {
+	warnings, _ := describeOutages(state, s.outagesWith(state, id, true), id, func(o *safety.Outage) string {
 		if o.GaveWay || len(o.Holding) == 0 {
 			return o.String()
 		}
@@ -121,7 +122,7 @@ func (s *server) unreliableWarnings(state *policy.State, id string) []string {
 
 // describeOutages describes the outages that involve the control id, and reports whether the control gave way to avoid
 // one.
-func describeOutages(all []safety.Outage, id string, describe func(*safety.Outage) string) (texts []string, gaveWay bool) {
+func describeOutages(state *policy.State, all []safety.Outage, id string, describe func(*safety.Outage) string) (texts []string, gaveWay bool) {
 	more := 0
 	for i := range all {
 		o := &all[i]
@@ -132,7 +133,7 @@ func describeOutages(all []safety.Outage, id string, describe func(*safety.Outag
 
 		gaveWay = gaveWay || o.GaveWay
 		if len(texts) < maxOutages {
-			texts = append(texts, describe(o))
+			texts = append(texts, wording.ServersOf(state).InText(describe(o)))
 		} else {
 			more++
 		}

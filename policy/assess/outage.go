@@ -83,7 +83,7 @@ func (a *Assessment) SteeringOutages() (list []*Outage) {
 		if shared != nil {
 			o := *shared
 			o.Target, o.Detail.Service = "service/"+svc.ID, svc.ID
-			o.Text = o.Detail.String()
+			o.Text = a.servers.InText(o.Detail.String())
 			list = append(list, &o)
 		}
 	}

@@ -87,9 +87,7 @@ func (o *Outage) String() string {
 func Remedy(c *policy.Control) string {
 	subject := strings.TrimPrefix(c.Target, "address/")
 	argument := subject
-	if path, ok := strings.CutPrefix(c.Target, "endpoint/"); ok {
-		pool, _, _ := strings.Cut(path, "/")
-		subject = "a server of pool " + pool
+	if strings.HasPrefix(c.Target, "endpoint/") { // callers replace that ID with the server's name
 		argument = c.ID
 	}
 

@@ -30,8 +30,8 @@ type condition struct {
 	changed           int64 // the time of the notice that last opened or closed it
 	severity          string
 	regions, services []string
-	server            string // the name of a failing endpoint's server
-	text              string // details for the standard "is down" message
+	server, address   string // of an endpoint whose server fails in some pool
+	text              string // details for the standard "is down" message, or how it is unreliable
 	downText, upText  string // if set, they replace the standard messages
 	event             string // the event type for downText; default "pool"
 	clients           string // the end of that message: where they went
@@ -109,7 +109,12 @@ func (c condition) notice(s *policy.State, key string) notification.Notice {
 		n.Text = subject + " is up again"
 	}
 
-	if c.downText != "" {
+	switch {
+	case c.unreliable && c.down:
+		n.Text = subject + " is " + c.text
+	case c.unreliable:
+		n.Text = subject + " is reliable again"
+	case c.downText != "":
 		n.Event, n.Text = cmp.Or(c.event, "pool"), c.downText
 		if !c.down {
 			n.Text = c.upText
@@ -184,18 +189,19 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 
 		if !c.down { // the recovery must reach the receivers that got the problem
 			c.severity = before.severity
-			c.server = before.server
-		}
-		if before.unreliable && !c.down {
-			c.event, c.downText, c.upText = before.event, before.downText, before.upText
+			c.server = cmp.Or(c.server, before.server)
+			c.unreliable = before.unreliable
 		}
 
 		n := c.notice(next, key)
 		if !c.down && before.deserted && c.weakened {
-			n.Text = c.subject(next, key) + " no longer loses clients to the failure, but some of its servers are still down"
+			n.Text = c.subject(next, key) + " stopped losing clients to the failure, although some of its servers were still down"
 		}
 		if !c.down && lostMonitor(next, key, oldConds, nextConds) {
 			n.Text = c.subject(next, key) + noLongerMonitored
+		}
+		if !c.down {
+			n.Text = cmp.Or(before.describeReplacement(next, key), n.Text)
 		}
 		list = append(list, n)
 	}
@@ -204,7 +210,7 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 		if _, ok := nextConds[key]; !ok && before.down { // no longer monitored
 			before.down, before.changed = false, max(next.Clock, before.changed+1)
 			n := before.notice(next, key)
-			if before.downText == "" || before.unreliable || strings.HasPrefix(key, "service/") {
+			if before.downText == "" || strings.HasPrefix(key, "service/") {
 				n.Text = before.subject(next, key) + noLongerMonitored
 			}
 			list = append(list, n)

@@ -32,7 +32,9 @@ func (ev *evaluation) addServices(outages []*assess.Outage) {
 			urgent = urgent || (pool.down && pool.severity == notification.Critical)
 			flaps = flaps || pool.flaps
 			c.text = cmp.Or(pool.tie, c.text)
-			c.probeError = cmp.Or(c.probeError, pool.probeError)
+			if c.probeError == "" || pool.since > c.since { // the last pool to fail began the outage
+				c.probeError = cmp.Or(pool.probeError, c.probeError)
+			}
 			c.since = max(c.since, pool.since)
 			c.regions = union(c.regions, pool.regions)
 		}
@@ -77,9 +79,9 @@ func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
 	for _, control := range o.Holding {
 		upText := fmt.Sprintf("the %s no longer covers the last working servers of a service", wording.ControlName(ev.state, control))
 		if o.GaveWay {
-			ev.addShared("gave-way/"+control.ID, service, notification.Warning, o.String(), upText)
+			ev.addShared("gave-way/"+control.ID, service, notification.Warning, ev.servers.InText(o.String()), upText)
 		} else {
-			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+safety.Remedy(control), upText)
+			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+ev.servers.InText(safety.Remedy(control)), upText)
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -12,24 +13,55 @@ import (
 // maxNamedServers is how many failed servers of a pool or region a notice names. It counts any larger number.
 const maxNamedServers = 3
 
-// nameServers gives all failing endpoints of a server the same name.
+// nameServers names the endpoints of each server that fails anywhere. Those that fare alike share a name, which gives
+// their pools unless they are all that the server has.
 func (ev *evaluation) nameServers() {
-	failing := map[*wording.Server][]string{}
+	named := map[*wording.Server]bool{}
 	for _, p := range ev.failing {
-		if strings.HasPrefix(p.Target, "endpoint/") {
-			server := ev.servers.Of(p.Target)
-			failing[server] = append(failing[server], p.Target)
+		if !strings.HasPrefix(p.Target, "endpoint/") {
+			continue
+		}
+
+		if server := ev.servers.Of(p.Target); !named[server] {
+			named[server] = true
+			ev.nameServer(server)
+		}
+	}
+}
+
+func (ev *evaluation) nameServer(server *wording.Server) {
+	type fate struct{ down, unreliable bool }
+
+	alike := map[fate][]string{}
+	for _, id := range server.Endpoints {
+		if c, ok := ev.conds[id]; ok {
+			f := fate{c.down, c.unreliable}
+			alike[f] = append(alike[f], id)
 		}
 	}
 
-	for _, endpoints := range failing {
+	for _, endpoints := range alike {
 		name := ev.servers.Names(endpoints...)[0]
 		for _, id := range endpoints {
 			c := ev.conds[id]
 			c.server = name
+			c.address = server.Address
 			ev.conds[id] = c
 		}
 	}
+}
+
+// describeReplacement says that the failed server of the condition with a key has been replaced, or returns "".
+func (c condition) describeReplacement(s *policy.State, key string) string {
+	if c.address == "" {
+		return ""
+	}
+
+	successor := wording.ServersOf(s).Of(key)
+	if successor.Address == "" || successor.Address == c.address {
+		return ""
+	}
+	return "server " + c.server + " was replaced by " + successor.Name
 }
 
 // describeFailed says which servers of a pool or region are down.

@@ -1,9 +1,7 @@
 package notify
 
 import (
-	"fmt"
 	"math"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -45,9 +43,7 @@ func (c *condition) markUnreliable(s *policy.State, p assess.Place, calm int64) 
 		c.mended, c.due = true, calm+int64(holdFor)
 	}
 
-	event, _, _ := strings.Cut(p.Target, "/")
 	c.down, c.unreliable = true, true
-	c.since, c.event = p.Incident.Began, event
-	c.downText = fmt.Sprintf("%s is %s; %s", c.subject(s, p.Target), p.Incident.Text(), p.Incident.Effect())
-	c.upText = c.subject(s, p.Target) + " is reliable again"
+	c.since = p.Incident.Began
+	c.text = p.Incident.Text() + "; " + p.Incident.Effect()
 }
