@@ -14,8 +14,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Options holds the context of a safety check: who makes the change, when, and with which overrides.
@@ -236,7 +238,13 @@ func (ck checker) liftAdvice(lead string, match func(policy.Control) bool) messa
 		if !ck.after.Controls.Has(id) || !c.Active() || !removesTraffic(c) || !match(c) {
 			continue
 		}
-		list = append(list, fmt.Sprintf("the %s %s of %s", c.Action, id, c.Target))
+
+		target := c.Target
+		if ck.before.Feature >= feature.Codes { // earlier levels hash the text
+			target = wording.ServersOf(ck.before.State).Target(target)
+		}
+
+		list = append(list, fmt.Sprintf("the %s %s of %s", c.Action, id, target))
 		if c.ExpiresAt != 0 && (first == 0 || c.ExpiresAt < first) {
 			first = c.ExpiresAt
 		}

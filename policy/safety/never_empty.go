@@ -70,8 +70,8 @@ func hasMember(n *steer.Node, match func(steer.Member) bool) bool {
 func (ck checker) describeEmptied(svc *policy.Service, g clientGroup) message.Text {
 	id := svc.ID()
 	if slices.ContainsFunc(ck.controls.put, func(c policy.Control) bool { return c.Target == "service/"+id }) {
-		return message.Sprintf("service %s would have no undrained %s endpoint left, because a control on a service covers all of its pools; "+
-			"drain a region, pool or endpoint instead, or send its clients to its last resort with: meridian force down service/%s", id, g.kind, id)
+		return message.Sprintf("service %s would have no undrained %s server left, because a drain of a service covers all of its pools; "+
+			"drain a region, pool or server instead, or send its clients to its last resort with: meridian force down service/%s", id, g.kind, id)
 	}
 
 	if g.inside {
@@ -81,6 +81,9 @@ func (ck checker) describeEmptied(svc *policy.Service, g clientGroup) message.Te
 	remedy := ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, svc, nil) })
 	if g.fence != "" {
 		return message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, g.kind, g.fence, remedy)
+	}
+	if g.kind == policy.IPv6 {
+		return message.Sprintf("service %s would have no undrained IPv6 server left, so its IPv6 clients would go to drained servers; give another server an IPv6 address%s", id, remedy)
 	}
 	return message.Sprintf("service %s would have no undrained %s server left, so all its clients would go to drained servers; add another region to it%s", id, g.kind, remedy)
 }

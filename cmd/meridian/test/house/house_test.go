@@ -103,7 +103,7 @@ var allowedImports = map[string][]string{
 	"policy/internal/grade":     {"policy", "policy/health", "policy/steer"},
 	"policy/internal/whatif":    {"policy", "policy/edition", "policy/health", "policy/steer"},
 	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/steer"},
-	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer"},
+	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer", "policy/wording"},
 	"policy/drill":              {"policy/wording", "policy/capacity", "policy", "policy/health", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/zonefile"},
