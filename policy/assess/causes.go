@@ -36,6 +36,7 @@ type Cause struct {
 	Pools   map[string]bool            // of those members
 	Whole   bool                       // they are all the undrained endpoints of the region
 	Effect  Effect                     // the worst on any service
+	Mixed   bool                       // some service has a milder one
 	To      map[snapshot.Site]bool     // where the clients went
 	Holding string                     // the ID of a drain that keeps a working endpoint from clients that get errors
 	Needed  bool                       // a service that uses these endpoints has an outage
@@ -45,6 +46,7 @@ type Cause struct {
 	Undated bool   // some may have failed as standbys, whose verdicts were down already
 
 	lastService string
+	hasEffect   bool
 }
 
 // A Tracer finds out why clients are where they are, by evaluating each affected service as if nothing were wrong. It
@@ -237,6 +239,8 @@ func (v *survey) addConsequences(all *consequences) {
 	for _, one := range all.list {
 		c := v.causeOf(one.Fault)
 		c.addMembers(one.Site.Pool, one.members)
+		c.Mixed = c.Mixed || (c.hasEffect && one.effect != c.Effect)
+		c.hasEffect = true
 		c.Effect = max(c.Effect, one.effect)
 		if one.effect == ServesErrors && c.Holding == "" {
 			c.Holding = all.holding

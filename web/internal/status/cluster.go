@@ -138,17 +138,17 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	needed := n.voters/2 + 1
 	switch {
 	case from.Snapshot == nil:
-		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node with --addr, and read this node's log")
+		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node, and read this node's log")
 	case c.Leader == "" && n.votersReached < needed && len(n.lostNodes) > 0:
 		add(rankBlind, toneUnknown, c.Node+" is cut off from the cluster, so what it knows may be out of date",
-			fmt.Sprintf("it cannot reach %s; %s", joinNames(n.lostNodes), frozen), "Ask another node with --addr, and check the network and the other nodes")
+			fmt.Sprintf("it cannot reach %s; %s", joinNames(n.lostNodes), frozen), "Ask another node, and check the network and the other nodes")
 		return list
 	case c.Leader == "":
-		add(rankBlind, toneUnknown, c.Node+" has no leader, so what it knows may be out of date", frozen, "An election takes seconds. If this lasts, ask another node with --addr")
+		add(rankBlind, toneUnknown, c.Node+" has no leader, so what it knows may be out of date", frozen, "An election takes seconds. If this lasts, ask another node")
 	case c.Problem != "":
-		add(rankBlind, toneUnknown, c.Node+" does not follow the cluster, so what it knows may be out of date", c.Problem, "Ask another node with --addr, and read this node's log")
+		add(rankBlind, toneUnknown, c.Node+" does not follow the cluster, so what it knows may be out of date", c.Problem, "Ask another node, and read this node's log")
 	case c.StateAge > 0:
-		add(rankBlind, toneUnknown, c.Node+" is behind the cluster, so what it knows may be out of date", "it still answers DNS, and fails over by itself", "Ask another node with --addr")
+		add(rankBlind, toneUnknown, c.Node+" is behind the cluster, so what it knows may be out of date", "it still answers DNS, and fails over by itself", "Ask another node")
 	case !judgesHealth(c):
 		add(rankBlind, toneUnknown, "Too few nodes and agents vote on health, so nothing can fail over", c.Spare.DescribeVerdicts(), "Bring the missing ones back, and check their probing.reference")
 	}

@@ -47,7 +47,7 @@ func (v *survey) isUneven(c *assess.Cause) bool {
 	for pool := range c.Pools {
 		endpoints += len(v.snap.State.Pools.Ref(pool).Spec.Endpoints)
 	}
-	return c.Code != assess.Controlled && !c.Whole && len(c.Pools) > 1 && len(c.Members) < endpoints
+	return c.Mixed && c.Code != assess.Controlled && !c.Whole && len(c.Pools) > 1 && len(c.Members) < endpoints
 }
 
 // describe puts a finding into words. addCauses adds what its probes say.

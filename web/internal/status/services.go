@@ -67,6 +67,10 @@ func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 		p.Cause = errors
 	}
 
+	if family := v.failedFamily(o); family != "" {
+		p.Summary += " over " + family
+	}
+
 	p.Since = v.earliestStart(o.Code)
 	p.began = clockTime(o.Since)
 	if len(o.Detail.Holding) > 0 {
@@ -75,6 +79,21 @@ func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 		p.Command = liftCommand(c)
 		p.held = true
 	}
+}
+
+// failedFamily returns "IPv4" or "IPv6" if all outages like o are only of that family, and otherwise "".
+func (v *survey) failedFamily(o *assess.Outage) string {
+	family := o.Detail.Kind
+	if family != policy.IPv4.String() && family != policy.IPv6.String() {
+		return ""
+	}
+
+	for _, other := range v.outages {
+		if other.Code == o.Code && other.Detail.Kind != family {
+			return ""
+		}
+	}
+	return family
 }
 
 // probeErrors lists the errors with which the endpoints of some services went down, the latest first.
