@@ -44,7 +44,7 @@ func (m *loadMeter) stretch() float64 {
 
 // addAlarm warns if the Prober has not been keeping up.
 func (m *loadMeter) addAlarm(a *policy.Alarms, slots int) {
-	const effect = "so it probes each endpoint %.1f times less often than configured, and finds failures later"
+	const effect = "so it probes each server %.1f times less often than configured, and finds failures later"
 	switch {
 	case min(m.last.factor(), m.before.factor()) < overloadedStretch:
 	case m.last.shortOfCPU:

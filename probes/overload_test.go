@@ -54,7 +54,7 @@ func TestOverloadStretchesIntervalsEvenly(t *testing.T) {
 			}
 		}
 		w.mu.Unlock()
-		if got := alarmsOf(w.Prober); !strings.Contains(got, "short of CPU, so it probes each endpoint 3.0 times less often") {
+		if got := alarmsOf(w.Prober); !strings.Contains(got, "short of CPU, so it probes each server 3.0 times less often") {
 			t.Errorf("the alarm is %q", got)
 		}
 

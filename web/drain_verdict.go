@@ -41,7 +41,7 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 		s.writeError(c, apierr.Errorf(badRequest, `the parameter "floor" must be a rate of 0 or more, such as 0.5, not %v`, limit.Floor))
 		return
 	case !ok:
-		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no control %q in the cluster; it may have expired or been lifted", id))
+		s.writeError(c, apierr.Errorf(apierr.NotFound, "there is no drain %q in the cluster; it may have expired or been lifted", id))
 		return
 	}
 
@@ -91,7 +91,7 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 
 	switch {
 	case len(twins.InUse) > 0:
-		facts.Obstacles = append(facts.Obstacles, twins.String())
+		facts.Obstacles = append(facts.Obstacles, wording.ServersOf(state).InText(twins.String()))
 	case len(a.Covers.SharedWith) > 0:
 		facts.AddLasting("the same address is also in " + strings.Join(a.Covers.SharedWith, ", "))
 	}
@@ -251,7 +251,7 @@ func (s *server) twinWarnings(state *policy.State, v policy.Control) []string {
 	}
 
 	t := s.twinsOf(state, v)
-	text := wording.ReplaceEndpoints(t.String(), wording.ServersOf(state).Target)
+	text := wording.ServersOf(state).InText(t.String())
 	switch {
 	case len(t.InUse) == 0:
 		return nil

@@ -99,9 +99,11 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 	return f.create(cmd, g, body, wait)
 }
 
-// addressTarget returns the target for an IP address, with or without "address/". It returns any other text as it is.
+// addressTarget returns the target for an IP address, with or without "address/". Of a server's addresses joined by "+",
+// as server list shows them, it takes the first. It returns any other text as it is.
 func addressTarget(text string) string {
-	if target := policy.CanonicalTarget(text); strings.HasPrefix(target, "address/") {
+	first, _, _ := strings.Cut(text, "+")
+	if target := policy.CanonicalTarget(first); strings.HasPrefix(target, "address/") {
 		return target
 	}
 	return text
@@ -297,7 +299,7 @@ func printRemainingWait(out io.Writer, created api.ControlCreated) {
 	} else if w := created.Window; w.State == api.WindowStateDraining && !w.ClosesAt.IsZero() {
 		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get drain %s).\n", formatTime(w.ClosesAt), created.Id)
 	} else if w.State != api.WindowStateDrained {
-		fmt.Fprintf(out, "Resolvers may serve cached answers for one more TTL.\n%s\n", windowText(w, false))
+		fmt.Fprintf(out, "Resolvers may serve cached answers for one more TTL.\n%s\n", windowText(w, created.Covers, false))
 	}
 }
 

@@ -44,9 +44,9 @@ func checkSafeToPowerOff(v api.Control, wait *drainWait) error {
 		return fmt.Errorf("cannot tell whether %s is safe to power off, because the node gives no verdict; upgrade it", v.Target)
 	case v.Verdict == nil:
 	case len(v.Verdict.StillAnswering) > 0:
-		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through %s; %s", v.Target, shortList(v.Verdict.StillAnswering), shortList(v.Verdict.ServedThrough), advice)
+		return fmt.Errorf("do not power off %s: the answers of %s still have its addresses, through pool %s; %s", v.Target, shortList(v.Verdict.StillAnswering), shortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
 	case len(v.Verdict.ServedThrough) > 0 && wait.below > 0:
-		return fmt.Errorf("do not power off %s: its addresses are still served through %s; %s", v.Target, shortList(v.Verdict.ServedThrough), advice)
+		return fmt.Errorf("do not power off %s: its addresses are still served through pool %s; %s", v.Target, shortList(sortedDistinct(poolsOf(v.Verdict.ServedThrough))), advice)
 	case wait.requireSafe && v.Verdict.Lasting:
 		return fmt.Errorf("do not power off %s: its traffic has left but could return, and waiting will not make it safe: %s. The drain is still active (meridian get drain %s)", v.Target, v.Verdict.Text, v.Id)
 	}

@@ -28,14 +28,14 @@ drained servers is rejected. To end a drain, run meridian undrain.
 
 TARGET is one of
 ` + placeFormsHelp + `,
-or an IP address, which covers that server in every pool. A name alone, such as us-east, will
-do if only one target has it.
+or a server's IP address or hostname, which covers it in every pool. A name alone, such as
+us-east, will do if only one target has it.
 
 The command returns once every reachable node has stopped serving TARGET. Resolvers can
 still serve cached answers for one TTL, called the TTL window. --wait counts down, and
 exits with 0 when the window closes. It exits with 1 if nodes are unreachable, a service
-is left with no working server, or a service still answers with a drained address
-through another pool.
+is left with no working server, or one of its services still answers with a drained
+address through another pool.
 
 Clients with open connections can stay after that. Add --until-below to also wait until
 every log and load of every drained server shows that they have left (see meridian

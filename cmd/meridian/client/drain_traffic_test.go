@@ -165,7 +165,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 		{"192.0.2.78", 300, 4, ""},
 		{"192.0.2.78", 0, 50, "at endpoint/main/small"},
 		{"192.0.2.78", 300, 50, "at endpoint/main/small"},
-		{"192.0.2.77", 0, 0, "still served through endpoint/copy/a"},
+		{"192.0.2.77", 0, 0, "still served through server a (192.0.2.77) in pool copy"},
 	} {
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
@@ -366,9 +366,9 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, %s]}}]
 		code            int
 		want            string
 	}{
-		{"{pool: copy}, {pool: other}", "pool/main --wait", 1, "the answers of shop.example.com still have its addresses, through endpoint/copy/a"},
-		{"{pool: other}, {pool: copy}", "pool/main --wait", 0, "not safe to power off: the same address is still served through endpoint/copy/a"},
-		{"{pool: other}, {pool: copy}", "pool/main --until-below 1%", 1, "still served through endpoint/copy/a"},
+		{"{pool: copy}, {pool: other}", "pool/main --wait", 1, "the answers of shop.example.com still have its addresses, through pool copy"},
+		{"{pool: other}, {pool: copy}", "pool/main --wait", 0, "not safe to power off: the same address is still served through server a (192.0.2.77) in pool copy"},
+		{"{pool: other}, {pool: copy}", "pool/main --until-below 1%", 1, "still served through server a (192.0.2.77) in pool copy"},
 		{"{pool: copy}, {pool: other}", "192.0.2.77 --wait", 0, "Drained address/192.0.2.77"},
 	} {
 		addr := apiServer(t, loadedNode(t)).URL

@@ -92,6 +92,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		}
 
 		if len(found) == 0 {
+			target = cmp.Or(target, conn.hostnameTarget(cmd.Context(), args[0]))
 			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
 				return fmt.Errorf("nothing was lifted, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
 			}
@@ -143,7 +144,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 	return c
 }
 
-// otherDrains describes the drains that cover the server of a target address/IP through other targets.
+// otherDrains describes the drains that cover the server of an address target through other targets.
 func otherDrains(cmd *cobra.Command, conn *apiClient, target string, controls []api.Control) (list []string) {
 	address, ok := strings.CutPrefix(target, "address/")
 	if !ok {
@@ -235,13 +236,21 @@ func gradualLiftParams(over string) (*api.DeleteControlParams, error) {
 	return &api.DeleteControlParams{Over: d}, err
 }
 
+// targetText returns a control's target, with the server and its pool in place of an endpoint's ID.
+func targetText(v api.Control) string {
+	if !isEndpointID(v.Target) || v.Covers == nil || len(v.Covers.Endpoints) == 0 || v.Covers.Endpoints[0].Server == "" {
+		return v.Target
+	}
+	return v.Covers.Endpoints[0].Server + " in pool " + poolOf(v.Target)
+}
+
 // liftControls deletes the given controls, and prints the commands that would create them again.
 func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []api.Control, params *api.DeleteControlParams, dryRun *dryRunner) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	var bodies []json.RawMessage
 	for i, v := range found {
 		call := func() (*http.Response, error) { return conn.DeleteControl(ctx, v.Id, params) }
-		if done, err := dryRun.preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, v.Target, v.Id)); done || err != nil {
+		if done, err := dryRun.preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, targetText(v), v.Id)); done || err != nil {
 			if err != nil || i == len(found)-1 {
 				return err
 			}
@@ -262,9 +271,9 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 		case g.breakGlass && !v.Local:
 			fmt.Fprintf(out, "Suspended the drain of %s (%s) on this node.\n", v.Target, v.Id)
 		case params == nil:
-			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, v.Target, v.Id)
+			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, targetText(v), v.Id)
 		default:
-			fmt.Fprintf(out, "Lifting the %s of %s (%s) gradually over %s.\n", v.Action, v.Target, v.Id, params.Over)
+			fmt.Fprintf(out, "Lifting the %s of %s (%s) gradually over %s.\n", v.Action, targetText(v), v.Id, params.Over)
 		}
 
 		if i == len(found)-1 {

@@ -82,7 +82,7 @@ rules.`,
 	r.passphrase.addFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users and OIDC settings; newer tokens and users are kept")
-	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains and other controls")
+	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains and other overrides")
 	c.Flags().BoolVar(&r.force, "force", false, forceUsage)
 	addYesFlag(c, &r.yes)
 	addReasonFlag(c, g)

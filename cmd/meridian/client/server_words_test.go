@@ -1,11 +1,17 @@
 package client
 
 import (
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -109,4 +115,77 @@ func TestDualStackServerIsListedOnce(t *testing.T) {
 	if rows := strings.Count(out, "\n") - 1; rows != 1 {
 		t.Errorf("got %d rows, want 1:\n%s", rows, out)
 	}
+}
+
+func TestDualStackServerThatIsDrainedOrDownIsDown(t *testing.T) {
+	got := mergeFamilies([]api.ServerSummary{
+		{Address: "192.0.2.1", State: "drained"},
+		{Address: "192.0.2.1+2001:db8::1", State: "down"},
+	})
+	if len(got) != 1 || got[0].State != "down" {
+		t.Errorf("got %+v, want one server that is down", got)
+	}
+}
+
+func TestServerIsDrainedAsItIsListed(t *testing.T) {
+	s := newSmallTeam(t)
+	s.reads("server replace 192.0.2.73 lb.example.net --no-probe", "Applied")
+
+	s.reads("drain lb.example.org --reason patch", "found no server or service")
+	s.reads("drain LB.example.net. --reason patch", "Drained address/lb.example.net")
+	s.reads("server list lb.example.net", "drained")
+	s.reads("undrain lb.example.net", "Lifted drain of address/lb.example.net")
+	s.reads("drain 192.0.2.71+2001:db8::71 --reason patch", "Drained address/192.0.2.71")
+
+	out, _ := runLine(t, s.addr, "drain endpoint/one-eu-central/server-1 --reason disk", "")
+	s.reads("undrain lb.example.net", "nothing was lifted", "in pool one-eu-central")
+	lifted, _ := runLine(t, s.addr, "undrain "+regexp.MustCompile(`c\d+`).FindString(out), "")
+	if want := "Lifted drain of lb.example.net in pool one-eu-central"; !strings.Contains(lifted, want) {
+		t.Errorf("want %q in\n%s", want, lifted)
+	}
+}
+
+func TestOutageOfOneFamilySaysSo(t *testing.T) {
+	s := newSmallTeam(t)
+	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
+	s.node.SetVerdict("one-us-east/server-1@one", policy.Up)
+	s.reads("drain 192.0.2.71 --reason patch", "give another server an IPv6 address")
+
+	s.fail("one-us-east/server-1@one")
+	s.reads("status", "one.example.com is down over IPv6")
+}
+
+func TestServerMayDieDuringItsReplacement(t *testing.T) {
+	s := newSmallTeam(t)
+	s.node.SetUnreachable("ns3", true) // which keeps the TTL window open
+	handler := web.New(web.Config{Node: s.node, Log: slog.New(slog.DiscardHandler)})
+
+	var suggestions atomic.Int32
+	raced := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/api/v1/suggestions/edit" && suggestions.Add(1) == 2 {
+			s.fail("one-us-east/server-1@one", "two-us-east/server-1@two")
+		}
+		handler.ServeHTTP(w, r)
+	}))
+	defer raced.Close()
+
+	s.addr = raced.URL
+	s.reads("server replace 192.0.2.71 192.0.2.80 --no-probe", "Applied")
+	if got := suggestions.Load(); got < 2 {
+		t.Errorf("got %d requests for the edit, want a second before it is applied", got)
+	}
+}
+
+// Without its only IPv6 address, a region loses all its clients, although its other server works.
+func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
+	s := newSmallTeam(t)
+	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --no-probe", "Applied")
+	s.reads("server replace 192.0.2.73 192.0.2.73+2001:db8::73 --no-probe", "Applied")
+	for _, name := range []string{"one", "two"} {
+		s.node.SetVerdict(name+"-us-east/server-1@"+name, policy.Up)
+		s.node.SetVerdict(name+"-eu-central/server-1@"+name, policy.Up)
+	}
+
+	s.fail("one-us-east/server-1@one", "two-us-east/server-1@two")
+	s.reads("status", "is down; its clients are in eu-central")
 }

@@ -64,7 +64,7 @@ func TestTargetsByNameAlone(t *testing.T) {
 		"web-eu": "pool/web-eu", "web-us-east/a": "endpoint/web-us-east/a", "b": "endpoint/web-us-east/b", "aws": "provider/aws",
 	} {
 		wantOutput(t, addr, "drain "+name+" --reason r", 0, "Drained "+target)
-		wantOutput(t, addr, "lift "+name, 0, "Lifted drain of "+target)
+		wantOutput(t, addr, "lift "+name, 0, "Lifted drain of", "Undo: meridian drain "+target)
 	}
 
 	wantOutput(t, addr, "drain a --reason r", 1, `"a" is ambiguous; write one of endpoint/web-eu/a, endpoint/web-us-east/a`)

@@ -28,10 +28,31 @@ func resolveTarget(ctx context.Context, g *globalFlags, text string) (string, er
 	}
 
 	target, err := onlyTargetNamed(text, targets)
-	if target == "" && err == nil {
-		return "", fmt.Errorf("%w; nothing has that name either", invalid)
+	if target != "" || err != nil {
+		return target, err
 	}
-	return target, err
+
+	if target = conn.hostnameTarget(ctx, text); target != "" {
+		return target, nil
+	}
+	if looksLikeHost(text) {
+		return "", fmt.Errorf("found no server or service %q; see meridian server list", text)
+	}
+	return "", fmt.Errorf("%w; nothing has that name either", invalid)
+}
+
+// hostnameTarget returns the target for the server with a hostname, or "" if it finds none.
+func (c *apiClient) hostnameTarget(ctx context.Context, text string) string {
+	host := policy.TargetHostname("address/" + text)
+	if host == "" {
+		return ""
+	}
+
+	servers, _, _ := decode[api.ServerList](readResponse(c.ListServers(ctx, &api.ListServersParams{Address: host})))
+	if len(servers.Items) == 0 {
+		return ""
+	}
+	return "address/" + host
 }
 
 // targets returns the targets that a control can have, apart from addresses.

@@ -95,7 +95,7 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 		}
 
 		w := v.Window
-		text := windowText(w, live)
+		text := windowText(w, v.Covers, live)
 		done := w.State == api.WindowStateDrained || v.GaveWay
 		if done && wait.below > 0 && checkSafeToPowerOff(v, wait) == nil && !trafficLeft(v, wait) {
 			done, text = false, trafficWaitText(v, live)
@@ -176,7 +176,7 @@ func pollDelay(w api.Window) time.Duration {
 
 // windowText describes a TTL window's state on one line. If live is set, it shows a countdown instead of the closing
 // time.
-func windowText(w api.Window, live bool) string {
+func windowText(w api.Window, covers *api.Coverage, live bool) string {
 	switch w.State {
 	case api.WindowStateDrained:
 		return "drained: cached answers have expired at every resolver that honours TTLs"
@@ -185,10 +185,10 @@ func windowText(w api.Window, live bool) string {
 	case api.WindowStateDraining:
 		serves := func(n api.NodeWindow) bool { return len(n.StillServed) > 0 }
 		if len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves) {
-			return "draining: waiting for secondaries to drop " + strings.Join(w.StillServed, ", ") + " (meridian zone transfer status)"
+			return "draining: waiting for secondaries to drop " + coveredServers(covers, w.StillServed) + " (meridian zone transfer status)"
 		}
 		if len(w.StillServed) > 0 {
-			return "draining: still serving " + strings.Join(w.StillServed, ", ") + " because nothing else is available or something overrides the drain"
+			return "draining: still serving " + coveredServers(covers, w.StillServed) + " because nothing else is available or something overrides the drain"
 		}
 		if live {
 			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)
@@ -208,6 +208,22 @@ func windowText(w api.Window, live bool) string {
 		return "publishing"
 	}
 	return "publishing: " + strings.Join(behind, ", ") + " still pending"
+}
+
+// coveredServers names the servers of some endpoints of a control. Those that covers does not name keep their IDs.
+func coveredServers(covers *api.Coverage, endpoints []string) string {
+	known := map[string]string{}
+	if covers != nil {
+		for _, e := range covers.Endpoints {
+			known[e.Endpoint] = e.Server
+		}
+	}
+
+	var names []string
+	for _, id := range endpoints {
+		names = append(names, cmp.Or(known[id], id))
+	}
+	return strings.Join(sortedDistinct(names), ", ")
 }
 
 // unconfirmedNodes returns the unreachable nodes that have not confirmed publishing the control.
@@ -232,7 +248,7 @@ func printWindow(w io.Writer, v api.Control) {
 		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
 			state = "pending: " + n.Error
 		case len(n.StillServed) > 0:
-			state = "still serving " + strings.Join(n.StillServed, ", ")
+			state = "still serving " + coveredServers(v.Covers, n.StillServed)
 		}
 		rows = append(rows, []string{n.Node, formatTimeOfDay(n.PublishedAt), fmt.Sprint(n.MaxTTL), formatTimeOfDay(n.LastAnswerAt), formatTimeOfDay(n.ClosesAt), state})
 	}
@@ -242,7 +258,7 @@ func printWindow(w io.Writer, v api.Control) {
 	}
 
 	handovers, _ := handoverProgress(v, 0)
-	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, false)))
+	fmt.Fprintln(w, cmp.Or(handovers, windowText(v.Window, v.Covers, false)))
 	printTail(w, v)
 }
 

@@ -44,6 +44,9 @@ func TestWindowTexts(t *testing.T) {
 		return n
 	}
 
+	covers := &api.Coverage{Endpoints: []api.CoveredEndpoint{
+		{Endpoint: "endpoint/api/a", Server: "192.0.2.1"}, {Endpoint: "endpoint/web/a", Server: "192.0.2.1"},
+	}}
 	for _, c := range []struct {
 		w    api.Window
 		live bool
@@ -53,9 +56,9 @@ func TestWindowTexts(t *testing.T) {
 		{api.Window{State: "incomplete", Nodes: []api.NodeWindow{node("ns1", false, true), node("ns2", false, false)}}, false, "incomplete: ns2 cannot be reached"},
 		{api.Window{State: "draining", ClosesAt: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC), MaxTTL: 30}, false, "draining: the TTL window closes at 2026-01-02 03:04:05Z (largest TTL 30 s)"},
 		{api.Window{State: "draining", ClosesAt: time.Unix(1, 0), MaxTTL: 30}, true, "draining: the TTL window closes in 0s (largest TTL 30 s)"},
-		{api.Window{State: "draining", StillServed: []string{"endpoint/web/a"}}, true, "draining: still serving endpoint/web/a because nothing else is available or something overrides the drain"},
+		{api.Window{State: "draining", StillServed: []string{"endpoint/api/a", "endpoint/web/a"}}, true, "draining: still serving 192.0.2.1 because nothing else is available or something overrides the drain"},
 	} {
-		if got := windowText(c.w, c.live); got != c.want {
+		if got := windowText(c.w, covers, c.live); got != c.want {
 			t.Errorf("%q, not %q", got, c.want)
 		}
 	}

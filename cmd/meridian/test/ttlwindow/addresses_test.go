@@ -269,7 +269,7 @@ services:
 	s.run("load", "set", "--max-age", "2m", "endpoint/web/a=0")
 
 	out, err := s.RunCLI(0, "drain", "192.0.2.1", "--reason", "new disk", "--wait", "--until-below", "1%", "--timeout", "60s")
-	if err == nil || !strings.Contains(out, "still served through endpoint/api/a") {
+	if err == nil || !strings.Contains(out, "still served through pool api") {
 		t.Errorf("the drain ended with %v, and want it to fail and name the flattened endpoint:\n%s", err, out)
 	}
 

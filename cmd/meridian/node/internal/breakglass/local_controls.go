@@ -206,7 +206,7 @@ func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration uni
 
 	after := state.WithControls(next)
 	if !hasEndpoints(after, c.Target) {
-		return c, apierr.Errorf(apierr.NotFound, "there is no endpoint in %s, so there is nothing to drain; list the endpoints with meridian get pools", c.Target)
+		return c, apierr.Errorf(apierr.NotFound, "there is no server in %s, so there is nothing to drain; see meridian server list", c.Target)
 	}
 	if err := safety.Check(before, after, safety.Options{Alone: true}); err != nil {
 		return c, err

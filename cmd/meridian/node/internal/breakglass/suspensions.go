@@ -52,7 +52,7 @@ func (ctl *Controller) Suspend(ctx context.Context, id string) (until time.Time,
 	case !ctl.CanSuspend():
 		return until, apierr.Errorf(apierr.Conflict, "this node is up to date, so lift %s with an operator token (meridian undrain %[1]s)", id)
 	case !ok:
-		return until, apierr.Errorf(apierr.NotFound, "this node knows no drain %q; list them with meridian get controls", id)
+		return until, apierr.Errorf(apierr.NotFound, "this node knows no drain %q; list them with meridian get drains", id)
 	case drain.Action != policy.Drain:
 		return until, apierr.Errorf(apierr.Invalid, "%s is a %s, and the break-glass token can suspend only drains; lift it with an operator token", id, drain.Action)
 	case eased.Apply(state).Controls.Has(id):

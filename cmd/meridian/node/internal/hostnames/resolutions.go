@@ -154,7 +154,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 		i := slices.IndexFunc(list, func(r policy.Resolution) bool { return r.Name == name })
 		switch {
 		case i < 0:
-			p.Add("", "%s cannot be resolved: too few vantages (the nodes and agents that look it up) are reachable; see meridian cluster status", name)
+			p.Add("", "%s cannot be resolved: too few of the nodes and agents that look it up are reachable; see meridian cluster status", name)
 		case len(list[i].Addresses) == 0:
 			p.Add("", "%s cannot be resolved: %s", name, list[i].Error)
 		}
