@@ -88,6 +88,7 @@ export default {
         fill: (box) => box.getByLabel('Applies to').selectOption({ label: 'Only www.example.com' }),
       })
       await s.sees(row.getByText('partly drained'))
+      await s.sees(button(/^Drain/)) // for the other services
       assert.equal((await drains())[0].target, 'endpoint/www-us-east/server-1')
 
       await visit('narrowed')
@@ -121,6 +122,21 @@ export default {
       await meridian('server remove 127.0.3.1 --yes')
       await s.go(page, '/')
       await read('after server commands')
+    })
+
+    await s.step('a server with a hostname takes one drain', async () => {
+      const endpoints = [{ name: 'server-1', hostname: 'lb.example.net' }]
+      for (const name of ['cdn-1', 'cdn-2']) await s.put('PUT', `/pools/${name}`, { name, endpoints })
+
+      await s.go(page, '/health')
+      await s.confirm(page, table.getByRole('button', { name: /^Drain server lb/ }), { reason: 'patch' })
+      assert.deepEqual(
+        (await drains()).map((drain) => drain.target),
+        ['address/lb.example.net'],
+      )
+
+      await s.confirm(page, table.getByRole('button', { name: 'Lift the drain on server lb.example.net' }))
+      for (const name of ['cdn-1', 'cdn-2']) await s.put('DELETE', `/pools/${name}`)
     })
 
     await s.step('regions keep their colours when others are added', async () => {

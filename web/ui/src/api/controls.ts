@@ -14,7 +14,7 @@ const actionNames: Record<string, string> = { drain: 'Drain', share: 'Traffic li
 /** "Drain", "Traffic limit" or "Override". */
 export const controlKind = (c: Control): string => actionNames[c.action] ?? 'Override'
 
-/** A control and those that were set with it on the same server. Draining a hostname takes one for each pool. */
+/** A control and those that were set with it on the same server. One address may not cover all of its pools. */
 export function setTogether(id: string, controls: readonly Control[], servers: Servers): Control[] {
   const own = controls.find((c) => c.id === id)
   if (!own) return []

@@ -33,6 +33,11 @@ export function useStale(): string | undefined {
   return undefined
 }
 
+/** Whether a drain can name a server by its hostname, which needs feature level 16. */
+export function useHostnameDrains(): boolean {
+  return useQuery({ ...clusterQuery, select: ({ body }) => (body.feature?.level ?? 0) >= 16 }).data ?? false
+}
+
 const mostLag = 10_000 // of a node behind its leader
 
 /** Whether the page has failed to refresh what it shows, or its node has fallen behind the leader. */

@@ -70,7 +70,7 @@ export class Servers {
     }
   }
 
-  /** The server of an endpoint's ID or of "address/IP". */
+  /** The server of an endpoint's ID or of "address/IP" or "address/HOSTNAME". */
   of(target: string): Server | undefined {
     return this.byTarget.get(target)
   }

@@ -5,6 +5,7 @@ import { type ReactNode, useMemo, useState } from 'react'
 import { type Got, read, write } from '../api/client'
 import { serverTime } from '../api/clock'
 import { type Control, drains, controlKind, setTogether } from '../api/controls'
+import { useHostnameDrains } from '../api/guard'
 import { get, useWrite } from '../api/queries'
 import { writeAsSeen } from '../api/seen'
 import { noServers, useServers } from '../api/servers'
@@ -29,7 +30,7 @@ export function DrainAction({ target, narrow, service, button }: { target: strin
   const outlook = useQuery(get('/safety')).data?.body.targets.find((t) => t.target === target)
   const controls = useQuery(get('/controls')).data?.body.items
   const servers = useServers()
-  const there = machineTargets(target, servers).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
+  const there = machineTargets(target, servers, useHostnameDrains()).every((t) => controls?.some((c) => c.target === t && c.action === 'drain'))
   const unsafe = outlook && !outlook.allowed ? servers.inText(outlook.problems.join('; '), 'partName') + (outlook.rules.length > 0 ? '. An admin can override a rule on the Drains page.' : '') : undefined
   return <ControlAction label="Drain" target={target} narrow={narrow} service={service} button={button} refused={there ? 'This is already drained.' : unsafe} />
 }
@@ -61,7 +62,8 @@ export function ControlAction({ label, target, narrow, service, button, refused,
   const servers = useServers()
   const [narrowed, setNarrowed] = useState<{ of: string; to?: string }>()
   const only = narrowed?.of === target ? narrowed.to : undefined
-  const targets = useMemo(() => (only ? [only] : machineTargets(target, servers)), [only, target, servers])
+  const hostnames = useHostnameDrains()
+  const targets = useMemo(() => (only ? [only] : machineTargets(target, servers, hostnames)), [only, target, servers, hostnames])
   const name = servers.of(target) && !only ? `server ${servers.name(target)}` : targetText(only ?? target, servers)
   const loading = servers === noServers && target.startsWith('endpoint/')
   const current = (on = targets[0]!) => requestOf(on, plan, serverTime(Date.now()))

@@ -3,6 +3,7 @@ import { NativeSelect } from '@mantine/core'
 import { useServicesOf } from '../api/poolServices'
 import { poolOf, useServers } from '../api/servers'
 import { some } from './number'
+import { machineEndpoints } from './targets'
 
 const most = 200 // choices
 
@@ -16,7 +17,7 @@ interface Props {
 export default function DrainScope({ target, only = '', narrow }: Props) {
   const servers = useServers()
   const servicesOf = useServicesOf()
-  const endpoints = new Set(servers.of(target)?.addresses.flatMap((address) => servers.at(address)))
+  const endpoints = machineEndpoints(target, servers)
   if (endpoints.size < 2 && !only) return null
 
   const choices = [...new Set([target, ...endpoints])].filter((id) => endpoints.has(id)).slice(0, most)

@@ -1,18 +1,23 @@
 import { expect, test } from 'vitest'
 
 import { Servers } from '../api/servers'
-import { machineTargets, serverTargets } from './targets'
+import { machineEndpoints, machineTargets, serverTargets } from './targets'
 
 test('a server is covered in every pool, with few controls', () => {
   const both = ['192.0.2.1', '2001:db8::1']
-  expect(serverTargets(both, [['a', 'b'], ['a']])).toEqual(['address/192.0.2.1'])
+  expect(serverTargets(both, [['a', 'b'], ['a']], true)).toEqual(['address/192.0.2.1'])
   expect(
-    serverTargets(both, [
-      ['a', 'b'],
-      ['a', 'c'],
-    ]),
+    serverTargets(
+      both,
+      [
+        ['a', 'b'],
+        ['a', 'c'],
+      ],
+      true,
+    ),
   ).toEqual(both.map((a) => `address/${a}`))
-  expect(serverTargets(['lb.example.net'], [['a', 'b']])).toEqual(['a', 'b'])
+  expect(serverTargets(['lb.example.net'], [['a', 'b']], true)).toEqual(['address/lb.example.net'])
+  expect(serverTargets(['lb.example.net'], [['a', 'b']], false)).toEqual(['a', 'b'])
 })
 
 test('a drain of one machine leaves another alone', () => {
@@ -21,4 +26,12 @@ test('a drain of one machine leaves another alone', () => {
     { name: 'api', endpoints: [{ name: 'b', address: '192.0.2.2' }] },
   ])
   expect(machineTargets('endpoint/web/a', servers)).toEqual(['address/192.0.2.1'])
+  expect([...machineEndpoints('endpoint/web/a', servers)]).toEqual(['endpoint/web/a'])
+})
+
+test('a drain covers every endpoint with the address, even in another region', () => {
+  const servers = new Servers(
+    ['eu', 'us'].map((name) => ({ name, region: name, endpoints: [{ name: 'a', address: '10.0.0.1' }] })),
+  )
+  expect([...machineEndpoints('endpoint/us/a', servers)]).toEqual(['endpoint/eu/a', 'endpoint/us/a'])
 })

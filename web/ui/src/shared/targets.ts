@@ -1,5 +1,6 @@
+import { addressesOf } from '../api/addresses'
 import type { Schemas } from '../api/client'
-import { serviceName } from '../api/names'
+import { bare, serviceName } from '../api/names'
 import type { Servers } from '../api/servers'
 import { poolsOf } from '../api/standing'
 
@@ -19,7 +20,7 @@ function poolsByTarget({ regions = [], pools = [] }: Config): Map<string, Set<st
         e.az && `az/${region}/${e.az}`,
         `pool/${pool.name}`,
         `endpoint/${pool.name}/${e.name}`,
-        ...[e.address ?? e.addresses ?? []].flat().map((a) => `address/${a}`),
+        ...addressesOf(e).map((a) => `address/${a.replace(/\.$/, '')}`),
         ...Object.entries(e.labels ?? {}).map(([key, value]) => `label/${key}=${value}`),
       ]
       for (const target of targets)
@@ -48,25 +49,35 @@ export function servicesAt(config: Config, ...targets: string[]): string[] {
     .map(serviceName)
 }
 
+/** The addresses by which a machine is drained: one of each family, since a second may be another machine's. */
+function machineAddresses(target: string, servers: Servers): string[] {
+  const all = servers.of(target)?.addresses ?? []
+  return [false, true].flatMap((ipv6) => all.find((address) => address.includes(':') === ipv6) ?? [])
+}
+
+/** The endpoints that a drain of the server behind a target covers, unless it is narrowed. */
+export function machineEndpoints(target: string, servers: Servers): Set<string> {
+  const addresses = target.startsWith('address/') ? [bare(target)] : machineAddresses(target, servers)
+  return new Set(addresses.flatMap((address) => servers.at(address)))
+}
+
 /** The targets that cover the whole server behind an endpoint. Any other target stands for itself. */
-export function machineTargets(target: string, servers: Servers): string[] {
+export function machineTargets(target: string, servers: Servers, hostnames = true): string[] {
   if (!target.startsWith('endpoint/')) return [target]
 
-  // A second address of the same family may be another machine's.
-  const all = servers.of(target)?.addresses ?? []
-  const addresses = [false, true].flatMap((ipv6) => all.find((address) => address.includes(':') === ipv6) ?? [])
+  const addresses = machineAddresses(target, servers)
   const endpoints = addresses.map((address) => servers.at(address))
-  return addresses.length > 0 ? serverTargets(addresses, endpoints) : [target]
+  return addresses.length > 0 ? serverTargets(addresses, endpoints, hostnames) : [target]
 }
 
 /**
  * The targets that cover a server in every pool, given the endpoints that have each of its addresses.
- * A control cannot name a hostname, so that takes one for each endpoint.
+ * Unless the cluster accepts `hostnames` as targets, a hostname takes one for each endpoint.
  */
-export function serverTargets(addresses: string[], endpoints: string[][]): string[] {
+export function serverTargets(addresses: string[], endpoints: string[][], hostnames: boolean): string[] {
   return addresses.flatMap((address, i) => {
     const earlier = new Set(endpoints.slice(0, i).flat())
     const further = endpoints[i]?.filter((id) => !earlier.has(id)) ?? []
-    return further.length > 0 && /^[\d.]+$|:/.test(address) ? `address/${address}` : further
+    return further.length > 0 && (hostnames || /^[\d.]+$|:/.test(address)) ? `address/${address}` : further
   })
 }

@@ -102,7 +102,7 @@ function Matrix({ rows, found, matching, next, servicesOf }: ReturnType<typeof u
 
 /** A server that is drained for only some of its services can be drained for the rest, too. */
 function Actions({ row }: { row: Row }) {
-  const partly = row.state !== 'drained' && isIn(row, ['drained'])
+  const partly = isIn(row, ['drained']) && row.details.some((e) => e.state !== 'drained')
   return (
     <Group gap={4} justify="flex-end">
       <DrainOrLift target={worstOf(row)} covering={row.controls} />

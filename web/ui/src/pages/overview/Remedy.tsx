@@ -10,6 +10,7 @@ import { Go } from '../../shared/Go'
 import { ManualLink } from '../../shared/ManualLink'
 import { count } from '../../shared/number'
 import { RowName } from '../../shared/rowName'
+import { machineEndpoints } from '../../shared/targets'
 import { Time } from '../../shared/Time'
 import { commandLink } from './commandLink'
 import type { Trouble } from './troubles'
@@ -116,7 +117,7 @@ function DrainFailed({ target }: { target: string }) {
   const servers = useServers()
   const pool = useQuery(get('/pools')).data?.body.items.find((p) => `pool/${p.name}` === target)
   const failed = pool?.endpoints.length === 1 ? `endpoint/${pool.name}/${pool.endpoints[0]!.name}` : target
-  const partial = failed.startsWith('endpoint/') && (servers.of(failed)?.endpoints.length ?? 0) > 1
+  const partial = failed.startsWith('endpoint/') && machineEndpoints(failed, servers).size > 1
 
   return <DrainOrLift target={failed} narrow={partial} button={{}} />
 }
