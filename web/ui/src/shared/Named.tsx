@@ -1,11 +1,8 @@
 import { useServers } from '../api/servers'
-import { type Change, changeText, targetText } from './kinds'
+import { targetText } from './kinds'
 
 /** The target of a control, as people name it. */
 export const TargetName = ({ target }: { target: string }) => targetText(target, useServers())
-
-/** What a change did. */
-export const ChangeText = ({ change }: { change: Change }) => changeText(change, useServers())
 
 /** A text from the API, with servers in place of the IDs of endpoints. */
 export const WithServers = ({ text }: { text: string }) => useServers().inText(text)

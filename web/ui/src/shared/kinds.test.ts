@@ -5,7 +5,9 @@ import { changeText } from './kinds'
 test.each([
   [{ kind: 'drill.step', object: 'drill/d19922' }, 'drill d19922 advanced'],
   [{ kind: 'control.put', action: 'drain', target: 'region/eu-central' }, 'drained eu-central'],
-  [{ kind: 'control.put', action: 'force-down', target: 'endpoint/web/a' }, 'forced server web/a down'],
+  [{ kind: 'control.put', action: 'force-down', target: 'endpoint/web/a' }, 'forced server a of pool web down'],
+  [{ kind: 'control.put', action: 'drain', target: 'endpoint/web/server-1' }, 'drained a server of pool web'],
+  [{ kind: 'control.put', action: 'drain', target: 'address/192.0.2.1' }, 'drained server 192.0.2.1'],
   [{ kind: 'token.put', object: 'token/0a1b', objectName: 'ci $& %' }, 'created token ci $& %'],
   [
     { kind: 'batch', object: 'zone/a.test', summary: 'changed the NS records of a.test' },

@@ -109,23 +109,26 @@ export function targetText(target: string, servers = noServers): string {
   return target.replace(/^region\//, '').replace('/', ' ')
 }
 
-/** Rewords the fields in a stored summary. A generated name is left out, as it may mean another machine by now. */
+/** An endpoint in a past change. It has no address here, as it may stand for another machine by now. */
+const pastServer = (name: string) => (/^server-\d+$/.test(name) ? 'a server' : `server ${name}`)
+
+/** Rewords the fields in a stored summary. */
 const plainSummary = (summary: string) =>
-  summary.replace(
-    /endpoints\[([^\]]+)\](\.?)/g,
-    (_, name: string, dot: string) => (/^server-\d+$/.test(name) ? 'a server' : `server ${name}`) + (dot && '’s '),
-  )
+  summary.replace(/endpoints\[([^\]]+)\](\.?)/g, (_, name: string, dot: string) => pastServer(name) + (dot && '’s '))
+
+/** Like `targetText`, for a past change. */
+function pastTarget(target: string): string {
+  const [kind, pool, name = ''] = target.split('/')
+  return kind === 'endpoint' ? `${pastServer(name)} of pool ${pool}` : targetText(target)
+}
 
 /** What a change did: "drained eu-central", "drill d7 advanced". An unknown kind is shown as the API names it. */
-export function changeText(
-  { kind, object, objectName, action, target, scheduled, summary }: Change,
-  servers = noServers,
-): string {
+export function changeText({ kind, object, objectName, action, target, scheduled, summary }: Change): string {
   if (summary) return edits.test(kind) ? plainSummary(summary) : `${did(kind)}: ${plainSummary(summary)}`
   if (scheduled && target && kind === 'control.put')
-    return `scheduled ${action === 'drain' ? 'a drain' : 'an override'} for ${targetText(target, servers)}`
+    return `scheduled ${action === 'drain' ? 'a drain' : 'an override'} for ${pastTarget(target)}`
   const control = controlPhrases[`${kind} ${action}`]
-  if (control && target) return control.replace('@', () => targetText(target, servers))
+  if (control && target) return control.replace('@', () => pastTarget(target))
   const phrase = phrases[kind] ?? `${kind} @`
   if (!object) return phrase.replace(/( (in|on|of|for))? [%@]/, '')
   return phrase.replace(/[%@]/, (slot) =>

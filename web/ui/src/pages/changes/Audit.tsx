@@ -11,7 +11,7 @@ import { Actor } from '../../shared/Actor'
 import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { Go } from '../../shared/Go'
-import { ChangeText } from '../../shared/Named'
+import { changeText } from '../../shared/kinds'
 import { Loaded, Page } from '../../shared/Page'
 import { StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
@@ -28,7 +28,7 @@ type Entry = Schemas['AuditEntry']
 function Action({ entry }: { entry: Entry }) {
   const members = useCluster().data?.body.members
   const objectName = entry.objectName ?? members?.find((m) => entry.object === `member/${m.id}`)?.node
-  return entry.refused ? `attempted ${entry.kind} ${objectName ?? entry.object ?? ''}` : <ChangeText change={{ ...entry, objectName }} />
+  return entry.refused ? `attempted ${entry.kind} ${objectName ?? entry.object ?? ''}` : changeText({ ...entry, objectName })
 }
 
 /** An entry's revision. The history has it only from the entry `first`, where the complete log begins. */

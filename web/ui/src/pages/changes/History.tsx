@@ -9,7 +9,6 @@ import { CopyAs } from '../../shared/CopyAs'
 import { type Column, DataTable } from '../../shared/DataTable'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
-import { ChangeText } from '../../shared/Named'
 import { count } from '../../shared/number'
 import { changeText } from '../../shared/kinds'
 import { Loaded, Page } from '../../shared/Page'
@@ -22,7 +21,7 @@ type Revision = Schemas['Revision']
 
 const columns: Column<Revision>[] = [
   { key: 'revision', title: 'Revision', width: '92px', sort: (r) => -r.revision, text: (r) => String(r.revision), cell: (r) => <Go to="/changes/history/$revision" params={{ revision: String(r.revision) }} fw={600} className="num">{r.revision}</Go> },
-  { key: 'what', title: 'Change', wrap: true, width: 'minmax(180px, 2.4fr)', text: (r) => `${r.kind} ${changeText(r)} ${r.object ?? ''}`, cell: (r) => <span><ChangeText change={r} />{r.practice && <> <Practice /></>}{!r.object && !r.summary && r.objects ? <Text span size="xs" c="dimmed"> {count(r.objects)} object{r.objects === 1 ? '' : 's'}</Text> : null}</span> },
+  { key: 'what', title: 'Change', wrap: true, width: 'minmax(180px, 2.4fr)', text: (r) => `${r.kind} ${changeText(r)} ${r.object ?? ''}`, cell: (r) => <span>{changeText(r)}{r.practice && <> <Practice /></>}{!r.object && !r.summary && r.objects ? <Text span size="xs" c="dimmed"> {count(r.objects)} object{r.objects === 1 ? '' : 's'}</Text> : null}</span> },
   { key: 'reason', title: 'Reason', long: true, width: 'minmax(160px, 1.4fr)', text: (r) => r.reason ?? '', cell: (r) => r.reason ? <span title={r.reason}>{r.reason}</span> : <Text span size="sm" c="dimmed">none given</Text> },
   { key: 'who', title: 'By', width: 'minmax(100px, .9fr)', sort: (r) => actorText(r.actor, r.actorName), text: (r) => `${r.actor} ${r.actorName ?? ''}`, cell: (r) => <Actor id={r.actor} name={r.actorName} /> },
   { key: 'back', title: '', width: '104px', cell: (r) => !r.rollback && <Text span size="xs" c="dimmed" title="This change was too large to store in the history, so you cannot roll back to any revision before it.">no rollback</Text> },

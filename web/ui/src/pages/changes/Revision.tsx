@@ -6,7 +6,7 @@ import { get } from '../../api/queries'
 import { Actor } from '../../shared/Actor'
 import { CopyAs } from '../../shared/CopyAs'
 import { Go } from '../../shared/Go'
-import { ChangeText } from '../../shared/Named'
+import { changeText } from '../../shared/kinds'
 import { Loaded, Page } from '../../shared/Page'
 import { count } from '../../shared/number'
 import { Panel } from '../../shared/Panel'
@@ -27,7 +27,7 @@ export default function RevisionPage() {
   const r = q.data?.body.revision?.revision === n ? q.data.body.revision : undefined // not the previous page's, while this one loads
   const yaml = () => fetch(`/api/v1/revisions/${n}/config`, { headers: { Accept: 'application/yaml' }, credentials: 'same-origin' }).then((res) => res.text())
   return (
-    <Page title={`Revision ${revision}`} status={r?.practice && <Practice />} lead={r ? <><span><ChangeText change={r} /></span>{r.reason && <> · {r.reason}</>}</> : undefined}
+    <Page title={`Revision ${revision}`} status={r?.practice && <Practice />} lead={r ? <><span>{changeText(r)}</span>{r.reason && <> · {r.reason}</>}</> : undefined}
       actions={<>
         {r?.undo && <Undo key={`undo ${n}`} revision={r} current={page?.current} />}
         <Rollback key={`before ${n}`} to={n - 1} label="Roll back to before" current={page?.current} oldest={page?.oldest} />

@@ -6,7 +6,7 @@ import type { Schemas } from '../../api/client'
 import { Actor } from '../../shared/Actor'
 import { EmptyState } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
-import { ChangeText } from '../../shared/Named'
+import { changeText } from '../../shared/kinds'
 import { count } from '../../shared/number'
 import { Loaded } from '../../shared/Page'
 import { Time } from '../../shared/Time'
@@ -44,7 +44,7 @@ export const Changes = memo(function Changes() {
             {alike(body.items).slice(0, 5).map(({ first: r, count: times }) => (
               <li key={r.revision} className="change">
                 <div>
-                  <Text size="sm" lh={1.35}><Go to="/changes/history/$revision" params={{ revision: String(r.revision) }} c="inherit"><ChangeText change={r} /></Go>{aside(r, times)}</Text>
+                  <Text size="sm" lh={1.35}><Go to="/changes/history/$revision" params={{ revision: String(r.revision) }} c="inherit">{changeText(r)}</Go>{aside(r, times)}</Text>
                   <Text size="xs" c="dimmed" lineClamp={1}><Actor id={r.actor} name={r.actorName} />{r.reason && ` · ${r.reason}`}</Text>
                 </div>
                 <Text size="xs" c="dimmed"><Time at={r.at} /></Text>
