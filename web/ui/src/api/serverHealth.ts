@@ -41,18 +41,20 @@ export function useServerHealth(enabled = true) {
   return { query, list }
 }
 
-/** Adds the number of servers to the standings of regions, whose own counts are of endpoints. */
+/** Adds the number of servers to the standings of regions, whose own counts are of endpoints. A degraded one is not up. */
 export function useServerCounts(standings: Map<string, Standing>): Map<string, Standing> {
   const shared = useServers().all.some((server) => server.endpoints.length > 1)
   const { list } = useServerHealth(shared)
 
   return useMemo(() => {
     const byRegion = Map.groupBy(list ?? [], (health) => health.server.region)
-    const counts = (own?: ServerHealth[]) =>
-      own && { all: own.length, up: own.filter((s) => ['up', 'degraded'].includes(s.state)).length }
+    const counts = (own?: ServerHealth[]) => own && { all: own.length, up: own.filter((s) => s.state === 'up').length }
 
     return new Map(
-      [...standings].map(([region, s]) => [region, { ...s, servers: shared ? counts(byRegion.get(region)) : s }]),
+      [...standings].map(([region, s]) => [
+        region,
+        { ...s, servers: shared ? counts(byRegion.get(region)) : { all: s.all, up: s.count.up } },
+      ]),
     )
   }, [standings, list, shared])
 }

@@ -3,11 +3,10 @@ import { useQueryClient } from '@tanstack/react-query'
 import { useNavigate, useRouter } from '@tanstack/react-router'
 import { useEffect, useState } from 'react'
 
-import { listen, touched } from '../api/events'
+import { listen } from '../api/events'
 import { watchFreshness } from '../api/freshness'
 import { useSession } from '../api/guard'
 import { problemOf } from '../api/problem'
-import { stale } from '../api/queries'
 import { ErrorBox } from '../shared/ErrorBox'
 import { Shell } from './Shell'
 
@@ -35,7 +34,7 @@ function Inside() {
   useEffect(() => listen(qc), [qc, gaps])
   useEffect(() => watchFreshness(qc, () => {
     setGaps((n) => n + 1)
-    void stale(qc, touched.verdict!)
+    void qc.invalidateQueries()
   }), [qc])
   return <Shell />
 }

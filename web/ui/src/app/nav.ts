@@ -22,7 +22,7 @@ import IconZones from '@tabler/icons-react/dist/esm/icons/IconDatabase.mjs'
 export const pages = [
   { to: '/', label: 'Overview', key: 'o', icon: IconWorld, about: 'Traffic, problems and planned work' },
   { to: '/health', label: 'Health', key: 'h', icon: IconActivity, about: 'Which servers are up or down' },
-  { to: '/incidents', label: 'Incidents', key: 'i', icon: IconIncidents, about: 'Current problems and reports of real failovers' },
+  { to: '/incidents', label: 'Incidents', key: 'i', icon: IconIncidents, about: 'Failures, and what they did to clients' },
   { to: '/controls', label: 'Drains', key: 'x', icon: IconControls, about: 'Drain, limit or force traffic by hand' },
   { to: '/services', label: 'Services', key: 's', icon: IconServices, about: 'Hostnames and where their traffic goes' },
   { to: '/pools', label: 'Pools', key: 'p', icon: IconPools, about: 'Groups of servers' },

@@ -49,9 +49,9 @@ export function Users() {
       <section className="users" data-state={tone} aria-label="Your users">
         <h2 aria-live="polite">
           <StateIcon state={tone} size={18} />
-          {stale && 'Health unknown. At the last update: '}
-          {report.headline}
+          {stale ? 'Health unknown' : report.headline}
         </h2>
+        {stale && <Text size="sm">At the last update: {report.headline}</Text>}
         {lead && <Remedy trouble={lead} />}
         {services && (
           <Text size="sm">

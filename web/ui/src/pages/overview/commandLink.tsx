@@ -52,14 +52,6 @@ const links: [RegExp, (first: string, second: string) => ReactNode][] = [
     ),
   ],
   [
-    /^server list$/,
-    () => (
-      <Go to="/health" search={{}}>
-        open Health
-      </Go>
-    ),
-  ],
-  [
     /^server list --service '?([\w.*-]+)'?$/,
     (name) => (
       <Go to="/services/$name" params={{ name }}>

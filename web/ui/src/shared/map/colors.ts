@@ -28,7 +28,10 @@ export function assignColors(names: readonly string[]): Map<string, number> {
   return assigned
 }
 
-/** The regions in the order of their revisions, so that a new one comes last. Empty if there are very many. */
+/**
+ * The regions in the order of their revisions, so that a new one comes last. So does an edited one, which can make it
+ * swap colours with another. Empty if there are very many.
+ */
 function useRegionsByAge(): string[] {
   const all = useQuery(get('/regions')).data?.body.items.map((r) => r.name) ?? []
   const names = all.length <= mostTracked ? all : []
