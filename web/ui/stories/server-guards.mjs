@@ -57,13 +57,11 @@ export default {
     })
     await s.step('a hostname is drained in each pool', async () => {
       await s.confirm(page, page.getByRole('button', { name: /^Drain server a / }), { reason: 'move' })
-      assert.deepEqual((await f.stored('/controls')).items.map((c) => c.target).sort(), [
-        'endpoint/one/a',
-        'endpoint/two/a',
-      ])
+      const [drain, ...others] = (await f.stored('/controls')).items
+      assert.deepEqual([drain.target, drain.covers.count, others], ['address/a.example.com', 2, []])
 
       await s.confirm(page, 'Lift')
-      await s.until('both are lifted', async () => assert.deepEqual((await f.stored('/controls')).items, []))
+      await s.until('it is lifted', async () => assert.deepEqual((await f.stored('/controls')).items, []))
     })
     await s.step('the forms take removeAfter and secret headers', async () => {
       await s.go(page, '/edit/pool/web-us-east?endpoint=' + (await f.stored('/pools/web-us-east')).endpoints[0].name)

@@ -124,21 +124,6 @@ export default {
       await read('after server commands')
     })
 
-    await s.step('a server with a hostname takes one drain', async () => {
-      const endpoints = [{ name: 'server-1', hostname: 'lb.example.net' }]
-      for (const name of ['cdn-1', 'cdn-2']) await s.put('PUT', `/pools/${name}`, { name, endpoints })
-
-      await s.go(page, '/health')
-      await s.confirm(page, table.getByRole('button', { name: /^Drain server lb/ }), { reason: 'patch' })
-      assert.deepEqual(
-        (await drains()).map((drain) => drain.target),
-        ['address/lb.example.net'],
-      )
-
-      await s.confirm(page, table.getByRole('button', { name: 'Lift the drain on server lb.example.net' }))
-      for (const name of ['cdn-1', 'cdn-2']) await s.put('DELETE', `/pools/${name}`)
-    })
-
     await s.step('regions keep their colours when others are added', async () => {
       const swatches = page.getByRole('row', { name: /us-east|eu-central/ }).locator('.swatch')
       const colours = () => swatches.evaluateAll((all) => all.map((swatch) => swatch.style.background))
