@@ -211,7 +211,7 @@ services: [{name: app.example.com, ttl: 2s, steer: {pool: web}}]`), nil))
 		c.Must(c.CallAPI(0, http.MethodGet, "/controls", "", nil, &list))
 		return list.Items[0]
 	}
-	const waiting = "waiting for secondaries to drop endpoint/web/a"
+	const waiting = "waiting for secondaries to drop a (127.0.0.2)"
 	assertPrints("do not follow drains", "drain", "endpoint/web/a", "--reason", "test")
 	assertPrints(waiting, "get", "control", drain().Id)
 	ns.Stop()

@@ -277,8 +277,8 @@ services:
 	s.awaitAnswer(s.resolvers[0], "api", "192.0.2.1")
 
 	s.run("zone", "set", "example.com", "host", "60", "A", "192.0.2.3")
-	if out, err := s.RunCLI(0, "drain", "192.0.2.3", "--reason", "new disk"); err == nil || !strings.Contains(out, "name the endpoint instead: endpoint/api/a") {
-		t.Errorf("the drain of an address that only the hostname has ended with %v, and want it to name the endpoint:\n%s", err, out)
+	if out, err := s.RunCLI(0, "drain", "192.0.2.3", "--reason", "new disk"); err == nil || !strings.Contains(out, "name the hostname instead: address/host.example.com") {
+		t.Errorf("the drain of an address that only the hostname has ended with %v, and want it to name the hostname:\n%s", err, out)
 	}
 }
 
