@@ -156,7 +156,7 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	if k := len(n.lostNodes); k > 0 {
 		cause := "a node that is down slows lookups, and one that is cut off misses changes"
 		if c.Leader != "" && c.Spare != nil {
-			cause += "; " + c.Spare.DescribeChanges()
+			cause = c.Spare.DescribeChanges() + "; " + cause
 		}
 		add(rankMember, toneDegraded, fmt.Sprintf("%s %s cannot be reached from %s", verb(k, "Node", "Nodes"), joinNames(n.lostNodes), c.Node), cause, "Check the machine and the network to its cluster port")
 
