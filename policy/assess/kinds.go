@@ -128,7 +128,7 @@ var kinds = []Kind{
 		Code: NothingWorks, Severity: policy.SeverityCritical, State: StateDown,
 		Singular: "is down", Plural: "are down",
 		Cause:   "no server works for some or all clients",
-		Next:    "Bring a server back. To see them and their errors",
+		Next:    "Bring a server back. To see the errors",
 		Command: "meridian server list --service {name}",
 		Manual:  "/docs/operate/troubleshooting#a-service-is-down",
 		Past:    "had nowhere to go, and got the addresses of servers that were down",
