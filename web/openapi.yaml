@@ -8522,7 +8522,7 @@ components:
         work: {type: array, description: 'Up to 50 running drills, and drains and other controls, oldest first.', items: {$ref: '#/components/schemas/StatusWork'}}
         moreWork: {type: integer, description: The number of those that are not listed.}
         cluster: {$ref: '#/components/schemas/StatusCluster'}
-      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are in eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/operate/troubleshooting#a-server-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
+      examples: [{"ok": false, "tone": "degraded", "headline": "us-east is down; its clients are sent to eu-central", "node": "ns1", "current": true, "at": "2026-01-02T03:04:05Z", "index": 42, "services": {"all": 1, "up": 0, "down": 0, "degraded": 0, "onFallback": 1, "unknown": 0, "unmonitored": 0}, "problems": [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are sent to eu-central", "cause": "connection refused", "target": "region/us-east", "next": "Repair it; clients return by themselves. To see the probes", "command": "meridian get health web-us-east/a", "manual": "/docs/operate/troubleshooting#a-server-is-down"}], "work": [], "cluster": {"tone": "up", "summary": "3 of 3 nodes reachable, leader ns1", "leader": "ns1", "nodes": 3, "reachable": 3}}]
     StatusServices:
       type: object
       description: The number of services in each state. Each counts once, under its worst.
@@ -8558,7 +8558,7 @@ components:
         command: {type: string, description: The command for that step.}
         revision: {type: integer, format: uint64, description: The revision that `command` undoes.}
         manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/operate/troubleshooting#a-server-is-down']}
-      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are in eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#a-server-is-down"}]
+      examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are sent to eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#a-server-is-down"}]
     StatusWork:
       type: object
       description: A drill that has not ended, or a drain or other control.

@@ -86,7 +86,7 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 		},
 		"a dead region": {
 			prepare: func(r *rig) { r.fail("web-us-east/a", "web-us-east/b") },
-			tone:    "degraded", headline: "us-east is down; its clients are in eu-central",
+			tone:    "degraded", headline: "us-east is down; its clients are sent to eu-central",
 			command: "meridian get health web-us-east/a", counts: api.StatusServices{OnFallback: 1},
 		},
 		"a dead region has just been undrained": {
@@ -95,7 +95,7 @@ func TestStatusSaysWhatClientsGet(t *testing.T) {
 				r.fail("web-us-east/a", "web-us-east/b")
 				r.call("DELETE", "/controls/"+drain.Id, "").wantStatus(200)
 			},
-			tone: "degraded", headline: "us-east is not up yet; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+			tone: "degraded", headline: "us-east is not up yet; its clients are sent to eu-central", counts: api.StatusServices{OnFallback: 1},
 		},
 		"one server of two": {
 			prepare: func(r *rig) { r.fail("web-us-east/b") },
@@ -160,7 +160,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 		},
 		"a forgotten drain": {
 			prepare: func(r *rig) { r.drain(`{"target":"region/us-east","action":"drain","reason":"r"}`).wantStatus(201) },
-			tone:    "degraded", headline: "us-east is drained; its clients are in eu-central",
+			tone:    "degraded", headline: "us-east is drained; its clients are sent to eu-central",
 			command: "meridian undrain region/us-east", counts: api.StatusServices{OnFallback: 1},
 		},
 		"a drained server": {
@@ -179,7 +179,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 				r.merge(avoidUnreliable)
 				r.failPartly()
 			},
-			tone: "degraded", headline: "us-east is unreliable; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+			tone: "degraded", headline: "us-east is unreliable; its clients are sent to eu-central", counts: api.StatusServices{OnFallback: 1},
 		},
 		"the reliable region is drained": {
 			prepare: func(r *rig) {
@@ -201,7 +201,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 				r.recordFailures("web-us-east/a", policy.Down, halfBroken)
 				r.recordFailures("web-us-east/b", policy.Down, halfBroken)
 			},
-			tone: "degraded", headline: "us-east is down; its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+			tone: "degraded", headline: "us-east is down; its clients are sent to eu-central", counts: api.StatusServices{OnFallback: 1},
 		},
 		"a half-broken region is forced up": {
 			prepare: func(r *rig) {
@@ -219,7 +219,7 @@ services: [{name: www.example.com, steer: {pool: few}}]`)
 				r.recordFailures("web-us-east/a", policy.Up, healed)
 				r.recordFailures("web-us-east/b", policy.Up, healed)
 			},
-			tone: "degraded", headline: "us-east is recovering; some of its clients are in eu-central", counts: api.StatusServices{OnFallback: 1},
+			tone: "degraded", headline: "us-east is recovering; some of its clients are sent to eu-central", counts: api.StatusServices{OnFallback: 1},
 		},
 		"a dead endpoint is forced up": {
 			prepare: func(r *rig) {
@@ -716,7 +716,7 @@ func TestStatusStaysShortWithManyServices(t *testing.T) {
 	r.fail(dead...)
 
 	got := r.status()
-	want := "Server a (192.0.2.1) in us-east is down; its clients are in eu-central"
+	want := "Server a (192.0.2.1) in us-east is down; its clients are sent to eu-central"
 	if len(got.Problems) != 1 || got.Headline != want || got.Problems[0].ServiceCount != n || len(got.Problems[0].Services) != 5 {
 		t.Errorf("got %+v", got)
 	}

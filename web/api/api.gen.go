@@ -8995,7 +8995,7 @@ type StatusCluster struct {
 
 // StatusProblem One line of the status, with the next step.
 //
-// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/operate/troubleshooting#a-server-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are in eu-central","tone":"down","urgent":true}
+// Examples: {"cause":"connection refused","destinations":["eu-central"],"kind":"down","manual":"/docs/operate/troubleshooting#a-server-is-down","next":"Repair it","serviceCount":1,"services":["www.example.com"],"summary":"us-east is down; its clients are sent to eu-central","tone":"down","urgent":true}
 type StatusProblem struct {
 	// Advice It is about the set-up and not about a fault.
 	Advice bool `json:"advice,omitempty,omitzero"`
@@ -9062,7 +9062,7 @@ type StatusRange = any
 
 // StatusReport Whether users are all right, what is wrong and what to do, as one node sees it.
 //
-// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are in eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/operate/troubleshooting#a-server-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are in eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
+// Examples: {"at":"2026-01-02T03:04:05Z","cluster":{"leader":"ns1","nodes":3,"reachable":3,"summary":"3 of 3 nodes reachable, leader ns1","tone":"up"},"current":true,"headline":"us-east is down; its clients are sent to eu-central","index":42,"node":"ns1","ok":false,"problems":[{"cause":"connection refused","command":"meridian get health web-us-east/a","kind":"down","manual":"/docs/operate/troubleshooting#a-server-is-down","next":"Repair it; clients return by themselves. To see the probes","summary":"us-east is down; its clients are sent to eu-central","target":"region/us-east","tone":"down","urgent":true}],"services":{"all":1,"degraded":0,"down":0,"onFallback":1,"unknown":0,"unmonitored":0,"up":0},"tone":"degraded","work":[]}
 type StatusReport struct {
 	// At When the report was made, by this node's clock.
 	At time.Time `json:"at"`

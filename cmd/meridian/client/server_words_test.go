@@ -187,5 +187,5 @@ func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
 	}
 
 	s.fail("one-us-east/server-1@one", "two-us-east/server-1@two")
-	s.reads("status", "is down; its clients are in eu-central")
+	s.reads("status", "is down; its clients are sent to eu-central")
 }

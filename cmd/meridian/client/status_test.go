@@ -42,10 +42,10 @@ func TestStatusThroughAnIncident(t *testing.T) {
 	wantOutput(t, addr, "status", 0, "Your service is up.", "no drains or drills")
 
 	setUSEast(policy.Down)
-	wantOutput(t, addr, "status", 2, "us-east is down; its clients are in eu-central.\n", "Affects www.example.com.",
+	wantOutput(t, addr, "status", 2, "us-east is down; its clients are sent to eu-central.\n", "Affects www.example.com.",
 		"meridian get health web-us-east/a\n", addr+"/docs/operate/troubleshooting#a-region-is-down")
 	wantOutput(t, addr, "status -o json", 2, `"ok": false`)
-	wantOutput(t, addr, "cluster check", 0, "note: us-east is down; its clients are in eu-central (see meridian status)")
+	wantOutput(t, addr, "cluster check", 0, "note: us-east is down; its clients are sent to eu-central (see meridian status)")
 	wantOutput(t, addr, "get services", 0, "  HEALTH\n", "  fallback\n")
 	wantOutput(t, addr, "get regions", 0, "  up\n", "  down\n")
 	wantOutput(t, addr, "get health --search 192.0.2.12", 0, "ADDRESS\nweb-us-east/b", "  192.0.2.12\n")
@@ -53,7 +53,7 @@ func TestStatusThroughAnIncident(t *testing.T) {
 
 	setUSEast(policy.Up)
 	wantOutput(t, addr, "drain us-east --reason kernel", 0, "Drained region/us-east")
-	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are in eu-central", "kernel; set by bootstrap", "with no end", "meridian undrain region/us-east")
+	wantOutput(t, addr, "status", 2, "us-east is drained; its clients are sent to eu-central", "kernel; set by bootstrap", "with no end", "meridian undrain region/us-east")
 	wantOutput(t, addr, "undrain us-east --verbose", 0, "Lifted drain of region/us-east", "ON DISK")
 	wantOutput(t, addr, "status", 0)
 }

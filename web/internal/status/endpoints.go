@@ -336,9 +336,9 @@ func (f *finding) outcome(several bool) string {
 	case len(to) == 0:
 		return its + " clients have nowhere to go"
 	case f.Code == assess.Overloaded, f.Code == assess.Recovering && !f.awaitsProbes(), f.regainsClients(), f.keepsClients(), f.uneven:
-		return "some of " + its + " clients are in " + joinNames(to)
+		return "some of " + its + " clients are sent to " + joinNames(to)
 	default:
-		return its + " clients are in " + joinNames(to)
+		return its + " clients are sent to " + joinNames(to)
 	}
 }
 

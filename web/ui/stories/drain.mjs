@@ -41,7 +41,7 @@ export default {
       const [drain] = (await s.put('GET', '/controls')).body.items
       assert.equal(drain.window.state, 'drained')
       await s.sees(planned.getByText(`CHG-1, kernel upgrade · ${drain.actorName}`))
-      await s.sees(users.getByRole('heading', { name: /^eu-central is drained; its clients are in / }))
+      await s.sees(users.getByRole('heading', { name: /^eu-central is drained; its clients are sent to / }))
       await s.sees(page.getByRole('link', { name: 'drained eu-central' }))
       await s.sees(page.locator('svg [aria-label^="eu-central"][aria-label$="drained"]'))
       assert.ok(!(await page.locator('main').innerText()).includes(drain.actor), 'a token id is shown')

@@ -16,7 +16,7 @@ export default {
     await s.step('without a click, the overview has the cause, the address and the service', async () => {
       await s.go(page, '/', 'Overview')
       await s.world.faults('break', 'us-east')
-      await headline(/^us-east is down; its clients are in .*eu-central/, 60_000)
+      await headline(/^us-east is down; its clients are sent to .*eu-central/, 60_000)
       assert.equal(await users.getAttribute('data-state'), 'degraded')
       await s.sees(users.getByText(/refused/))
       await s.sees(users.getByText('127.0.1.1'))
@@ -58,7 +58,7 @@ export default {
     await s.step('after the repair, the forgotten drain is the headline, and is lifted there', async () => {
       await s.world.faults('heal', 'us-east')
       await s.go(page, '/', 'Overview')
-      await headline(/^Pool web-us-east is drained; its clients are in /, 60_000)
+      await headline(/^Pool web-us-east is drained; its clients are sent to /, 60_000)
       await s.sees(users.getByText(/(is|are) healthy\./), 60_000)
       await s.sees(users.getByText('INC-1, repair; set by'))
       await s.look(page, 'forgotten drain')
