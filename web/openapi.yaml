@@ -8166,7 +8166,7 @@ components:
       properties:
         address: {type: string, description: 'Its hostname, or its addresses joined by `+`.'}
         region: {type: string, description: 'Its region, which may be empty.'}
-        state: {$ref: '#/components/schemas/EndpointState', description: 'The state of its endpoints together. It is `degraded` if only some of the undrained ones are down.'}
+        state: {$ref: '#/components/schemas/EndpointState', description: 'The state of its endpoints together. It is `degraded` if only some of the undrained ones are down, and not `up` while a monitored one is `unknown`.'}
         why: {type: string, description: Why it is not up.}
         endpoints: {type: array, description: The IDs of its endpoints., items: {type: string}}
         services: {type: array, description: 'All services that use one of its addresses, whatever the filter.', items: {type: string}}

@@ -16,7 +16,7 @@ import (
 func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 	health := map[string]suggest.Health{}
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {
-		item := suggest.Health{State: h.State, Controls: h.Controls}
+		item := suggest.Health{State: h.State, Controls: h.Controls, Unmonitored: len(h.Checks) == 0}
 		if h.State != "up" {
 			_, cause := status.Cause(h)
 			item.Why = cmp.Or(h.Why, cause)

@@ -16,8 +16,9 @@ import (
 
 // Health is what a list of servers shows of an endpoint's health.
 type Health struct {
-	State, Why string
-	Controls   []string
+	State, Why  string
+	Controls    []string
+	Unmonitored bool
 }
 
 // Servers groups the endpoints that pass a filter by address and region. health holds them by ID.
@@ -100,14 +101,19 @@ func parseFilter(s *policy.State, filter api.ListServersParams, users map[string
 	}, nil
 }
 
-// addHealth sets a server's state from those of its endpoints, by the rule for a region.
+// addHealth sets a server's state from those of its endpoints, by the rule for a region. Unlike a region, a server
+// is not up while a pool that probes it has no result.
 func addHealth(server *api.ServerSummary, health map[string]Health) {
 	var tally assess.Tally
+	unmeasured := false
 	poolsIn := map[string][]string{} // by state
 	for _, id := range server.Endpoints {
 		h := health[id]
 		state := cmp.Or(h.State, "unknown")
 		poolsIn[state] = append(poolsIn[state], strings.Split(id, "/")[1])
+		if state == "unknown" && !h.Unmonitored {
+			unmeasured = true
+		}
 
 		tally.Add(&policy.EndpointHealth{State: state})
 		server.Why = cmp.Or(server.Why, h.Why)
@@ -115,6 +121,10 @@ func addHealth(server *api.ServerSummary, health map[string]Health) {
 	}
 
 	server.State = api.EndpointState(tally.Region(false))
+	if server.State == "up" && unmeasured {
+		server.State = "unknown"
+	}
+
 	server.Controls = distinct(server.Controls)
 	if len(poolsIn) == 1 {
 		return
