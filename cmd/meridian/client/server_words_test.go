@@ -189,3 +189,12 @@ func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
 	s.fail("one-us-east/server-1@one", "two-us-east/server-1@two")
 	s.reads("status", "is down; its clients are sent to eu-central")
 }
+
+func TestServerIsUnknownUntilANewServiceHasProbedIt(t *testing.T) {
+	s := newSmallTeam(t)
+	s.reads("service create three.example.com --check tcp://:80 --no-probe --server us-east=192.0.2.71", "Created")
+	s.reads("server list 192.0.2.71", "us-east  unknown", "unknown in pool three-us-east")
+
+	s.node.SetVerdict("three-us-east/server-1@three", policy.Up)
+	s.reads("server list 192.0.2.71", "us-east  up")
+}
