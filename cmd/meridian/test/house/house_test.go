@@ -50,8 +50,8 @@ func listPackages(t *testing.T) []listedPackage {
 	}
 }
 
-// testTree holds the black-box tests and their harness. Its packages need no row
-// in allowedImports and may import anything, but no other package may import them.
+// testTree holds the black-box tests and their harness. Its packages need no import rule
+// and may import anything, but no other package may import them.
 const testTree = "cmd/meridian/test/"
 
 // policyLeaves are the packages below policy. A package that may import policy may import them too.
@@ -64,157 +64,17 @@ var policyLeaves = []string{
 // policyModel is a regular expression for policy, its leaves and their internal helpers.
 var policyModel = "policy|policy/internal/.*|" + strings.Join(policyLeaves, "|")
 
-// component is the prefix of the node's components.
-const component = "cmd/meridian/node/internal/"
+// importRules lists, for each package, the packages of this module that it may import directly; nil allows all of them.
+type importRules map[string][]string
 
-// allowedImports lists, for each package, the packages of this module that it may
-// import directly; nil allows all of them. Every package needs a row.
-var allowedImports = map[string][]string{
-	"policy/internal/statehash": {},
-	"policy/internal/jsonform":  {},
-	"policy/internal/validate":  {"policy/apierr", "policy/units"},
-	"policy/apierr":             {},
-	"policy/feature":            {},
-	"policy/secrets":            {},
-	"policy/tail":               {},
-	"policy/textfile":           {},
-	"policy/cowtree":            {},
-	"policy/dnszone":            {"policy/cowtree", "policy/internal/statehash"},
-	"policy/units":              {"policy/apierr", "policy/dnszone", "policy/internal/jsonform"},
-	"policy/querystats":         {"policy/units"},
-	"policy/monitor":            {"policy/apierr", "policy/dnszone", "policy/feature", "policy/secrets", "policy/units", "policy/internal/jsonform", "policy/internal/validate"},
-	"policy/acmecert":           {"policy/dnszone"},
-	"policy/auditlog":           {"policy/apierr", "policy/cowtree", "policy/internal/statehash"},
-	"policy/feed":               {"policy/units", "policy/internal/statehash"},
-	"policy/location":           {"policy/apierr"},
-	"policy/notification":       {"policy/apierr", "policy/dnszone", "policy/feature", "policy/secrets", "policy/internal/validate"},
-	"policy/schedule":           {"policy/apierr", "policy/units", "policy/internal/statehash"},
-	"policy/tsigkey":            {"policy/dnszone"},
-	"policy/zonesign":           {"policy/apierr", "policy/dnszone", "policy/units", "policy/internal/jsonform"},
-	"policy":                    append([]string{"policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
-	"policy/message":            {}, // any package may import it
-	"policy/wording":            {"policy"},
-	"policy/health":             {"policy", "policy/geo"}, // to find nearby vantages
-	"policy/geo":                {"policy", "policy/prefetch"},
-	"policy/prefetch":           {},
-	"policy/budget":             {},
-	"policy/geo/gen":            {"policy/geo"},
-	"policy/steer":              {"policy", "policy/geo"},
-	"policy/internal/grade":     {"policy", "policy/health", "policy/steer"},
-	"policy/internal/whatif":    {"policy", "policy/edition", "policy/health", "policy/steer"},
-	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/steer"},
-	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer", "policy/wording"},
-	"policy/drill":              {"policy/wording", "policy/capacity", "policy", "policy/health", "policy/safety"},
-	"policy/rollover":           {"policy", "policy/dnskey"},
-	"policy/impact":             {"policy", "policy/zonefile"},
-	"policy/zonefile":           {"policy"},
-	"policy/edition":            {"policy", "policy/health", "policy/steer", "policy/zonefile"},
-	"policy/document":           {"policy", "policy/zonefile"}, // an endpoint's records are text that zonefile reads
-	"policy/backup":             {"policy", "policy/dnskey"},
-	"policy/dnskey":             {"policy"},
-	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
-	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
-	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/wording", "policy/zonefile"}, // records are text in State and are converted to wire format here
-	"policy/internal/auditscan": {"policy/auditlog"},
-	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/internal/auditscan", "policy/internal/grade", "policy/internal/whatif", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},
-	"policy/shed":               {"policy", "policy/change", "policy/snapshot"},
-	"dnsserver":                 {"policy", "policy/snapshot", "policy/geo", "dnsserver/answer", "dnsserver/tsig", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sigcache"},
-	"dnsserver/answer":          {"policy", "policy/prefetch", "policy/snapshot", "policy/geo", "dnsserver/wire", "dnsserver/cookie", "dnsserver/limit", "dnsserver/sign", "dnsserver/sigcache"},
-	"dnsserver/sigcache":        {"policy", "policy/prefetch", "policy/dnskey", "dnsserver/sign", "dnsserver/wire"},
-	"dnsserver/wire":            {"policy"},
-	"dnsserver/xfrout":          {"policy", "policy/edition", "dnsserver", "dnsserver/sign", "dnsserver/tsig"},
-	"dnsserver/cookie":          {},
-	"dnsserver/sign":            {"policy", "policy/dnskey"},
-	"dnsserver/limit":           {},
-	"dnsserver/tsig":            {"policy"},
-	"probes":                    {"policy", "policy/health", "probes/internal/pace", "probes/internal/route", "probes/internal/timeout", "probes/internal/trust"},
-	"probes/internal/pace":      {},
-	"probes/internal/route":     {},
-	"probes/internal/timeout":   {},
-	"probes/internal/trust":     {},
-	"probes/peertest":           {},
-	"raftstore":                 {"policy", "policy/change", "policy/health", "policy/safety", "raftstore/peer"},
-	"raftstore/peer":            {"policy"},
-	"deploy/release":            {},
-	"web/api":                   {},
-	"web/api/gen":               {},
-	"web/internal/status":       {"policy/health", "policy/assess", "policy/wording", "policy", "policy/safety", "policy/snapshot", "policy/steer", "web/api", "web/internal/async"},
-	"web/internal/suggest":      {"policy", "policy/assess", "policy/geo", "policy/snapshot", "web/api"},
-	"web/internal/nameservers":  {"policy", "policy/assess", "policy/zonefile", "web/api"},
-	"web/internal/async":        {},
-	"web/internal/queue":        {},
-	"web/routes":                {"web/api"},
-	"web":                       {"policy/assess", "policy/wording", "policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/async", "web/internal/nameservers", "web/internal/queue", "web/internal/status", "web/internal/suggest", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
-	"web/webtest":               {"policy/assess", "policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
-	"cmd/meridian":              {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
-	"cmd/meridian/externaldns":  {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":       {"cmd/meridian/internal/localadmin", "cmd/meridian/internal/dnsaddr", "cmd/meridian/tfconfig", "cmd/meridian/accesslog", "cmd/meridian/internal/typed", "cmd/meridian/internal/shipper", "policy/wording", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
-	"cmd/meridian/accesslog":    {},
-	"cmd/meridian/dnscheck":     {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
-	"cmd/meridian/migrate":      {"policy", "policy/document", "policy/zonefile", "policy/geo"},
-	"cmd/meridian/node":         nil, // wires all the other packages together
-	"cmd/meridian/node/update":  {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
-	"cmd/meridian/node/acme":    {"policy", "policy/change", "policy/zonefile", component + "egress", component + "timing"},
-	"cmd/meridian/node/notify":  {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover", component + "egress", component + "paging", component + "timing"},
-	"cmd/meridian/node/metrics": {"policy/assess", "policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
-	"cmd/meridian/node/dnstap":  {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
-	"cmd/meridian/node/journal": {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
-	"cmd/meridian/node/history": {"policy"},
-	"cmd/meridian/node/cadence": {},
-
-	"cmd/meridian/node/crashloop": {},
-	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
-
-	"cmd/terraform-provider-meridian": {"cmd/meridian/tfconfig", "web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/tfconfig":           {"web/api", "policy", "policy/document", "policy/zonefile"},
-
-	"cmd/meridian/zonecompare": {"policy", "policy/geo", "policy/zonefile"},
-
-	"cmd/meridian/internal/atomicfile": {},
-	"cmd/meridian/internal/dnsaddr":    {"policy"},
-	"cmd/meridian/internal/dnsclient":  {},
-	"cmd/meridian/internal/typed":      {"policy"},
-	"cmd/meridian/internal/resolver":   {},
-	"cmd/meridian/internal/localadmin": {},
-	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
-	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
-
-	"docs":                            {},
-	"cmd/meridian/internal/manual":    {},
-	"cmd/meridian/internal/reference": {"cmd/meridian/node", "policy/assess"},
-
-	component + "agent":      {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
-	component + "alarms":     {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
-	component + "alerting":   {component + "incidents", "raftstore/peer", "policy", "policy/assess", "policy/snapshot", "cmd/meridian/node/notify", component + "alarms", component + "datadir", component + "find", component + "membership", component + "publish", component + "rpc", component + "timing", component + "vantage"},
-	component + "breakglass": {"policy", "policy/safety", "policy/snapshot", component + "datadir"},
-	component + "datadir":    {"cmd/meridian/internal/localadmin", "policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
-	component + "delegation": {"cmd/meridian/internal/dnsaddr", "policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
-	component + "dnsquery":   {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
-	component + "dnsreach":   {"policy", "cmd/meridian/internal/dnsaddr", "cmd/meridian/internal/dnsclient", component + "datadir", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
-	component + "dnssec":     {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
-	component + "drills":     {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/edition", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
-	component + "egress":     {"policy/apierr", "policy/notification"},
-	component + "events":     {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", component + "alarms", component + "find"},
-	component + "find":       {"policy"},
-	component + "freshness":  {"policy", component + "rpc"},
-	component + "hostnames":  {"policy", "policy/change", "policy/health", "cmd/meridian/internal/resolver", component + "find", component + "leader", component + "rpc", component + "timing", component + "vantage"},
-	component + "incidents":  {"policy", "policy/assess", "policy/drill", "policy/snapshot", "policy/steer", "policy/wording", "web/api", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/history", component + "find", component + "rpc", component + "timing", component + "window"},
-	component + "island":     {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "datadir", component + "find", component + "freshness", component + "rpc", component + "vantage"},
-	component + "leader":     {"dnsserver", "policy", "policy/change", "policy/health", "policy/shed", "policy/snapshot", "probes", "cmd/meridian/node/cadence", component + "datadir", component + "timing", component + "vantage"},
-	component + "membership": {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},
-	component + "nodeconfig": {component + "egress", "cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
-	component + "nodetest":   {"policy", "policy/change", "policy/health", "policy/zonefile", "probes/peertest", component + "nodeconfig"},
-	component + "paging":     {"policy"},
-	component + "publish":    {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/health", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
-	component + "reload":     {"policy", "policy/geo", "cmd/meridian/node/acme", component + "datadir", component + "nodeconfig", component + "timing"},
-	component + "requests":   {"policy", "policy/assess", "policy/snapshot", component + "find", component + "rpc", component + "timing"},
-	component + "restart":    {},
-	component + "rpc":        {"policy", "raftstore/peer"},
-	component + "timing":     {"cmd/meridian/node/cadence"},
-	component + "traffic":    {"policy/assess", "dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
-	component + "transfers":  {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
-	component + "vantage":    {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc", component + "timing", "cmd/meridian/internal/resolver"},
-	component + "window":     {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/edition", "policy/snapshot", "policy/wording", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
+// allowedImports returns the rule for a package, and reports whether it has one. Every package needs one.
+func allowedImports(path string) ([]string, bool) {
+	for _, rules := range []importRules{libraryImports, commandImports, nodeImports} {
+		if allowed, ok := rules[path]; ok {
+			return allowed, true
+		}
+	}
+	return nil, false
 }
 
 // bannedImports lists direct imports that packages must not have, with the reasons.
@@ -247,9 +107,9 @@ var clockCall = regexp.MustCompile(`\btime\.(Now|Since|Until|After|Tick|NewTimer
 
 func TestHouseImports(t *testing.T) {
 	for _, p := range listPackages(t) {
-		allowed, ok := allowedImports[p.path()]
+		allowed, ok := allowedImports(p.path())
 		if !ok && !strings.HasPrefix(p.path(), testTree) {
-			t.Errorf("%s has no row in allowedImports", p.path())
+			t.Errorf("%s has no rule; add one to imports_*_test.go", p.path())
 			continue
 		}
 		if slices.Contains(allowed, "policy") {

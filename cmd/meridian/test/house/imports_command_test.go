@@ -1,0 +1,24 @@
+package house
+
+// commandImports has the rules for the packages in cmd, except for the node.
+var commandImports = importRules{
+	"cmd/meridian":                     {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian/externaldns":         {"web/api", "policy", "policy/zonefile"},
+	"cmd/meridian/client":              {"cmd/meridian/internal/localadmin", "cmd/meridian/internal/dnsaddr", "cmd/meridian/tfconfig", "cmd/meridian/accesslog", "cmd/meridian/internal/typed", "cmd/meridian/internal/shipper", "policy/wording", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/accesslog":           {},
+	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
+	"cmd/meridian/migrate":             {"policy", "policy/document", "policy/zonefile", "policy/geo"},
+	"cmd/terraform-provider-meridian":  {"cmd/meridian/tfconfig", "web/api", "policy", "policy/zonefile"},
+	"cmd/meridian/tfconfig":            {"web/api", "policy", "policy/document", "policy/zonefile"},
+	"cmd/meridian/zonecompare":         {"policy", "policy/geo", "policy/zonefile"},
+	"cmd/meridian/internal/atomicfile": {},
+	"cmd/meridian/internal/dnsaddr":    {"policy"},
+	"cmd/meridian/internal/dnsclient":  {},
+	"cmd/meridian/internal/typed":      {"policy"},
+	"cmd/meridian/internal/resolver":   {},
+	"cmd/meridian/internal/localadmin": {},
+	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
+	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
+	"cmd/meridian/internal/manual":     {},
+	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},
+}

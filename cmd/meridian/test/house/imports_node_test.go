@@ -1,0 +1,51 @@
+package house
+
+// component is the prefix of the node's components.
+const component = "cmd/meridian/node/internal/"
+
+// nodeImports has the rules for the node and its components.
+var nodeImports = importRules{
+	"cmd/meridian/node":           nil, // wires all the other packages together
+	"cmd/meridian/node/update":    {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
+	"cmd/meridian/node/acme":      {"policy", "policy/change", "policy/zonefile", component + "egress", component + "timing"},
+	"cmd/meridian/node/notify":    {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover", component + "egress", component + "paging", component + "timing"},
+	"cmd/meridian/node/metrics":   {"policy/assess", "policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
+	"cmd/meridian/node/dnstap":    {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
+	"cmd/meridian/node/journal":   {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
+	"cmd/meridian/node/history":   {"policy"},
+	"cmd/meridian/node/cadence":   {},
+	"cmd/meridian/node/crashloop": {},
+	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
+	component + "agent":           {"policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
+	component + "alarms":          {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},
+	component + "alerting":        {component + "incidents", "raftstore/peer", "policy", "policy/assess", "policy/snapshot", "cmd/meridian/node/notify", component + "alarms", component + "datadir", component + "find", component + "membership", component + "publish", component + "rpc", component + "timing", component + "vantage"},
+	component + "breakglass":      {"policy", "policy/safety", "policy/snapshot", component + "datadir"},
+	component + "datadir":         {"cmd/meridian/internal/localadmin", "policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
+	component + "delegation":      {"cmd/meridian/internal/dnsaddr", "policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
+	component + "dnsquery":        {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
+	component + "dnsreach":        {"policy", "cmd/meridian/internal/dnsaddr", "cmd/meridian/internal/dnsclient", component + "datadir", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
+	component + "dnssec":          {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},
+	component + "drills":          {"policy/assess", "policy", "policy/capacity", "policy/change", "policy/drill", "policy/edition", "policy/health", "policy/snapshot", component + "leader", component + "timing"},
+	component + "egress":          {"policy/apierr", "policy/notification"},
+	component + "events":          {"policy", "policy/impact", "policy/rollover", "policy/snapshot", "policy/wording", component + "alarms", component + "find"},
+	component + "find":            {"policy"},
+	component + "freshness":       {"policy", component + "rpc"},
+	component + "hostnames":       {"policy", "policy/change", "policy/health", "cmd/meridian/internal/resolver", component + "find", component + "leader", component + "rpc", component + "timing", component + "vantage"},
+	component + "incidents":       {"policy", "policy/assess", "policy/drill", "policy/snapshot", "policy/steer", "policy/wording", "web/api", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/history", component + "find", component + "rpc", component + "timing", component + "window"},
+	component + "island":          {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "datadir", component + "find", component + "freshness", component + "rpc", component + "vantage"},
+	component + "leader":          {"dnsserver", "policy", "policy/change", "policy/health", "policy/shed", "policy/snapshot", "probes", "cmd/meridian/node/cadence", component + "datadir", component + "timing", component + "vantage"},
+	component + "membership":      {"policy", "policy/change", "policy/health", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/journal", component + "datadir", component + "find", component + "nodeconfig", component + "rpc", component + "timing"},
+	component + "nodeconfig":      {component + "egress", "cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/document", "cmd/meridian/node/acme", "cmd/meridian/node/dnstap", "cmd/meridian/node/metrics"},
+	component + "nodetest":        {"policy", "policy/change", "policy/health", "policy/zonefile", "probes/peertest", component + "nodeconfig"},
+	component + "paging":          {"policy"},
+	component + "publish":         {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/health", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
+	component + "reload":          {"policy", "policy/geo", "cmd/meridian/node/acme", component + "datadir", component + "nodeconfig", component + "timing"},
+	component + "requests":        {"policy", "policy/assess", "policy/snapshot", component + "find", component + "rpc", component + "timing"},
+	component + "restart":         {},
+	component + "rpc":             {"policy", "raftstore/peer"},
+	component + "timing":          {"cmd/meridian/node/cadence"},
+	component + "traffic":         {"policy/assess", "dnsserver", "policy", "policy/capacity", "policy/change", "policy/geo", "policy/snapshot", "raftstore/peer", component + "datadir", component + "find", component + "rpc", component + "timing"},
+	component + "transfers":       {"dnsserver", "dnsserver/tsig", "dnsserver/xfrout", "policy", "policy/change", "policy/edition", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/crashloop", "cmd/meridian/node/secondary", component + "find", component + "leader", component + "publish", component + "rpc", component + "timing"},
+	component + "vantage":         {"policy", "policy/health", "policy/snapshot", "probes", "raftstore/peer", "cmd/meridian/node/cadence", "cmd/meridian/node/crashloop", "cmd/meridian/node/history", component + "find", component + "nodeconfig", component + "rpc", component + "timing", "cmd/meridian/internal/resolver"},
+	component + "window":          {"cmd/meridian/internal/dnsaddr", "dnsserver", "policy", "policy/change", "policy/edition", "policy/snapshot", "policy/wording", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/metrics", component + "datadir", component + "find", component + "publish", component + "rpc", component + "timing"},
+}
