@@ -71,7 +71,7 @@ func TestGuardAllowsPublicAddresses(t *testing.T) {
 		"2001:db8::1", "2606:4700:4700::1111", "::ffff:8.8.8.8", "64:ff9b::8.8.8.8", "2002:0808:0808::1", "2001:0:808:808::f7f7:f7f7",
 	} {
 		if err := (Guard{}).Check(netip.AddrPortFrom(netip.MustParseAddr(a), 80)); err != nil {
-			t.Errorf("%s: %v", a, err)
+			t.Errorf("Check(%s) = %v, want a public address to be allowed", a, err)
 		}
 	}
 }
@@ -112,7 +112,7 @@ func TestGuardOwnListeners(t *testing.T) {
 		"127.0.0.2:53": true, "[::1]:53": true, "203.0.113.9:7300": true, "203.0.113.9:80": false, "203.0.113.8:7300": false,
 	} {
 		if err := g.Check(netip.MustParseAddrPort(addr)); (err != nil) != refused {
-			t.Errorf("%s: %v", addr, err)
+			t.Errorf("Check(%s) = %v, want refused: %t", addr, err, refused)
 		}
 	}
 }

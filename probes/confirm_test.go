@@ -201,7 +201,7 @@ func TestAnyRepliesOverTCP(t *testing.T) {
 		port, _ := strconv.Atoi(text)
 		standby := policy.Check{Host: host, Monitor: monitor.Monitor{HTTPS: &monitor.HTTPCheck{Port: port}}}
 		if got := p.AnyReplies(t.Context(), []policy.Check{standby}); got != c.want {
-			t.Errorf("%s: %v", c.name, got)
+			t.Errorf("%s: AnyReplies() = %v, want %v", c.name, got, c.want)
 		}
 	}
 }

@@ -144,7 +144,7 @@ func TestNoPasswordWithoutAValidCertificate(t *testing.T) {
 			to := newTarget(t, serveTCP(t, func(conn net.Conn) { c.with(l, conn) }), c.m)
 			to.Secret = func(string) (string, error) { return peertest.Password, nil }
 			if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "not probed") || (!strings.Contains(s.Error, "password") && !strings.Contains(s.Error, "authorization")) {
-				t.Errorf("%+v", s)
+				t.Errorf("sample = %+v, want it refused as not probed, naming the password or authorization", s)
 			}
 			if text := l.received(); strings.Contains(text, peertest.Password) {
 				t.Errorf("the server received: %q", text)

@@ -81,6 +81,6 @@ func TestDNS(t *testing.T) {
 	wantError(t, probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &cut})), "the response is truncated; use protocol: tcp in the monitor")
 	bad := monitor.DNSCheck{Name: "{service}", Answers: []string{"not an address"}}
 	if s := probeOnce(t, newTarget(t, at[0], monitor.Monitor{DNS: &bad})); !s.Refused {
-		t.Errorf("%+v", s)
+		t.Errorf("with an expected answer that is no address, sample = %+v, want it refused", s)
 	}
 }

@@ -47,7 +47,7 @@ esac
 	wantOK(t, probe(true, "good"))
 	wantError(t, probe(true, "bad"), "check exited with status 3: sad news")
 	if s := probe(false, "good"); !s.Refused || !strings.Contains(s.Error, "probing.exec") {
-		t.Errorf("%+v", s)
+		t.Errorf("with a program that is not allowed, sample = %+v, want a refusal that names probing.exec", s)
 	}
 
 	wantError(t, probe(true, "hang", mark), "timeout after 1s")

@@ -123,7 +123,7 @@ http {
 				wantOK(t, s)
 			case c.what == "latency":
 				if s.OK || s.Error[:len(c.want)] != c.want {
-					t.Errorf("%+v", s)
+					t.Errorf("sample = %+v, want a failure that begins with %q", s, c.want)
 				}
 			default:
 				wantError(t, s, c.want)
@@ -136,7 +136,7 @@ http {
 	to.Guard.Allow = nil
 	to.Guard.Allow = append(to.Guard.Allow, peerHostPrefix(t))
 	if s := probeOnce(t, to); !s.Refused || s.Error != "refused: 127.0.0.53 is loopback; add it to probing.allow in the node's configuration" {
-		t.Errorf("%+v", s)
+		t.Errorf("after a redirect to 127.0.0.53, sample = %+v, want a refusal that names it and probing.allow", s)
 	}
 }
 

@@ -98,7 +98,7 @@ func TestRedirectToSteeredName(t *testing.T) {
 		check := peerTarget(t, port, monitor.Monitor{HTTP: &monitor.HTTPCheck{Host: "example.com", Path: "/" + c.to, FollowRedirects: 1, Authorization: replayPassword}}).Check
 		p.SetChecks([]policy.Check{check})
 		if got := p.sample(t.Context(), check, nil); got.OK != c.stays || (!c.stays && got.Detail != http.StatusBadGateway) {
-			t.Errorf("%s: %+v", c.to, got)
+			t.Errorf("redirect to %s: sample = %+v, want OK: %t, and status 502 if it fails", c.to, got, c.stays)
 		}
 		if warning := p.RedirectWarning(check.ID); (warning != "") != c.warn || (c.warn && !strings.Contains(warning, c.to)) {
 			t.Errorf("%s: warning %q", c.to, warning)

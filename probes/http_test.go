@@ -100,11 +100,11 @@ func TestErrorsDoNotRevealSecrets(t *testing.T) {
 	to.Secret = func(string) (string, error) { return "", fmt.Errorf("cannot open %q", "s3cr3t") }
 	s := probeOnce(t, to)
 	if s.OK || !s.Refused || s.Error != `not probed: secret "probe" is missing or cannot be decrypted; set it again with meridian secret set` {
-		t.Errorf("%+v", s)
+		t.Errorf("with an unreadable secret, sample = %+v, want a refusal that only says to set it again", s)
 	}
 	to.Secret = nil
 	if s := probeOnce(t, to); s.OK || !s.Refused {
-		t.Errorf("%+v", s)
+		t.Errorf("with no source of secrets, sample = %+v, want it refused", s)
 	}
 	if hits.Load() != 1 {
 		t.Errorf("%d requests, want one: without its credential none is made", hits.Load())
@@ -246,7 +246,7 @@ func TestCancelEndsProbe(t *testing.T) {
 	}()
 
 	if s := Kinds()["http"](ctx, newTarget(t, at, defaultHTTPMonitor)); s.OK {
-		t.Errorf("%+v", s)
+		t.Errorf("sample of a cancelled probe = %+v, want a failure", s)
 	}
 }
 

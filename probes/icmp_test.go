@@ -24,6 +24,6 @@ func TestICMP(t *testing.T) {
 	to := newTarget(t, "127.0.0.1:0", m)
 	to.Guard = Guard{}
 	if s := probeOnce(t, to); !s.Refused || !strings.Contains(s.Error, "probing.allow") {
-		t.Errorf("%+v", s)
+		t.Errorf("pinging loopback by default: sample = %+v, want a refusal that names probing.allow", s)
 	}
 }

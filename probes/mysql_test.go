@@ -65,7 +65,7 @@ func TestMariaDBWithTLS(t *testing.T) {
 	m.MySQL.TLS = monitor.TLSVerify
 
 	if s := probePeer(t, port, m); s.OK {
-		t.Errorf("%+v", s)
+		t.Errorf("verifying an untrusted certificate: sample = %+v, want a failure", s)
 	}
 
 	// With the server's CA and a client certificate, both modes succeed.

@@ -196,7 +196,7 @@ func TestBadReferences(t *testing.T) {
 	_, err := NewReferences(ReferencesConfig{Targets: []string{"tcp://192.0.2.7:443", "192.0.2.7:443", "udp://a:1", "tcp://a", "tcp://:1"}})
 	var e *apierr.Error
 	if !errors.As(err, &e) || e.Kind != apierr.Invalid || len(e.Problems) != 4 {
-		t.Errorf("%v", err)
+		t.Errorf("NewReferences() = %v, want an Invalid error with 4 problems", err)
 	}
 }
 

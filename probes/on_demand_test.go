@@ -21,7 +21,7 @@ func TestOnDemandProbe(t *testing.T) {
 		w.set(w.down, true, c[0].ID)
 		r, err := w.ProbeNow(t.Context(), c[0])
 		if err != nil || r.Evidence.OK || r.Evidence.Error != "made up" || r.Monitor != "m" || r.Kind != "tcp" || r.Endpoint != c[0].Endpoint {
-			t.Errorf("%+v, %v", r, err)
+			t.Errorf("ProbeNow() = %+v, %v; want the made-up failure of tcp monitor m on %s", r, err, c[0].Endpoint)
 		}
 		if sampled, _ := w.ReplyCounts(); sampled != 0 || len(w.Evidence(c[0].ID)) != 0 || statuses(w.Report()) != "????????????" {
 			t.Error("it counts")

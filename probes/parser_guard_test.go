@@ -99,7 +99,7 @@ func TestShortMySQLPackets(t *testing.T) {
 		for n := range len(c.body) {
 			s := mysqlReplayers[0].run(t, []byte(c.before+mysqlPackets(c.seq, c.body[:n])))
 			if s.OK || strings.Contains(s.Error, parserPanicPrefix) {
-				t.Errorf("%q: %+v", c.body[:n], s)
+				t.Errorf("packet cut to %q: sample = %+v, want a failure without a panic", c.body[:n], s)
 			}
 		}
 	}
@@ -113,7 +113,7 @@ func TestPanicFailsOneProbeAndIsCounted(t *testing.T) {
 
 	s := p.sample(t.Context(), newTarget(t, "127.0.0.1:1", monitor.Monitor{TCP: &monitor.TCPCheck{}}).Check, nil)
 	if s.Cause != monitor.CauseProtocol || !strings.HasPrefix(s.Error, parserPanicPrefix+"probes.TestPanic") || strings.Contains(s.Error, "hunter2") {
-		t.Errorf("%+v", s)
+		t.Errorf("sample = %+v, want a protocol failure that gives the panic's place and not its value", s)
 	}
 
 	stranger := serveTCP(t, func(c net.Conn) {

@@ -52,10 +52,10 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 
 	cluster, err := p.PatroniCluster(t.Context(), check)
 	if name, why := cluster.Successor([]string{"b"}); err != nil || name != "b" {
-		t.Errorf("%+v %v %v", cluster, why, err)
+		t.Errorf("PatroniCluster() = %+v, %v, with objections %q; want b as the successor", cluster, err, why)
 	}
 	if name, why := cluster.Successor([]string{"x", "y"}); name != "" || len(why) != 1 || !strings.HasPrefix(why[0], "Patroni has no member x or y") {
-		t.Errorf("%q %q", name, why)
+		t.Errorf("Successor(x, y) = %q, %q; want no name, because Patroni has no such member", name, why)
 	}
 	if err := p.Switchover(t.Context(), check, "a", "b"); err == nil {
 		t.Error("Patroni took a switchover from somebody without a certificate")
@@ -63,7 +63,7 @@ func TestPatroniWithPrivateCAMock(t *testing.T) {
 
 	check.Monitor.HTTPS.ClientCertificate = ref
 	if err := p.Switchover(t.Context(), check, "a", "b"); err != nil || asked != `POST /switchover {"candidate":"b","leader":"a"}` {
-		t.Errorf("%q %v", asked, err)
+		t.Errorf("Switchover() with a certificate sent %q and returned %v, want a switchover from a to b", asked, err)
 	}
 }
 

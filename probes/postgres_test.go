@@ -197,7 +197,7 @@ func testThroughPgBouncer(t *testing.T, primary, replica *peertest.PG) {
 	m.Postgres.Role = "observe"
 
 	if s := probePeer(t, port, m); !s.OK || s.Standing.Role != monitor.RoleReplica || s.Standing.Lagging || s.Standing.Term != 1 {
-		t.Errorf("%+v", s)
+		t.Errorf("observing through PgBouncer: sample = %+v, want a replica in term 1 that does not lag", s)
 	}
 }
 
@@ -215,6 +215,6 @@ func TestPostgresSilentOrForeignServer(t *testing.T) {
 	to.Secret = func(string) (string, error) { return "x", nil }
 
 	if s := probeOnce(t, to); s.OK || strings.Contains(s.Error, "hunter2") {
-		t.Errorf("%+v", s)
+		t.Errorf("probing an SSH server: sample = %+v, want a failure that does not quote its greeting", s)
 	}
 }

@@ -231,7 +231,7 @@ func TestRefusedIsUnknown(t *testing.T) {
 
 		r := w.Report()
 		if statuses(r) != "?u" || r.Opinions[0].Cause != monitor.CauseNotSent {
-			t.Errorf("%+v", r.Opinions)
+			t.Errorf("opinions = %+v, want the refused check unknown and not sent, and the other up", r.Opinions)
 		}
 		if sampled, ok := w.ReplyCounts(); sampled != 1 || ok != 1 {
 			t.Errorf("%d sampled, %d ok; a refused probe was not made", sampled, ok)
@@ -330,7 +330,7 @@ func TestSharedTargets(t *testing.T) {
 			t.Errorf("%d targets, probes: %v", len(w.jobs), w.starts)
 		}
 		if got := statuses(w.Report()); got != "ddu" {
-			t.Errorf("%s", got)
+			t.Errorf("statuses = %q, want ddu: both checks of the shared target down, and the third up", got)
 		}
 		if a, b := w.Evidence(c[0].ID), w.Evidence(c[1].ID); len(a) != 3 || len(b) != 3 || a[0] != b[0] {
 			t.Errorf("%v and %v", a, b)
@@ -537,7 +537,7 @@ func TestRunStartsWithoutABurst(t *testing.T) {
 			early := 0
 			for id, starts := range w.starts {
 				if len(starts) != 1 {
-					t.Fatalf("%s: %v", id, starts)
+					t.Fatalf("%s was probed at %v, want one probe in the first second", id, starts)
 				}
 				if starts[0] < 100*time.Millisecond {
 					early++

@@ -131,7 +131,7 @@ func TestGuardErrorGivesAdvice(t *testing.T) {
 	to := newTarget(t, closedAddr(t), defaultHTTPMonitor)
 	to.Guard = Guard{}
 	if s := probeOnce(t, to); s.Error != "refused: 127.0.0.1 is loopback; add it to probing.allow in the node's configuration" {
-		t.Errorf("%q", s.Error)
+		t.Errorf("error = %q, want a refusal that says to add 127.0.0.1 to probing.allow", s.Error)
 	}
 }
 

@@ -118,7 +118,7 @@ func TestInvalidPEMSecrets(t *testing.T) {
 		to.Secret, to.PEMs = func(string) (string, error) { return c.text, nil }, new(PEMCache)
 		for range 2 { // the second time it is cached
 			if s := probeOnce(t, to); !s.Refused || !strings.HasPrefix(c.want, strings.TrimSuffix(s.Error, "...")) {
-				t.Errorf("%+v", s)
+				t.Errorf("sample = %+v, want it refused with %q", s, c.want)
 			}
 		}
 	}

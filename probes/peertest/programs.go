@@ -106,7 +106,7 @@ func Run(t testing.TB, cmd *exec.Cmd) string {
 	t.Helper()
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v: %v\n%s", cmd.Args, err, out)
+		t.Fatalf("running %v: %v\n%s", cmd.Args, err, out)
 	}
 	return string(out)
 }
@@ -160,7 +160,7 @@ func Await(t testing.TB, what string, condition func() error) {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("%s: %v", what, err)
+			t.Fatalf("gave up waiting for %q: %v", what, err)
 		}
 		<-tick.C
 	}
