@@ -59,7 +59,7 @@ func put(t *testing.T, list ...slots) change.PutConfig {
 
 	c, err := document.Decode([]byte(text), "")
 	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
+		t.Fatalf("decoding the configuration: %v\n%s", err, text)
 	}
 	return change.PutConfig{Config: *c, Force: true}
 }

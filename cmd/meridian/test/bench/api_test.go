@@ -100,7 +100,7 @@ func TestBenchAPI(t *testing.T) {
 
 		out, err := cmd.CombinedOutput()
 		if err != nil && cmd.ProcessState.ExitCode() != 2 { // 2 means that the plan has changes
-			t.Errorf("%v: %v: %s", args, err, out[:min(len(out), 1000)])
+			t.Errorf("meridian %v: %v, want exit code 0 or 2: %s", args, err, out[:min(len(out), 1000)])
 		}
 		return string(out), time.Since(began), cmd.ProcessState.SysUsage().(*syscall.Rusage).Maxrss << 10
 	}
@@ -144,7 +144,7 @@ func TestBenchAPI(t *testing.T) {
 
 						at := time.Now()
 						if _, _, err := send(client, 0, call.method, call.path, body); err != nil {
-							t.Errorf("%s: %v", call.what, err)
+							t.Errorf("%s: a request under load failed: %v", call.what, err)
 							return
 						}
 

@@ -126,7 +126,7 @@ func (m *meter) profile(name string, seconds int) (wait func()) {
 		file := filepath.Join(dir, fmt.Sprintf("%d-%s.tar.gz", m.services, strings.ReplaceAll(name, " ", "-")))
 		running.Go(func() {
 			if out, err := m.RunCLI(0, "debug", file, "--seconds", strconv.Itoa(seconds)); err != nil {
-				m.T.Error(err, out)
+				m.T.Errorf("meridian debug: %v\n%s", err, out)
 			}
 		})
 		m.awaitRest() // takes at least a second, in which the profile begins
@@ -284,7 +284,7 @@ func (m *meter) measureReads() {
 		for _, path := range overviewPaths {
 			reads.Go(func() {
 				if err := m.get(path); err != nil {
-					m.T.Error(path, err)
+					m.T.Errorf("GET %s: %v", path, err)
 				}
 			})
 		}

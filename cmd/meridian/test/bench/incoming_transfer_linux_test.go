@@ -47,7 +47,7 @@ func TestBenchIncomingTransfer(t *testing.T) {
 
 	n.timedRequest(http.MethodPut, "/zone-transfers/onward", `{"name":"onward","zones":["example.org"],"allow":["127.0.0.1"]}`, nil)
 	if out, err := n.RunCLI(0, "zone", "sign", zone, "--parent", "none", "--denial", "nsec3"); err != nil {
-		t.Fatal(err, out)
+		t.Fatalf("meridian zone sign: %v\n%s", err, out)
 	}
 	primary.Load(zone, harness.SerialZone(3, records))
 	report = n.timeSlowest(verdict)

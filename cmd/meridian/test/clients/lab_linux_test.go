@@ -63,7 +63,7 @@ func (l *lab) createService(label string, primary, standby *server) (name string
 		"--server", label+"-a="+primary.addr, "--place", label+"-a=IAD",
 		"--server", label+"-b="+standby.addr, "--place", label+"-b=FRA")
 	if err != nil {
-		l.T.Fatalf("%v\n%s", err, out)
+		l.T.Fatalf("meridian service create %s: %v\n%s", name, err, out)
 	}
 	return name
 }

@@ -24,7 +24,7 @@ func envUint(t *testing.T, variable string, otherwise uint64) uint64 {
 
 	n, err := strconv.ParseUint(text, 10, 64)
 	if err != nil {
-		t.Fatalf("%s=%q: %v", variable, text, err)
+		t.Fatalf("%s=%q, want an unsigned integer: %v", variable, text, err)
 	}
 	return n
 }

@@ -184,7 +184,7 @@ func queryAllServers(t *testing.T, servers []nameserver, packets [][]byte, excha
 			}
 			var err error
 			if out[i], err = exchange(s.addr, own); err != nil {
-				t.Errorf("%s: %v", s.name, err)
+				t.Errorf("querying %s: %v", s.name, err)
 				out[i] = make([][]byte, len(packets))
 			}
 		})

@@ -96,7 +96,7 @@ func TestZonemaster(t *testing.T) {
 
 	out, err := n.Command(program, "--hints", hints, "--level", "INFO", "--json", "--no-progress", checkedZone.Name).Output()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("running zonemaster-cli: %v\n%s", err, out)
 	}
 
 	var report []struct {
@@ -104,7 +104,7 @@ func TestZonemaster(t *testing.T) {
 		Args               map[string]any
 	}
 	if err := json.Unmarshal(out, &report); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("decoding Zonemaster's report: %v\n%s", err, out)
 	}
 
 	modules := map[string]bool{}
@@ -112,7 +112,7 @@ func TestZonemaster(t *testing.T) {
 		modules[r.Module] = true
 		switch {
 		case r.Level == "ERROR" || r.Level == "CRITICAL", r.Level == "WARNING" && r.Tag != "NAMESERVER_IP_WITHOUT_REVERSE":
-			t.Errorf("%s: %s %s %v", r.Level, r.Module, r.Tag, r.Args)
+			t.Errorf("Zonemaster reports %s: %s %s %v, want no error or warning", r.Level, r.Module, r.Tag, r.Args)
 		}
 	}
 
@@ -131,13 +131,13 @@ func TestDNSViz(t *testing.T) {
 
 	probe := n.Command(program, "probe", "-A", "-a", checkedZone.Name, "-x", servers, "-o", dir+"/probe", checkedZone.Name, "www."+checkedZone.Name, "any.app."+checkedZone.Name, "x.old."+checkedZone.Name)
 	if out, err := probe.CombinedOutput(); err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("dnsviz probe: %v\n%s", err, out)
 	}
 
 	for _, level := range []string{"info", "warning"} {
 		out, err := n.Command(program, "grok", "-l", level, "-r", dir+"/probe").Output()
 		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("dnsviz grok -l %s: %v\n%s", level, err, out)
 		}
 		// grok prints the findings at the given level and above.
 		if text := strings.TrimSpace(string(out)); (level == "info" && !strings.Contains(text, "x.old."+checkedZone.Name)) || (level == "warning" && text != "") {

@@ -161,7 +161,7 @@ func (w *validatorWatch) keepAsking(ctx context.Context, i int, zone string) {
 			case <-pace:
 			}
 			if err := w.askOnce(w.validators[i], zone, w.questions[n]); err != nil && w.faults.Add(1) <= 10 {
-				w.T.Errorf("%s %s: %v", time.Now().Format(time.TimeOnly), w.validators[i].program, err)
+				w.T.Errorf("at %s, asking %s: %v", time.Now().Format(time.TimeOnly), w.validators[i].program, err)
 			}
 			w.answers[i].Add(1)
 		}

@@ -46,7 +46,7 @@ func (in *internet) getCertificates(ns1 *machine) {
 		if !strings.Contains(d.Command, "meridian tsig") {
 			onServer = append(onServer, d.Command)
 		} else if out := ns1.follow(d.Command + " 2>&1"); strings.Contains(out, "warning") {
-			in.t.Errorf("%s: %s", d.Position, out)
+			in.t.Errorf("%s: the command printed a warning, want none: %s", d.Position, out)
 		}
 	}
 

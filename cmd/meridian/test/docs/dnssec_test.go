@@ -35,7 +35,7 @@ func TestDocsDNSSEC(t *testing.T) {
 			d.Command += " --margin 100ms"
 		}
 		if err := d.Run(c, dir); err != nil {
-			t.Fatalf("%s: $ %s\n%v", d.Position, d.Command, err)
+			t.Fatalf("%s: the documented command failed:\n$ %s\n%v", d.Position, d.Command, err)
 		}
 		if strings.HasPrefix(d.Command, "meridian zone ds") {
 			awaitMetric(c, `meridian_dnssec_key_without_ds{zone="example.org"} 1`)

@@ -120,7 +120,7 @@ func dashboardQueries(t *testing.T) (panels, annotations []string) {
 			Annotations, Templating struct{ List []query }
 		}
 		if err := json.Unmarshal([]byte(harness.ReadRepoFile(t, "deploy/grafana/"+filepath.Base(file))), &d); err != nil {
-			t.Fatal(file, err)
+			t.Fatalf("decoding the dashboard %s: %v", file, err)
 		}
 
 		for _, p := range d.Panels {
@@ -180,7 +180,7 @@ func TestMetricNamesPassLint(t *testing.T) {
 
 	for _, p := range problems {
 		if strings.HasPrefix(p.Metric, "meridian_") {
-			t.Errorf("%s: %s", p.Metric, p.Text)
+			t.Errorf("promlint objects to %s: %s", p.Metric, p.Text)
 		}
 	}
 }

@@ -90,7 +90,7 @@ func runRecipe(t *testing.T, page string, programs []string, test func(*recipe))
 	out, err := cmd.CombinedOutput()
 	switch {
 	case err != nil:
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("running the recipe in its own network: %v\n%s", err, out)
 	case !strings.Contains(string(out), "--- PASS: "+t.Name()):
 		t.Skipf("%s", out)
 	}
@@ -286,7 +286,7 @@ func TestRecipePoolers(t *testing.T) {
 		stopAmerican()
 		r.await("orders.example.com", american, "198.51.100.61")
 		if out := r.rehearse("meridian explain"); !strings.Contains(out, "198.51.100.61") {
-			t.Error(out)
+			t.Errorf("meridian explain printed this, want the address 198.51.100.61:\n%s", out)
 		}
 
 		// The pooler follows the name to a new primary, long before the record's TTL has passed.

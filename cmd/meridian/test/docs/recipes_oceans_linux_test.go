@@ -63,7 +63,7 @@ func oceanPath(from, to string) harness.Path {
 func (r *recipe) startOceans() {
 	rest, err := time.ParseDuration(os.Getenv(oceansEnv))
 	if err != nil {
-		r.t.Fatalf("%s: %v", oceansEnv, err)
+		r.t.Fatalf("$%s is not a duration: %v", oceansEnv, err)
 	}
 
 	o := &oceans{wan: harness.NewWAN(r.t), rest: rest}

@@ -68,7 +68,7 @@ func TestE2EAccess(t *testing.T) {
 	})
 	status, text, cookies := browserRequest(c, 2, "POST", "/session", `{"user":"anna","password":"`+password+`"}`, nil)
 	if status != 201 || len(cookies) != 1 {
-		t.Fatalf("%d %s", status, text)
+		t.Fatalf("POST /session: status %d with %d cookies, want 201 with one: %s", status, len(cookies), text)
 	}
 	everywhere := func(what string, want int) {
 		t.Helper()
@@ -131,7 +131,7 @@ func TestE2EAccess(t *testing.T) {
 		t.Errorf("only %d files were searched", searched)
 	}
 	if text, err := c.RunCLI(0, "user", "remove", "anna", "--yes"); err != nil {
-		t.Fatal(text)
+		t.Fatalf("meridian user remove anna: %v\n%s", err, text)
 	}
 	everywhere("the session has ended", 401)
 
@@ -160,7 +160,7 @@ func TestE2EAccess(t *testing.T) {
 			return fmt.Errorf("%s", text)
 		}
 		if !strings.Contains(text, "on this node only") {
-			t.Error(text)
+			t.Errorf("the break-glass drain printed %q, want it to say that it holds on this node only", text)
 		}
 		return nil
 	})
@@ -187,7 +187,8 @@ func TestE2EAccess(t *testing.T) {
 	c.Start(0)
 	harness.Eventually(t, 60*time.Second, "it does so after a restart, with no peer alive", checkDrained)
 	if text, err := c.RunCLI(0, "cluster", "status"); err != nil || !strings.Contains(text, "only this node drains region/us-east") {
-		t.Errorf("%s %v", text, err)
+		t.Errorf("meridian cluster status = %q, %v; want it to say that only this node drains region/us-east",
+			text, err)
 	}
 	c.Start(1)
 	c.Start(2)
@@ -208,6 +209,6 @@ func TestE2EAccess(t *testing.T) {
 	if !slices.ContainsFunc(record.Items, func(a struct{ Kind, Text string }) bool {
 		return a.Kind == "break-glass" && strings.Contains(a.Text, "the canary is cut off")
 	}) {
-		t.Errorf("%+v", record)
+		t.Errorf("GET /audit/node = %+v, want a break-glass entry with the drain's reason", record)
 	}
 }

@@ -30,7 +30,7 @@ func runDocSection(c *harness.Cluster, page, heading, dir string) {
 
 	for _, d := range commands {
 		if err := d.Run(c, dir); err != nil {
-			c.T.Errorf("%s, %s: $ %s\n%v", page, heading, d.Command, err)
+			c.T.Errorf("%s, %s: the documented command failed:\n$ %s\n%v", page, heading, d.Command, err)
 		}
 	}
 }
@@ -66,7 +66,7 @@ func TestE2EBackup(t *testing.T) {
 	harness.AssertNoFailedQueries(t, stop())
 
 	if out, err := c.RunCLI(0, "undrain", "region/us-east"); err != nil {
-		t.Fatal(out)
+		t.Fatalf("meridian undrain after the restore: %v\n%s", err, out)
 	}
 	stop = c.StartLoad(0)
 	c.Nodes[1].Kill()
@@ -107,7 +107,7 @@ func TestE2EBackup(t *testing.T) {
 		}
 		out, err := n.RunCLI(0, "restore", files[0], "--passphrase-file", filepath.Join(dir, "passphrase"), "--dry-run")
 		if err != nil {
-			t.Fatalf("%v\n%s", err, out)
+			t.Fatalf("meridian restore --dry-run of the scheduled backup: %v\n%s", err, out)
 		}
 		return nil
 	})

@@ -70,7 +70,7 @@ func TestCertificateClients(t *testing.T) {
 	c := harness.NewCluster(t)
 	c.StartAndConfigure(harness.SteadyMonitor, 1)
 	if out, err := c.RunCLI(0, "drain", "region/us-east", "--reason", "maintenance", "--for", "1h"); err != nil {
-		t.Fatal(out, err)
+		t.Fatalf("meridian drain: %v\n%s", err, out)
 	}
 	leader := c.Leader()
 	node := (leader + 1) % len(c.Nodes)
@@ -94,7 +94,7 @@ func TestCertificateClients(t *testing.T) {
 		}
 
 		if err := <-done; err != nil {
-			t.Fatalf("%s: %v", d.Position, err)
+			t.Fatalf("%s: the documented command failed: %v", d.Position, err)
 		}
 	}
 	for cert, key := range map[string]string{
@@ -154,7 +154,7 @@ func TestOwnCertificate(t *testing.T) {
 	c.Must(os.WriteFile(zone, harness.DemoZone, 0o600))
 	temporary := filepath.Join(c.Nodes[1].DataDir, "acme-temporary.crt")
 	if out, err := c.RunCLI(1, "zone", "import", zone, "--addr", "https://"+c.Nodes[1].APIAddr, "--ca", temporary); err != nil {
-		t.Fatal(out, err)
+		t.Fatalf("meridian zone import, trusting the temporary certificate: %v\n%s", err, out)
 	}
 	first := awaitIssued(t, listeners, time.Time{})
 	awaitTXT(t, c, 0, "_acme-challenge.ns", 0)

@@ -37,7 +37,7 @@ func TestE2ETwoEditors(t *testing.T) {
 		for {
 			res, b, err := rawRequest(c, node, http.MethodGet, path, "", nil)
 			if err != nil || res.StatusCode != http.StatusOK {
-				t.Errorf("%s: %v, %s", path, err, b)
+				t.Errorf("GET %s: error %v, want status 200: %s", path, err, b)
 				return
 			}
 
@@ -50,12 +50,12 @@ func TestE2ETwoEditors(t *testing.T) {
 			put, b, err := rawRequest(c, node, http.MethodPut, path, body, map[string]string{"If-Match": res.Header.Get("ETag")})
 			switch {
 			case err != nil:
-				t.Errorf("%s: %v", path, err)
+				t.Errorf("PUT %s: %v", path, err)
 				return
 			case put.StatusCode == http.StatusOK:
 				return
 			case put.StatusCode != http.StatusPreconditionFailed:
-				t.Errorf("%s: %d %s", path, put.StatusCode, b)
+				t.Errorf("PUT %s: status %d, want 200 or 412: %s", path, put.StatusCode, b)
 				return
 			}
 			refused.Add(1)

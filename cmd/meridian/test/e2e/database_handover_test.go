@@ -157,7 +157,7 @@ func (h *handoverTest) drainAndSwitchManually(old *peertest.Member) {
 	h.t.Helper()
 	region := "region/" + regionOf(h.Cluster, old)
 	if out, err := h.RunCLI(0, "drain", region, "--reason", "test"); err != nil {
-		h.t.Fatalf("%v\n%s", err, out)
+		h.t.Fatalf("meridian drain %s: %v\n%s", region, err, out)
 	}
 
 	successor := h.patroni.Members[1]
@@ -180,7 +180,7 @@ func (h *handoverTest) drainAndSwitchManually(old *peertest.Member) {
 func (h *handoverTest) undrain(region string, primary *peertest.Member) {
 	h.t.Helper()
 	if out, err := h.RunCLI(0, "undrain", region); err != nil {
-		h.t.Fatalf("%v\n%s", err, out)
+		h.t.Fatalf("meridian undrain %s: %v\n%s", region, err, out)
 	}
 	if now := h.awaitAllMembers(); now != primary {
 		h.t.Errorf("when the drain was lifted the primary went from %s to %s", primary.Name, now.Name)
@@ -196,7 +196,7 @@ func (h *handoverTest) drainWithSwitchover() {
 
 	out, err := h.RunCLI(0, "drain", region, "--reason", "test", "--wait")
 	if err != nil {
-		h.t.Fatalf("%v\n%s", err, out)
+		h.t.Fatalf("meridian drain %s --wait: %v\n%s", region, err, out)
 	}
 
 	h.t.Logf("%s", out)
@@ -216,7 +216,7 @@ func (h *handoverTest) evacuateByDrill() {
 
 	out, err := h.RunCLI(0, "drill", "start", plan, "--reason", "test", "--wait")
 	if err != nil {
-		h.t.Fatalf("%v\n%s", err, out)
+		h.t.Fatalf("meridian drill start %s --wait: %v\n%s", plan, err, out)
 	}
 
 	h.t.Logf("%s", out)

@@ -62,7 +62,7 @@ func mergeConfig(t *testing.T, c *harness.Cluster, document string) {
 		err := c.CallAPI(0, http.MethodPut, "/config?merge=true", "application/yaml", []byte(document), nil)
 		var refused *harness.HTTPError
 		if errors.As(err, &refused) && refused.Status == http.StatusBadRequest {
-			t.Fatalf("%v\n%s", err, document)
+			t.Fatalf("merging this configuration: %v\n%s", err, document)
 		}
 		return err
 	})

@@ -77,7 +77,7 @@ func (d *drillRun) post(action, bearer string) error {
 	if err == nil && res.StatusCode/100 != 2 {
 		err = &harness.HTTPError{Status: res.StatusCode, Body: string(b)}
 		if res.StatusCode != http.StatusServiceUnavailable {
-			d.c.T.Fatalf("%s: %v", action, err)
+			d.c.T.Fatalf("POST /drills/%s/%s: %v, want success or 503", d.id, action, err)
 		}
 	}
 	return err
@@ -269,7 +269,7 @@ func (d *drillRun) assertControlsOnce() {
 	t.Helper()
 	res, b, err := rawRequest(c, d.dead, http.MethodGet, "/audit?refused=false&object=control/", "", map[string]string{"Accept": "application/x-ndjson"})
 	if err != nil || res.StatusCode != http.StatusOK {
-		t.Fatalf("%v, %s", err, b)
+		t.Fatalf("GET /audit: error %v, want status 200: %s", err, b)
 	}
 
 	made, gone := map[string]int{}, map[string][]policy.Control{}

@@ -43,7 +43,7 @@ func runTSIGCommand(c *harness.Cluster, args ...string) string {
 	c.T.Helper()
 	out, err := c.RunCLI(0, append([]string{"tsig"}, args...)...)
 	if err != nil {
-		c.T.Fatal(out, err)
+		c.T.Fatalf("meridian tsig %v: %v\n%s", args, err, out)
 	}
 	first, _, _ := strings.Cut(out, "\n")
 	return first
@@ -135,7 +135,7 @@ func TestUpdates(t *testing.T) {
 		dir := harness.PageDir(t, text)
 		for _, d := range harness.DocCommands(updatesPage, text) {
 			if err := runDNSCommand(t, c, d, 0, dir); err != nil {
-				t.Fatalf("%s: %v", d.Position, err)
+				t.Fatalf("%s: the documented command failed: %v", d.Position, err)
 			}
 		}
 	})

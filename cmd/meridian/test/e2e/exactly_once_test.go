@@ -113,7 +113,7 @@ func auditedKinds(c *harness.Cluster, i int, after uint64) map[string][]string {
 	c.T.Helper()
 	res, b, err := rawRequest(c, i, http.MethodGet, "/audit?refused=false", "", map[string]string{"Accept": "application/x-ndjson"})
 	if err != nil || res.StatusCode != http.StatusOK {
-		c.T.Fatalf("%v, %s", err, b)
+		c.T.Fatalf("GET /audit: error %v, want status 200: %s", err, b)
 	}
 
 	found := map[string][]string{}
@@ -220,7 +220,7 @@ func TestE2EExactlyOnce(t *testing.T) {
 						}
 						return
 					case !errors.Is(err, errRetry) || time.Now().After(deadline):
-						t.Errorf("%s: %v", w.key, err)
+						t.Errorf("write %s: %v, want it acknowledged within 90s", w.key, err)
 						return
 					default:
 						again.Add(1)

@@ -106,7 +106,7 @@ func TestE2EExternalDNS(t *testing.T) {
 
 	c.Must(c.CallAPI(0, http.MethodPost, "/tsig-keys", "application/json", []byte(`{"name":"k8s","grants":["subtree:example.com"]}`), &made))
 	if out, err := c.RunCLI(0, "zone", "transfer", "enable", "example.com", "--allow", "127.0.0.0/8", "--key", "k8s"); err != nil {
-		t.Fatal(out, err)
+		t.Fatalf("meridian zone transfer enable: %v\n%s", err, out)
 	}
 	host, port, _ := net.SplitHostPort(c.Nodes[1].DNSAddr)
 	rfc2136 := []string{"--provider=rfc2136", "--rfc2136-host=" + host, "--rfc2136-port=" + port, "--rfc2136-zone=example.com",

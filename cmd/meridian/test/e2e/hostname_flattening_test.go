@@ -204,6 +204,6 @@ services: [{name: "*.office.example.com", inside: {sources: [10.0.0.0/8], steer:
 	c.Start(1)
 	harness.Eventually(t, 90*time.Second, "it is resolved again", everywhere(11, first, "::1"))
 	if out, err := c.RunCLI(0, "get", "health"); err != nil || strings.Contains(out, "failed to resolve") {
-		t.Errorf("%v: %s", err, out)
+		t.Errorf("meridian get health: error %v, want success and no name that failed to resolve:\n%s", err, out)
 	}
 }

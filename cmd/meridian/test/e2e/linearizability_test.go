@@ -136,7 +136,7 @@ func (h *operationLog) write(client, i int, in operation) {
 	case res.StatusCode == http.StatusPreconditionFailed:
 		out.stale = true
 	case res.StatusCode/100 != 2 || json.Unmarshal(body, &result) != nil:
-		h.c.T.Errorf("%+v: %s %s", in, res.Status, body)
+		h.c.T.Errorf("write %+v: status %s, want success with a revision, 412 or 503: %s", in, res.Status, body)
 		return
 	}
 

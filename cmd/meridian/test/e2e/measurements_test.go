@@ -30,7 +30,7 @@ func TestE2EMeasurements(t *testing.T) {
 	harness.Eventually(t, 30*time.Second, "the feature level is raised", func() error { return put("/latency", lasting) })
 	out, err := c.RunCLI(follower, "load", "set", "region/"+c.Regions[0].Name+"=850", "--max-age", "1h")
 	if err != nil || !strings.Contains(out, "=850.") {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("meridian load set: error %v, want it to confirm the load of 850:\n%s", err, out)
 	}
 	short := fmt.Sprintf(`{"maxAge":"1s","measurements":[{"asn":64500,"region":%q,"ms":1},{"country":"DE","region":%q,"ms":1}]}`, c.Regions[0].Name, c.Regions[0].Name)
 	c.Must(put("/latency", short))
@@ -79,6 +79,6 @@ func TestE2EMeasurements(t *testing.T) {
 	var taken api.BeaconTaken
 	c.Must(c.CallAPI(follower, http.MethodPost, "/beacons", "application/json", []byte(beacon), &taken))
 	if taken.Measurements != 1 {
-		t.Errorf("%+v", taken)
+		t.Errorf("POST /beacons = %+v, want 1 measurement taken", taken)
 	}
 }

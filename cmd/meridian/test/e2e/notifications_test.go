@@ -199,7 +199,7 @@ func TestE2ENotifications(t *testing.T) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, text := range h.problems {
-		t.Error(text)
+		t.Errorf("the webhook got a faulty request: %s", text)
 	}
 	twice := map[string]int{}
 	for _, v := range h.notices {

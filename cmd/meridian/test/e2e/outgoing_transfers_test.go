@@ -173,7 +173,7 @@ func TestE2ESecondProvider(t *testing.T) {
 	harness.LogPercentiles(t, "backend stopped to NSD's first answer without it (interval 1s, fall 3)", total)
 	harness.LogPercentiles(t, "of that, after Meridian's own answer changed", added)
 	if out, err := c.RunCLI(0, "drain", "region/eu-central", "--reason", "test"); err != nil {
-		t.Fatal(err, out)
+		t.Fatalf("meridian drain: %v\n%s", err, out)
 	}
 
 	awaitRegion(ns.Addr, 2)
@@ -251,6 +251,6 @@ func TestDocsTransfers(t *testing.T) {
 	ns.Start()
 	c.awaitCurrent(c.Zone)
 	if out, err := c.RunCLI(0, "zone", "transfer", "status"); !regexp.MustCompile(ns.Addr + ` +current +\d+ +AXFR`).MatchString(out) {
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("meridian zone transfer status: error %v, want %s listed as current by AXFR:\n%s", err, ns.Addr, out)
 	}
 }

@@ -59,7 +59,7 @@ func TestE2ESignals(t *testing.T) {
 	harness.Eventually(t, 30*time.Second, "a lease that was never given is down", everywhere("down", "never given"))
 	out, err := c.RunCLI(follower, "signal", "lease-ok", "up", "--max-age", "1h", "--reason", "renewed")
 	if err != nil || !strings.Contains(out, "Signal lease-ok is up. It goes stale at ") {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("meridian signal: error %v, want it to say that lease-ok is up, and when it goes stale:\n%s", err, out)
 	}
 
 	harness.Eventually(t, 30*time.Second, "it is up", everywhere("up", "renewed"))

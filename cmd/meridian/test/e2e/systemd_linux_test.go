@@ -89,7 +89,7 @@ func (m *fakeSystemd) receiveUntil(what string, done func() bool) {
 		text, rights := make([]byte, 4096), make([]byte, 4096)
 		n, r, _, _, err := m.notify.ReadMsgUnix(text, rights)
 		if err != nil {
-			m.t.Fatalf("%s: %v", what, err)
+			m.t.Fatalf("reading the notify socket while waiting for %q: %v", what, err)
 		}
 
 		fields := map[string]string{}

@@ -25,7 +25,7 @@ func TestE2ETokens(t *testing.T) {
 	text, err := c.RunCLI(1, "token", "create", "ci", "--role", "operator", "--expires-in", "1h", "-o", "json")
 	var made api.TokenMade
 	if err != nil || json.Unmarshal([]byte(text), &made) != nil {
-		t.Fatalf("%s, %v", text, err)
+		t.Fatalf("meridian token create -o json = %q, %v; want the token as JSON", text, err)
 	}
 
 	status := func(i int, method, path string) int {
@@ -53,10 +53,10 @@ func TestE2ETokens(t *testing.T) {
 	}
 
 	if text, err := c.RunCLI(2, "token", "list"); err != nil || !strings.Contains(text, made.Id) || strings.Contains(text, made.Token) {
-		t.Errorf("%s, %v", text, err)
+		t.Errorf("meridian token list = %q, %v; want the ID %s, and not the token itself", text, err, made.Id)
 	}
 	if text, err := c.RunCLI(0, "token", "revoke", made.Id, "--yes"); err != nil {
-		t.Fatalf("%s, %v", text, err)
+		t.Fatalf("meridian token revoke: %v\n%s", err, text)
 	}
 
 	for i := range c.Nodes {

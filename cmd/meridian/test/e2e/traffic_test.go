@@ -262,7 +262,7 @@ func (l *trafficLab) cli(args ...string) string {
 	l.T.Helper()
 	out, err := l.RunCLI(1, args...)
 	if err != nil {
-		l.T.Fatalf("%v: %v\n%s", args, err, out)
+		l.T.Fatalf("meridian %v: %v\n%s", args, err, out)
 	}
 	return out
 }

@@ -25,7 +25,7 @@ func TestE2EWindow(t *testing.T) {
 	out, err := c.RunCLI(1, "drain", "region/"+r.Name, "--reason", "rehearsal", "--wait")
 	done := time.Now()
 	if err != nil || !strings.Contains(out, "\ndraining: the TTL window closes at ") || !strings.HasSuffix(out, "\ndrained: cached answers have expired at every resolver that honours TTLs\nDNS caches have expired; traffic not measured\n") {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("meridian drain --wait: error %v, want it to report draining and end with drained:\n%s", err, out)
 	}
 	loads := stop()
 	list := getJSON[api.ControlList](t, c, 2, "/controls")
@@ -59,12 +59,12 @@ func TestE2EWindow(t *testing.T) {
 	body := fmt.Sprintf(`{"client":"91.10.3.77","endpoint":%q,"source":"nginx","at":%q}`, r.Host(), w.ClosesAt.Add(time.Second).Format(time.RFC3339Nano))
 	c.Must(c.CallAPI(0, http.MethodPut, "/observations", "application/x-ndjson", []byte(body), nil))
 	if out, err := c.RunCLI(2, "residual", v.Id); err != nil || !strings.Contains(out, "91.10.3.0/24") || !strings.Contains(out, "DE") {
-		t.Errorf("%v: %s", err, out)
+		t.Errorf("meridian residual: error %v, want the client 91.10.3.0/24 in DE:\n%s", err, out)
 	}
 
 	// While a node is down, the window is incomplete and names it. It closes once the node is back.
 	if out, err := c.RunCLI(0, "undrain", "region/"+r.Name); err != nil {
-		t.Fatalf("%v: %s", err, out)
+		t.Fatalf("meridian undrain: %v\n%s", err, out)
 	}
 	gone := (c.Leader() + 1) % 3
 	asked := (gone + 1) % 3
@@ -80,7 +80,8 @@ func TestE2EWindow(t *testing.T) {
 		t.Errorf("the window is %+v", v.Window)
 	}
 	if out, err := c.RunCLI(asked, "get", "control", id); err != nil || !strings.Contains(out, "\nincomplete: "+c.Nodes[gone].Name+" cannot be reached\n") {
-		t.Errorf("%v: %s", err, out)
+		t.Errorf("meridian get control: error %v, want the window incomplete because %s cannot be reached:\n%s",
+			err, c.Nodes[gone].Name, out)
 	}
 	c.Start(gone)
 	harness.Eventually(t, 60*time.Second, "the window closes when the node is back", func() error {

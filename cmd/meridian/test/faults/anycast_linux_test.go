@@ -141,7 +141,7 @@ func (s *anycastSite) keeps(what string, holds func() error) {
 	defer tick.Stop()
 	for range 48 {
 		if err := holds(); err != nil {
-			s.t.Fatalf("%s: %v", what, err)
+			s.t.Fatalf("%q does not keep holding: %v", what, err)
 		}
 		<-tick.C
 	}

@@ -72,7 +72,7 @@ func TestOceansBrokenLink(t *testing.T) {
 		}
 
 		if out, err := o.RunCLI(third, "undrain", fmt.Sprint("region/r", third)); err != nil {
-			t.Fatalf("%v: %s", err, out)
+			t.Fatalf("meridian undrain: %v\n%s", err, out)
 		}
 		leader = third
 	}

@@ -196,7 +196,7 @@ func (o *oceanCluster) drain(i, region int) time.Duration {
 	o.T.Helper()
 	began := time.Now()
 	if out, err := o.RunCLI(i, "drain", fmt.Sprint("region/r", region), "--reason", "test"); err != nil {
-		o.T.Errorf("%v: %s", err, out)
+		o.T.Errorf("meridian drain region/r%d: %v\n%s", region, err, out)
 	}
 	return time.Since(began)
 }

@@ -89,7 +89,7 @@ func (f *faultCluster) runDocumented(i int, commands []string) {
 			cmd.Env = append(os.Environ(), "PATH="+filepath.Join(p.WorkDir, "usr/local/bin")+":"+os.Getenv("PATH"), "MERIDIAN_ADDR=http://"+p.APIAddr, "MERIDIAN_TOKEN="+harness.AdminToken)
 			out, err := cmd.CombinedOutput()
 			if err != nil {
-				f.T.Fatalf("%s: %s: %v\n%s", p.Name, line, err, out)
+				f.T.Fatalf("%s: running %s: %v\n%s", p.Name, line, err, out)
 			}
 			f.T.Logf("%s: %s\n%s", p.Name, line, out)
 		}

@@ -147,7 +147,7 @@ func HTTPGet(t *testing.T, url string) string {
 
 	b, err := io.ReadAll(res.Body)
 	if err != nil || res.StatusCode != http.StatusOK {
-		t.Fatal(res.Status, err)
+		t.Fatalf("GET %s: status %s, error %v; want 200 and a whole body", url, res.Status, err)
 	}
 	return string(b)
 }

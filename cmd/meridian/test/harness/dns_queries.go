@@ -56,7 +56,7 @@ func PackQuery(t *testing.T, name string, typ uint16, edns bool) []byte {
 
 	b, err := q.Pack()
 	if err != nil {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("packing a query for %s: %v", name, err)
 	}
 	return b
 }

@@ -129,7 +129,7 @@ func (n *Namespace) Command(args ...string) *exec.Cmd {
 func (n *Namespace) MustRun(args ...string) {
 	n.t.Helper()
 	if out, err := n.Command(args...).CombinedOutput(); err != nil {
-		n.t.Fatalf("%s: %v\n%s", strings.Join(args, " "), err, out)
+		n.t.Fatalf("running %s: %v\n%s", strings.Join(args, " "), err, out)
 	}
 }
 

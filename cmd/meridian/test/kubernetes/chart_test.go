@@ -22,7 +22,7 @@ func (s *apiServer) helm(t *testing.T, args ...string) string {
 	cmd.Env = append(os.Environ(), "KUBECONFIG="+s.kubeconfig, "HELM_CACHE_HOME="+t.TempDir())
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", cmd, err, out)
+		t.Fatalf("running %s: %v\n%s", cmd, err, out)
 	}
 	return string(out)
 }
@@ -78,7 +78,7 @@ func TestChart(t *testing.T) {
 		s.mustCall(http.MethodPatch, "/api/v1/namespaces/"+example,
 			"apiVersion: v1\nkind: Namespace\nmetadata: {name: "+example+", labels: {pod-security.kubernetes.io/warn: restricted}}\n", nil)
 		if out := s.helm(t, "install", "meridian", chartDir, "-n", example, "-f", chartDir+"/examples/"+example+".yaml", "--set", set); strings.Contains(out, "Warning") {
-			t.Errorf("%s:\n%s", example, out)
+			t.Errorf("helm install of the example %s printed a warning, want none:\n%s", example, out)
 		}
 	}
 

@@ -68,7 +68,7 @@ func mustOutput(t *testing.T, cmd *exec.Cmd) string {
 	cmd.Stderr = &stderr
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s%s", cmd, err, out, &stderr)
+		t.Fatalf("running %s: %v\n%s%s", cmd, err, out, &stderr)
 	}
 	return string(out)
 }

@@ -103,7 +103,7 @@ func (c *cluster) setServers(rates map[string]float64, fixed map[string]policy.S
 func (c *cluster) configure(text string) {
 	config, err := document.Decode([]byte(text), "config.yaml")
 	if err != nil {
-		c.Fatalf("%v\n%s", err, text)
+		c.Fatalf("decoding the configuration: %v\n%s", err, text)
 	}
 	c.apply(change.PutConfig{Config: *config, Merge: true})
 	c.assignChecks()
@@ -123,7 +123,7 @@ func (c *cluster) apply(b change.Body) {
 	entry := change.Change{Actor: "test", Reason: "test", Clock: time.Now().UnixNano(), Body: b}
 	next, outcome, err := change.Apply(c.state, c.state.Index+1, entry)
 	if err != nil || outcome.Refused != nil {
-		c.Fatalf("%T: %v %v", b, err, outcome.Refused)
+		c.Fatalf("applying %T: error %v, refusal %v; want neither", b, err, outcome.Refused)
 	}
 
 	sameChecks := next.SameAddressChecks(c.state)

@@ -66,7 +66,7 @@ output "data" {
 		"Clients move with the change to pool web-us-east", "% of its clients get a different answer")
 	s.edit(`meridian_region.site["eu-central"].id`, "meridian_region.site[each.key].id")
 	if out, err := c.RunCLI(0, "undrain", "region/us-east"); err != nil {
-		t.Fatal(err, out)
+		t.Fatalf("meridian undrain: %v\n%s", err, out)
 	}
 
 	t.Log("A safety rule warns in the plan, and refuses the apply.")

@@ -146,7 +146,7 @@ func TestExportImportsAndClaims(t *testing.T) {
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(exportedConfig), nil))
 	hcl, err := c.RunCLI(0, "get", "config", "-o", "hcl")
 	if err != nil {
-		t.Fatal(err, hcl)
+		t.Fatalf("meridian get config -o hcl: %v\n%s", err, hcl)
 	}
 	contains(t, hcl, `Left out: 1 object managed by "platform"`, "!theirs", "meridian_endpoint",
 		`provider_name = "aws"`, "depends_on = [meridian_region._1st]", "!steer = {}")
@@ -186,7 +186,7 @@ services: [{name: k8s.example.com, steer: {pool: k8s}}, {name: mine.example.com,
 
 	hcl, err := c.RunCLI(0, "get", "config", "-o", "hcl")
 	if err != nil {
-		t.Fatal(err, hcl)
+		t.Fatalf("meridian get config -o hcl: %v\n%s", err, hcl)
 	}
 	contains(t, hcl, `Left out: 3 objects managed by "external-dns"`, "!k8s", "!guest", `"shared"`, "mine.example.com")
 }

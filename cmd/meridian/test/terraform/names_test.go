@@ -200,7 +200,7 @@ func TestRecordsToServiceAndBack(t *testing.T) {
 	s.planIsEmpty()
 
 	if gaps := stop(); gaps != nil {
-		t.Error(gaps)
+		t.Errorf("gaps in the answers during the applies: %v, want none", gaps)
 	}
 }
 

@@ -277,7 +277,7 @@ func (w *windowEnv) measureWindow(t *testing.T, k departureKind, run int, out *w
 
 	for _, c := range w.resolvers {
 		if err := c.takeErrors(); err != nil {
-			t.Errorf("%s %d: %v", k.name, run, err)
+			t.Errorf("%s %d: a resolver's clients failed: %v", k.name, run, err)
 		}
 	}
 }
