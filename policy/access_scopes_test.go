@@ -55,13 +55,13 @@ func TestScopes(t *testing.T) {
 func TestCheckScopes(t *testing.T) {
 	for _, bad := range []string{"", "zone", "zone/", "*", "*/x", "monitor/web", "zone/*example.com", "zone/a.*.com", "zone/*.", "service/**", "region/*east", "pool/a b", "pool/web/a", "region/us*east"} {
 		if err := CheckScopes(RoleEditor, Scopes{bad}); apierr.KindOf(err) != apierr.Invalid {
-			t.Errorf("%q: %v", bad, err)
+			t.Errorf("CheckScopes(%q) = %v, want an Invalid error", bad, err)
 		}
 	}
 
 	for _, good := range []string{"zone/example.com", "zone/*", "service/*.example.com", "region/us-*", "pool/web"} {
 		if err := CheckScopes(RoleOperator, Scopes{good}); err != nil {
-			t.Errorf("%q: %v", good, err)
+			t.Errorf("CheckScopes(%q) = %v, want nil", good, err)
 		}
 	}
 

@@ -28,14 +28,15 @@ func TestRefusalsEvictNoAuditEntries(t *testing.T) {
 	s.AppendAudit(auditlog.Entry{Kind: "config.put", Revision: 4})
 	r, _ := s.Audit.Get(auditlog.Key(s.AuditHead.Seq))
 	if e, err := r.Decode(); err != nil || e.Missed != auditlog.MaxEntries+10-auditlog.MaxRefusals || s.AuditHead.Missed != 0 {
-		t.Fatalf("%v: %+v", err, e)
+		t.Fatalf("Decode() = %+v, %v; want the next entry to take over the count of missed refusals", e, err)
 	}
 
 	// The chain has no gaps, and refusals are recorded again once old ones are evicted.
 	before := ""
 	for _, r := range s.Audit.All {
 		if e, err := r.Check(before); err != nil || len(e.Refused) > auditlog.MaxRefusalSize+len("…") {
-			t.Fatal(err, len(e.Refused))
+			t.Fatalf("Check() = %v with a refusal of %d bytes, want an unbroken chain and a refusal cut to %d",
+				err, len(e.Refused), auditlog.MaxRefusalSize)
 		}
 		before = r.Hash
 	}
@@ -46,7 +47,7 @@ func TestRefusalsEvictNoAuditEntries(t *testing.T) {
 
 	s.AppendAudit(auditlog.Entry{Kind: "draft.close", Refused: "no"})
 	if h := s.AuditHead; h.Refused != 1 || h.Missed != 0 || s.Audit.Len() != auditlog.MaxEntries {
-		t.Fatalf("%+v", *h)
+		t.Fatalf("head = %+v with %d entries, want 1 refusal and none missed in a full log", *h, s.Audit.Len())
 	}
 }
 

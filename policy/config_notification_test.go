@@ -55,7 +55,7 @@ func TestReceiverRouteMatching(t *testing.T) {
 		{&notification.Route{Services: []dnszone.Name{dnszone.MustName("www.example.com")}}, true}, {&notification.Route{Services: []dnszone.Name{dnszone.MustName("x.example.com")}}, false},
 	} {
 		if got := (&notification.Receiver{Route: c.route}).Wants(n); got != c.want {
-			t.Errorf("%+v: %v", c.route, got)
+			t.Errorf("route %+v: Wants() = %v, want %v", c.route, got, c.want)
 		}
 	}
 }
@@ -74,11 +74,12 @@ func TestReceiverWarnings(t *testing.T) {
 		r := &notification.Receiver{Name: "ops", Webhook: &notification.WebhookReceiver{URL: url}}
 		list := r.Warnings()
 		if (want == "") != (len(list) == 0) || (want != "" && (len(list) != 1 || !strings.Contains(list[0], want) || !strings.Contains(list[0], "webhook.secret") || strings.Contains(list[0], "abcdef"))) {
-			t.Errorf("%s: %q", url, list)
+			t.Errorf("Warnings() for %s = %q, want one naming %q (none if empty) and webhook.secret, not the value",
+				url, list, want)
 		}
 	}
 
 	if list := (&notification.Receiver{Slack: &notification.SlackReceiver{URL: secrets.Ref{Secret: "s"}}}).Warnings(); len(list) > 0 {
-		t.Error(list)
+		t.Errorf("Warnings() for a URL in a secret = %q, want none", list)
 	}
 }

@@ -18,7 +18,7 @@ func TestEndpointAddressFamilies(t *testing.T) {
 		{Endpoint{Hostname: dnszone.MustName("x.y")}, true, true}, {Endpoint{}, false, false},
 	} {
 		if c.e.Has(IPv4) != c.has4 || c.e.Has(IPv6) != c.has6 {
-			t.Errorf("%+v", c.e)
+			t.Errorf("%+v has IPv4: %t, IPv6: %t; want %t, %t", c.e, c.e.Has(IPv4), c.e.Has(IPv6), c.has4, c.has6)
 		}
 	}
 

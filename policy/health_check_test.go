@@ -110,7 +110,8 @@ func TestProbeRateLimit(t *testing.T) {
 		}
 		err := conf.Validate()
 		if (c.refused == "" && err != nil) || (c.refused != "" && (err == nil || !strings.Contains(err.Error(), c.refused) || !strings.Contains(err.Error(), "more than 100 times a second"))) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Validate() = %v, want the probe rate refused at %q, or nil if that is empty",
+				name, err, c.refused)
 		}
 	}
 }

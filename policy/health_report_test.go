@@ -35,7 +35,7 @@ func TestReportEncoding(t *testing.T) {
 
 		var got Report
 		if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, want.Opinions) {
-			t.Fatalf("%+v, %v", got, err)
+			t.Fatalf("UnmarshalBinary() gave %+v, %v; want the opinions %+v", got, err, want.Opinions)
 		}
 		if got.Vantage != want.Vantage || got.Boot != want.Boot || got.Seq != want.Seq || got.Abstaining != want.Abstaining {
 			t.Errorf("%+v, want %+v", got, want)
@@ -155,7 +155,7 @@ func TestReportWithRoles(t *testing.T) {
 
 	var got Report
 	if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, r.Opinions) {
-		t.Fatalf("%v: %+v", err, got)
+		t.Fatalf("UnmarshalBinary() gave %+v, %v; want the opinions %+v", got, err, r.Opinions)
 	}
 	if err := got.UnmarshalBinary(b[:len(b)-1]); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("cut short: %v", err)
@@ -188,7 +188,7 @@ func TestReportCarriesFailureRatesOnlyIfAskedTo(t *testing.T) {
 	b, _ := r.MarshalBinary()
 	var got Report
 	if err := got.UnmarshalBinary(b); err != nil || !slices.Equal(got.Opinions, r.Opinions) {
-		t.Errorf("%+v, %v", got, err)
+		t.Errorf("UnmarshalBinary() gave %+v, %v; want the opinions %+v", got, err, r.Opinions)
 	}
 	if err := got.UnmarshalBinary(b[:len(b)-replicationSize-1]); err == nil {
 		t.Error("a report that is cut short was accepted")

@@ -121,7 +121,7 @@ func TestConfigIsSorted(t *testing.T) {
 
 	got := stateOf(c).Config()
 	if got.Regions[0].Name != "eu" || got.Pools[0].Name != "eu" || len(got.Monitors) != 3 || got.SafetyRules != nil {
-		t.Errorf("%+v", got)
+		t.Errorf("Config() = %+v, want region and pool eu first, 3 monitors and no safety rules", got)
 	}
 	if NewState().Config().Pools != nil {
 		t.Error("an empty state has pools")

@@ -30,7 +30,7 @@ func TestTailStartsWhenTheTargetWasTakenOut(t *testing.T) {
 		}
 
 		if q, _ := s.TailOf(control(Drain, "pool/web", 900)); q.Start != c.start || q.StartOf(q.Endpoints[0]) != c.ofA {
-			t.Errorf("%s: %+v", name, q)
+			t.Errorf("%s: TailOf() = %+v, want it to start at %v, and at %v for endpoint a", name, q, c.start, c.ofA)
 		}
 	}
 }

@@ -97,6 +97,6 @@ func TestSteeringTreeSizeIsLimited(t *testing.T) {
 
 	c.Services = []Service{{Name: dnszone.MustName("a.example.com"), Steer: before}}
 	if err := c.Validate(); err == nil || !strings.Contains(err.Error(), "more than 4096 branches") {
-		t.Errorf("%v", err)
+		t.Errorf("Validate() = %v, want an error about more than 4096 branches", err)
 	}
 }

@@ -117,7 +117,7 @@ func (d *deployment) setVerdicts(status policy.Status, checks ...string) {
 func (d *deployment) apply(b change.Body) string {
 	next, out, err := change.Apply(d.state, d.state.Index+1, change.Change{Clock: d.now, Reason: "deploy", Body: b})
 	if err != nil || out.Refused != nil {
-		d.Fatal(err, out.Refused)
+		d.Fatalf("applying %T: error %v, refusal %v; want neither", b, err, out.Refused)
 	}
 	d.state = next
 	return out.Made

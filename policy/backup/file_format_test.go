@@ -50,7 +50,7 @@ func TestBackupRoundTrip(t *testing.T) {
 			}
 		}
 		if h, err := Check(bytes.NewReader(file)); err != nil || h != testHeader {
-			t.Errorf("%+v, %v", h, err)
+			t.Errorf("Check() = %+v, %v; want the header %+v", h, err, testHeader)
 		}
 	}
 

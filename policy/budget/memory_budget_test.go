@@ -45,7 +45,7 @@ func TestLimitIsHalfOfTheFreeMemory(t *testing.T) {
 	for _, test := range []struct{ stale, live, limit int64 }{{0, 0, 800}, {600, 600, 500}, {1400, 200, 700}, {2000, 2000, 25}} {
 		l := newPool(test.stale, test.live).Lease()
 		if err := l.Grow(test.limit * mib); err != nil {
-			t.Errorf("%+v: %v", test, err)
+			t.Errorf("%+v: growing to the limit: %v, want it allowed", test, err)
 		}
 		if e, ok := errors.AsType[*LimitError](l.Grow(1)); !ok || e.Limit != test.limit*mib {
 			t.Errorf("%+v: one more byte gives %v", test, e)

@@ -128,7 +128,8 @@ services:
 		before := compile(t, nil, s)
 		f := compile(t, before, drained(s, "region/us")).Compare(before, nil).Forecast(0)
 		if loadOf(f, "region/eu") != want || f.Result == capacity.OK || len(f.Unreported) > 0 {
-			t.Errorf("%s: %s, %s, %v", pools, f.Result, loadOf(f, "region/eu"), f.Unreported)
+			t.Errorf("%s: forecast is %s, region/eu has %s, unreported %v; want not OK, %s and none",
+				pools, f.Result, loadOf(f, "region/eu"), f.Unreported, want)
 		}
 	}
 }

@@ -273,7 +273,7 @@ func TestMaxLoadRule(t *testing.T) {
 
 		err := safety.Check(s, drained(s, "region/us"), safety.Options{})
 		if (err == nil) != (c.refusal == "") || !strings.Contains(fmt.Sprint(err), c.refusal) {
-			t.Errorf("%+v: %v", c, err)
+			t.Errorf("%+v: Check() = %v, want the refusal %q, or nil if that is empty", c, err, c.refusal)
 		}
 		if err := safety.Check(drained(s, "region/us"), s, safety.Options{}); err != nil {
 			t.Errorf("%+v: lifting the drain: %v", c, err)

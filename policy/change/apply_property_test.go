@@ -515,6 +515,6 @@ func TestReadStateDamage(t *testing.T) {
 
 	// Trailing data is not read as part of the state.
 	if got, err := ReadState(bytes.NewReader(append(bytes.Clone(whole), "more"...))); err != nil || got.Hash() != s.Hash() {
-		t.Fatalf("%v", err)
+		t.Fatalf("ReadState() with trailing data: error %v, want none and the same state", err)
 	}
 }

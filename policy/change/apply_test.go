@@ -15,7 +15,7 @@ import (
 func TestInitOnce(t *testing.T) {
 	cl := startCluster(t)
 	if cl.s.Cluster.ID != "c" || cl.s.Feature != 1 || cl.s.Epoch != 1 || cl.s.Members.Len() != 1 || cl.s.Tokens.Len() != 1 {
-		t.Fatalf("%+v", cl.s.Header)
+		t.Fatalf("header = %+v, want cluster c at level 1 and epoch 1, with one member and one token", cl.s.Header)
 	}
 	cl.reject(apierr.Conflict, "the cluster exists already, with id c", InitCluster{Cluster: policy.Cluster{ID: "other"}})
 	if cl.s.Cluster.ID != "c" {
@@ -34,7 +34,8 @@ func TestFeatureLevel(t *testing.T) {
 	// A level above this version's must stop the node, which cannot know what it means.
 	before := cl.s
 	if _, _, err := Apply(cl.s, cl.index+1, Change{Body: &RaiseFeature{feature.Latest + 1}}); apierr.KindOf(err) != apierr.Unsupported || !strings.Contains(err.Error(), "upgrade this node") {
-		t.Fatalf("%v", err)
+		t.Fatalf("raising the level above the latest: %v, want an Unsupported error that says to upgrade this node",
+			err)
 	}
 	if cl.s != before {
 		t.Fatal("another state")
@@ -86,7 +87,7 @@ func TestRequestIsAppliedOnce(t *testing.T) {
 	gone := Change{Request: "r2", Body: DeleteControl{ID: "c999"}}
 	cl.rejectChange(apierr.NotFound, "no drain or other override", gone)
 	if o := cl.apply(gone); !o.Replayed || o.Refused == nil || o.Refused.Kind != apierr.NotFound {
-		t.Fatalf("%+v", o)
+		t.Fatalf("retrying a refused request: outcome = %+v, want its NotFound refusal replayed", o)
 	}
 
 	// Without a request ID, each change is applied.
@@ -288,7 +289,7 @@ func TestUnknownChanges(t *testing.T) {
 		"a name that is none": body(`{"kind":"zone.delete","v":1}`, `{"name":""}`),
 	} {
 		if _, err := Decode(b); apierr.KindOf(err) != apierr.Unsupported {
-			t.Errorf("%s: %v", what, err)
+			t.Errorf("%s: Decode() = %v, want an Unsupported error", what, err)
 		}
 	}
 
@@ -318,7 +319,7 @@ func TestEncodeRejectsUndecodableChanges(t *testing.T) {
 	cl := startCluster(t)
 	for _, b := range []Body{PutZone{}, PutConfig{Config: policy.Config{Regions: []policy.Region{{Name: "r", Place: &location.Place{Lat: ptr(nan()), Lon: ptr(0.0)}}}}}} {
 		if _, o, err := Apply(cl.s, 99, Change{Body: b}); err != nil || o.Refused == nil || o.Refused.Kind != apierr.Invalid {
-			t.Errorf("%s: %+v, %v", KindOf(b), o, err)
+			t.Errorf("Apply(%s) = %+v, %v; want an Invalid refusal and no error", KindOf(b), o, err)
 		}
 	}
 }

@@ -32,7 +32,7 @@ func auditEntries(t testingT, s *policy.State) (list []auditlog.Entry, records [
 		return true
 	})
 	if err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("reading the audit log: %v", err)
 	}
 
 	slices.Reverse(list)
@@ -95,7 +95,7 @@ func TestEveryRevisionCanBeReached(t *testing.T) {
 
 		_, records := auditEntries(t, cl.s)
 		if err := verifyAuditChain(records); err != nil {
-			t.Fatalf("%v", err)
+			t.Fatalf("verifying the audit chain: %v", err)
 		}
 
 		for rev := since; rev <= cl.s.Revision; rev++ {
@@ -154,7 +154,7 @@ func TestAuditRecordsChanges(t *testing.T) {
 		"5 secret.put secret/key  secret/key")
 
 	if e := entries[0]; e.Actor != "alice" || e.From != "192.0.2.7" || e.Request != "r1" || e.Reason != "why not" || e.Revision == 0 {
-		t.Fatalf("%+v", e)
+		t.Fatalf("first entry = %+v, want alice from 192.0.2.7, with request r1, her reason and a revision", e)
 	}
 
 	for _, r := range records {
@@ -241,7 +241,7 @@ func TestAuditOmitsOversizedChange(t *testing.T) {
 
 	cl.accept(PutZone{big(1)}) // a new zone takes only its names
 	if s, err := AtRevision(cl.s, rev); err != nil || s.Zones.Len() != 1 {
-		t.Fatalf("%v", err)
+		t.Fatalf("AtRevision(%d) before a large new zone: error %v, want a state with one zone", rev, err)
 	}
 	if o := cl.accept(PutZone{big(2)}); len(o.Warnings) == 0 {
 		t.Error("no warning that the change cannot be undone")

@@ -23,7 +23,7 @@ func TestRecoverCluster(t *testing.T) {
 
 	s, o, err := Apply(before, RecoveredIndex(before, now), Change{Actor: "node/ns1", Body: body})
 	if err != nil || o.Refused != nil {
-		t.Fatal(err, o.Refused)
+		t.Fatalf("applying RecoverCluster: error %v, refusal %v; want neither", err, o.Refused)
 	}
 	if s.Epoch != before.Epoch+1 || s.Index < before.Index+2*lostIndices || s.Revision < before.Revision+lostRevisions {
 		t.Errorf("epoch %d, index %d and revision %d after %d, %d and %d", s.Epoch, s.Index, s.Revision, before.Epoch, before.Index, before.Revision)

@@ -21,7 +21,7 @@ func TestDrain(t *testing.T) {
 	o := cl.acceptChange(Change{Actor: "alice", Reason: "maintenance", Clock: 5000, Body: PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(time.Second)}})
 	c, ok := cl.s.Controls.Get(o.Made)
 	if !ok || !reflect.DeepEqual(c, policy.Control{ID: o.Made, Target: "region/us", Action: policy.Drain, Reason: "maintenance", Actor: "alice", CreatedAt: 5000, ExpiresAt: 5000 + int64(time.Second)}) {
-		t.Fatalf("%+v", c)
+		t.Fatalf("control = %+v, want alice's drain of region/us for maintenance, made at 5000 to last a second", c)
 	}
 
 	for _, c := range []struct {

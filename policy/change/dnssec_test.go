@@ -92,7 +92,7 @@ func securedCluster(t *testing.T, apex string) *testCluster {
 // withRRset sets an RRset in z, and returns z.
 func withRRset(t testingT, z *dnszone.Zone, owner string, typ uint16, ttl uint32, data ...[]byte) *dnszone.Zone {
 	if err := z.Set(name(owner), dnszone.RRset{Type: typ, TTL: ttl, Data: data}); err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("setting type %d of %s: %v", typ, owner, err)
 	}
 	return z
 }

@@ -28,7 +28,7 @@ func mustEncodeBody(t testingT, b Body) []byte {
 	t.Helper()
 	data, err := EncodeBody(b)
 	if err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("EncodeBody(%T): %v", b, err)
 	}
 	return data
 }
@@ -49,7 +49,7 @@ func TestDraftIsPublishedAtomically(t *testing.T) {
 	o := cl.acceptChange(Change{Actor: "anna", Body: PublishDraft{id}})
 	v, _ := cl.s.Drafts.Get(id)
 	if v.Closed != policy.DraftPublished || v.Revision != o.Revision || v.Body != nil || !cl.s.Regions.Has("sa") {
-		t.Fatalf("%+v", v)
+		t.Fatalf("draft = %+v, want it published at revision %d, its body dropped and region sa added", v, o.Revision)
 	}
 
 	cl.reject(apierr.Conflict, "was published", PublishDraft{id})
@@ -175,12 +175,12 @@ func TestCanary(t *testing.T) {
 	cl.accept(PutSignal{Name: "slo", Status: policy.Down, MaxAge: units.Duration(time.Hour)})
 	end, ok := new(CanaryCache).NextCanaryChange(cl.s, v(), cl.s.Clock).(EndCanary)
 	if !ok || !strings.Contains(end.Problem, "the signal slo is down") {
-		t.Fatalf("%+v", end)
+		t.Fatalf("with the signal down, the next change is %+v, want an EndCanary that names the signal", end)
 	}
 
 	cl.accept(end)
 	if at("ns1").Regions.Has("sa") || v().Canary.State != policy.CanaryAborted || v().Closed != "" {
-		t.Fatalf("%+v", v())
+		t.Fatalf("draft = %+v, want it still open, with its canary aborted and no longer served", v())
 	}
 
 	cl.reject(apierr.Invalid, "", start) // the signal is down already

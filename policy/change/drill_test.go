@@ -208,7 +208,7 @@ func TestDrillRuns(t *testing.T) {
 	r := dc.wantEnded(id, policy.DrillDone, "")
 	for i := range r.Steps {
 		if st := &r.Steps[i]; st.State != policy.StepDone || st.StartedAt == 0 || st.EndedAt < st.StartedAt {
-			t.Errorf("%+v", st)
+			t.Errorf("step = %+v, want it done, with a start and an end in order", st)
 		}
 	}
 }
@@ -498,14 +498,14 @@ func TestDrillRunbook(t *testing.T) {
 	id := dc.start("failover")
 	dc.advance(time.Minute)
 	if r := dc.run(id); r.Steps[4].State != policy.StepDone || r.Steps[5].State != policy.StepRunning || r.Steps[6].State != "" {
-		t.Fatalf("%+v", r.Steps)
+		t.Fatalf("steps before the approval = %+v, want step 4 done, 5 running and 6 not begun", r.Steps)
 	}
 
 	dc.acceptChange(Change{Actor: "anna", Clock: dc.now, Body: ApproveDrill{id}})
 	dc.advance(time.Minute)
 	r := dc.wantEnded(id, policy.DrillDone, "")
 	if r.Steps[7].State != policy.StepFailed || !r.Steps[2].Restored || dc.s.Controls.Len() != 0 {
-		t.Errorf("%+v", r.Steps)
+		t.Errorf("steps = %+v, want step 7 failed, step 2 restored and no control left", r.Steps)
 	}
 	if dc.calls[id+"/promote"] != 1 || dc.calls[id+"/ask"] != 1 {
 		t.Errorf("the calls are %v", dc.calls)
@@ -526,7 +526,7 @@ func TestDrillRefusedStep(t *testing.T) {
 
 	r := dc.wantEnded(id, policy.DrillFailed, drill.CodeNotAllowed)
 	if !strings.Contains(r.Problem, `safety rule "two"`) {
-		t.Errorf("%s", r.Problem)
+		t.Errorf("problem = %q, want it to name the safety rule two", r.Problem)
 	}
 }
 

@@ -253,13 +253,13 @@ func TestGolden(t *testing.T) {
 		seen[kind] = true
 		b, err := Encode(c)
 		if err != nil {
-			t.Fatalf("%s: %v", kind, err)
+			t.Fatalf("Encode(%s): %v", kind, err)
 		}
 
 		checkGolden(t, kind, b)
 		back, err := Decode(b)
 		if err != nil {
-			t.Fatalf("%s: %v", kind, err)
+			t.Fatalf("Decode(%s): %v", kind, err)
 		}
 
 		if z, ok := back.Body.(*PutZone); ok { // a tree is compared by content

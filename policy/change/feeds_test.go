@@ -159,7 +159,7 @@ func TestExpireMeasured(t *testing.T) {
 
 	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
-		t.Fatalf("%+v", l)
+		t.Fatalf("latency of asn/1 after the expiry = %+v, want only region us", l)
 	}
 
 	mustEqual(t, "what is outdated then", MeasurementsExpired(cl.s, 102e9-1), false)
@@ -208,7 +208,7 @@ func TestMeasurementsAreDeletedWithTarget(t *testing.T) {
 
 	l, _ := cl.s.Latencies.Get("asn/1")
 	if len(l.Regions) != 1 || l.Regions[0].Region != "us" {
-		t.Errorf("%+v", l)
+		t.Errorf("latency of asn/1 after deleting region ap = %+v, want only region us", l)
 	}
 }
 

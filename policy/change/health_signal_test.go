@@ -58,7 +58,7 @@ func TestPutSignalRefused(t *testing.T) {
 	cl.withLevel(feature.Health)
 	_, o, err := Apply(cl.s, cl.s.Index+1, Change{Reason: strings.Repeat("x", policy.MaxSignalReason+1), Body: PutSignal{"a b", policy.Unknown, 1}})
 	if err != nil || o.Refused == nil {
-		t.Fatal(o, err)
+		t.Fatalf("applying an invalid signal = %+v, %v; want a refusal and no error", o, err)
 	}
 
 	checkPointers(t, o, "/name", "/status", "/reason", "/maxAge")

@@ -155,7 +155,7 @@ func zone(t testingT, apex string, records ...string) *dnszone.Zone {
 	z := dnszone.New(name(apex))
 	put := func(owner string, typ uint16, data ...byte) {
 		if err := z.Set(name(owner), dnszone.RRset{Type: typ, TTL: 300, Data: [][]byte{data}}); err != nil {
-			t.Fatalf("%v", err)
+			t.Fatalf("setting type %d of %s: %v", typ, owner, err)
 		}
 	}
 

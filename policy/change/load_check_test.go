@@ -72,7 +72,7 @@ func TestApplyMakesNoForecastAfterTheProposer(t *testing.T) {
 		allocations := func(c Change) float64 {
 			return testing.AllocsPerRun(1, func() {
 				if _, o, err := cl.validated.Apply(cl.s, cl.index+1, c); err != nil || o.Refused != nil {
-					t.Fatal(name, err, o.Refused)
+					t.Fatalf("%s: Apply() gave error %v, refusal %v; want neither", name, err, o.Refused)
 				}
 			})
 		}
@@ -117,7 +117,7 @@ func TestOutdatedLoadCheckDoesNotCount(t *testing.T) {
 		between(cl, &c)
 		cl.reportLoad(950)
 		if o := cl.apply(c); !strings.Contains(fmt.Sprint(o.Refused), "region/eu would carry 950") {
-			t.Errorf("%s: %v", name, o.Refused)
+			t.Errorf("%s: refusal = %v, want it to say that region/eu would carry 950", name, o.Refused)
 		}
 	}
 }

@@ -49,7 +49,7 @@ func TestEntryIsEncodedOnce(t *testing.T) {
 
 	c, err := Decode(data)
 	if err != nil || c.Request != "r" || c.Actor != "a" || c.Clock != 7 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("Decode() = %+v, %v; want request r, actor a and clock 7", c, err)
 	}
 }
 

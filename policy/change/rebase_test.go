@@ -48,7 +48,7 @@ func (cl *testCluster) draftOfParts(undoes uint64, parts ...Part) PublishDraft {
 	cl.t.Helper()
 	body, err := Encode(Change{Body: Batch{Parts: parts}, Undoes: undoes})
 	if err != nil {
-		cl.t.Fatalf("%v", err)
+		cl.t.Fatalf("encoding the draft's batch: %v", err)
 	}
 	return PublishDraft{ID: cl.accept(PutDraft{Title: "edit", Body: body}).Made}
 }
@@ -58,7 +58,7 @@ func (cl *testCluster) undoOf(revision uint64) Change {
 	cl.t.Helper()
 	batch, err := Inverse(cl.s, revision, false)
 	if err != nil {
-		cl.t.Fatalf("%v", err)
+		cl.t.Fatalf("Inverse(%d): %v", revision, err)
 	}
 	return Change{Body: batch, Undoes: revision, IfMatch: new(cl.s.Revision)}
 }

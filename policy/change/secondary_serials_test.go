@@ -141,7 +141,8 @@ func TestStrayDS(t *testing.T) {
 	} {
 		s.Parent.Servers = []zonesign.ParentAnswer{{DS: test.ds}, {DS: test.ds}}
 		if got := rollover.StrayDS(&s); len(got) != min(1, len(test.want)) || !strings.Contains(strings.Join(got, ""), test.want) {
-			t.Errorf("%x: %q", test.ds, got)
+			t.Errorf("StrayDS() with DS %x = %q, want one warning with %q, or none if that is empty",
+				test.ds, got, test.want)
 		}
 	}
 

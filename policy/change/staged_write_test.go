@@ -16,7 +16,7 @@ func stage(cl *testCluster, id string, b Body, n int) CommitStaged {
 	cl.t.Helper()
 	data, err := EncodeBody(b)
 	if err != nil {
-		cl.t.Fatalf("%v", err)
+		cl.t.Fatalf("EncodeBody(%T): %v", b, err)
 	}
 
 	seq := 0
@@ -71,7 +71,7 @@ func TestStagedWriteUsesCommitEnvelope(t *testing.T) {
 	cl.rejectChange(apierr.Invalid, "a drain needs a reason", Change{Body: stage(cl, "s", drain("region/us"), 64)})
 	made := cl.acceptChange(Change{Actor: "alice", Reason: "why", Body: stage(cl, "s", drain("region/us"), 64)}).Made
 	if c, _ := cl.s.Controls.Get(made); c.Actor != "alice" || c.Reason != "why" {
-		t.Fatalf("%+v", c)
+		t.Fatalf("staged control = %+v, want the commit's actor and reason, alice and why", c)
 	}
 }
 
@@ -99,13 +99,13 @@ func TestStagingRefuses(t *testing.T) {
 	cl.accept(chunk(0, "nonsense"))
 	sum = sha256.Sum256([]byte("nonsense"))
 	if next, _, err := Apply(cl.s, cl.index+1, Change{Body: &CommitStaged{"s", sum[:], 1}}); apierr.KindOf(err) != apierr.Unsupported || next != cl.s {
-		t.Fatalf("%v", err)
+		t.Fatalf("committing an undecodable body: %v, want an Unsupported error and the state unchanged", err)
 	}
 
 	// A commit given as a value frees its space like one from the log.
 	next, o, err := Apply(cl.s, cl.index+1, Change{Body: CommitStaged{"s", nil, 1}})
 	if err != nil || o.Refused == nil || next.Staged.Has("s") {
-		t.Fatalf("%+v, %v", o, err)
+		t.Fatalf("committing without a checksum = %+v, %v; want a refusal that frees the staged write", o, err)
 	}
 }
 

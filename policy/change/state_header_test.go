@@ -24,7 +24,7 @@ func TestPeekHeader(t *testing.T) {
 	whole := b.Bytes()
 	r := bufio.NewReaderSize(&b, 1<<16)
 	if h, ok := PeekHeader(r); !ok || !reflect.DeepEqual(h, s.Header) {
-		t.Errorf("%+v, %v", h, ok)
+		t.Errorf("PeekHeader() = %+v, %v; want %+v, true", h, ok, s.Header)
 	}
 	if got, err := ReadState(r); err != nil || got.Hash() != s.Hash() {
 		t.Errorf("the state after peeking at its header: %v", err)

@@ -25,7 +25,8 @@ func TestTokens(t *testing.T) {
 	cl.acceptChange(Change{Clock: cl.s.Clock + 1, Body: PutToken{Token: token("b1", "join", policy.RoleNode), ExpiresIn: units.Duration(time.Hour), JoinKey: []byte("key")}})
 	made, _ := cl.s.Tokens.Get("b1")
 	if made.CreatedAt != cl.s.Clock || made.ExpiresAt != cl.s.Clock+int64(time.Hour) || made.Expired(cl.s.Clock) || !made.Expired(made.ExpiresAt) || string(cl.s.Cluster.JoinKeys["b1"]) != "key" {
-		t.Errorf("%+v, %v", made, cl.s.Cluster.JoinKeys)
+		t.Errorf("token = %+v with join keys %v, want it made now, valid for an hour, and its key stored",
+			made, cl.s.Cluster.JoinKeys)
 	}
 	cl.reject(apierr.Conflict, `"ci" already exists (a1)`, PutToken{Token: token("c1", "ci", policy.RoleViewer)})
 	cl.reject(apierr.Conflict, "token a1 already", PutToken{Token: token("a1", "other", policy.RoleViewer)})

@@ -72,7 +72,7 @@ func (cl *testCluster) records(owner string, typ uint16) string {
 	for _, d := range set.Data {
 		text, err := zonefile.FormatRData(typ, d)
 		if err != nil {
-			cl.t.Fatalf("%v", err)
+			cl.t.Fatalf("FormatRData(%d, %x): %v", typ, d, err)
 		}
 		list = append(list, text)
 	}
@@ -164,7 +164,7 @@ func TestPrerequisites(t *testing.T) {
 	cl := withRecords(t)
 	o := cl.reject(apierr.Conflict, "", EditZone{Zone: name("example.com"), Prerequisites: []Prerequisite{{NameInUse, name("x.example.com"), 0, nil}, {NameInUse, name("example.com"), 0, nil}, {NameInUse, name("y.example.com"), 0, nil}}})
 	if p := o.Refused.Problems; len(p) != 2 || p[0].Pointer != "/prerequisites/0" || p[1].Pointer != "/prerequisites/2" {
-		t.Errorf("%+v", p)
+		t.Errorf("problems = %+v, want one each for prerequisites 0 and 2", p)
 	}
 }
 
@@ -250,7 +250,7 @@ func TestEditDoesNotGrowWithTheZone(t *testing.T) {
 			i++
 			next, o, err := Apply(cl.s, cl.index+1, Change{Body: hostEdit(i)})
 			if err != nil || o.Refused != nil {
-				t.Fatal(err, o.Refused)
+				t.Fatalf("editing a zone of %d hosts: error %v, refusal %v; want neither", n, err, o.Refused)
 			}
 			_ = next.Hash()
 		})
@@ -267,7 +267,7 @@ func largeZone(t testingT, n int) *dnszone.Zone {
 	z := zone(t, "example.com")
 	for i := range n {
 		if err := z.Set(name(fmt.Sprintf("host%d.example.com", i)), dnszone.RRset{Type: dnszone.TypeA, TTL: 60, Data: [][]byte{{10, byte(i >> 16), byte(i >> 8), byte(i)}}}); err != nil {
-			t.Fatalf("%v", err)
+			t.Fatalf("adding host%d: %v", i, err)
 		}
 	}
 	return z
@@ -285,14 +285,14 @@ func BenchmarkEdit(b *testing.B) {
 			s := policy.NewState()
 			s, o, err := Apply(s, 1, Change{Body: PutZone{largeZone(b, n)}})
 			if err != nil || o.Refused != nil {
-				b.Fatal(err, o.Refused)
+				b.Fatalf("putting the zone: error %v, refusal %v; want neither", err, o.Refused)
 			}
 
 			b.ReportAllocs()
 			b.ResetTimer()
 			for i := range b.N {
 				if s, o, err = Apply(s, s.Index+1, Change{Body: hostEdit(i)}); err != nil || o.Refused != nil {
-					b.Fatal(err, o.Refused)
+					b.Fatalf("edit %d: error %v, refusal %v; want neither", i, err, o.Refused)
 				}
 				_ = s.Hash()
 			}

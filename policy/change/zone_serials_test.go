@@ -76,7 +76,7 @@ pools:
   - {name: local, endpoints: [{name: a, hostname: static.example.com, resolve: flatten}]}
 services: [{name: www.example.com, ttl: {max: 90, min: 5}, `+service+`}]`), "test")
 	if err != nil {
-		t.Fatalf("%v", err)
+		t.Fatalf("decoding a service with %s: %v", service, err)
 	}
 
 	return PutConfig{Config: *c, Merge: true}

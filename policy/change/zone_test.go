@@ -33,7 +33,7 @@ func TestZoneLifeCycle(t *testing.T) {
 	o := cl.accept(PutZone{zone(t, "example.com", "a.example.com A")})
 	z, ok := cl.s.Zones.Get(name("example.com").Key())
 	if !ok || z.Rev != o.Revision || z.ID == 0 {
-		t.Fatalf("%+v", z)
+		t.Fatalf("stored zone = %+v, want it at revision %d with an ID", z, o.Revision)
 	}
 
 	id := z.ID

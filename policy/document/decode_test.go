@@ -305,7 +305,7 @@ func TestDecodeReadsJSONThatIsNotYAML(t *testing.T) {
 func TestDecodeReadsAnExplicitlyEmptyConfiguration(t *testing.T) {
 	for _, text := range []string{"{}", "regions: []\n", "regions: []\npools:\n"} {
 		if c, err := Decode([]byte(text), "f"); err != nil || len(Diff(c, nil)) != 0 {
-			t.Errorf("%q: %+v, %v", text, c, err)
+			t.Errorf("Decode(%q) = %+v, %v; want an empty configuration", text, c, err)
 		}
 	}
 }

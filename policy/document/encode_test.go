@@ -77,7 +77,7 @@ func TestEncodeJSON(t *testing.T) {
 	got, err := Encode(&policy.Config{Regions: []policy.Region{{Name: "a<b"}}, Pools: []policy.Pool{{Name: "p"}}}, JSON)
 	want := "{\n  \"regions\": [\n    {\n      \"name\": \"a<b\"\n    }\n  ],\n  \"pools\": [\n    {\n      \"name\": \"p\",\n      \"endpoints\": []\n    }\n  ]\n}\n"
 	if err != nil || string(got) != want {
-		t.Errorf("%v\n%s", err, got)
+		t.Errorf("Encode() gave error %v and\n%s\nwant\n%s", err, got, want)
 	}
 }
 
@@ -104,7 +104,7 @@ func TestEncodeNilConfig(t *testing.T) {
 	for _, f := range []Format{YAML, JSON} {
 		b, err := Encode(nil, f)
 		if err != nil || string(b) != "{}\n" {
-			t.Errorf("%q, %v", b, err)
+			t.Errorf("Encode(nil, %v) = %q, %v; want {} and a newline", f, b, err)
 		}
 	}
 }
@@ -282,7 +282,7 @@ func TestEncodeDecodeRoundTrip(t *testing.T) {
 
 			back, err := Decode(text, "f")
 			if err != nil {
-				t.Fatalf("%v\n%s", err, text)
+				t.Fatalf("decoding what Encode wrote: %v\n%s", err, text)
 			}
 			if !reflect.DeepEqual(back, c) {
 				t.Fatalf("got  %+v\nwant %+v\n%s", back, c, text)
@@ -319,7 +319,7 @@ func FuzzDecode(f *testing.F) {
 		if err != nil {
 			for _, p := range problemsOf(err) {
 				if p.Message == "" || p.Line < 0 || p.Line > strings.Count(string(data), "\n")+strings.Count(string(data), "\r")+strings.Count(string(data), "\u0085")+strings.Count(string(data), "\u2028")+strings.Count(string(data), "\u2029")+1 {
-					t.Errorf("%+v", p)
+					t.Errorf("problem = %+v, want a message and a line within the input", p)
 				}
 			}
 			if len(problemsOf(err)) == 0 {
@@ -345,13 +345,13 @@ func FuzzDecode(f *testing.F) {
 
 			back, err := Decode(text, "f")
 			if err != nil {
-				t.Fatalf("%v\n%s", err, text)
+				t.Fatalf("decoding what Encode wrote: %v\n%s", err, text)
 			}
 			if got, err := Encode(back, JSON); err != nil || !bytes.Equal(got, want) {
 				t.Fatalf("%v\ngot  %s\nwant %s", err, got, want)
 			}
 			if edits := Diff(c, back); len(edits) > 0 {
-				t.Fatalf("%+v", edits)
+				t.Fatalf("Diff() after a round trip = %+v, want no edits", edits)
 			}
 		}
 	})

@@ -35,7 +35,7 @@ func TestReadingStopsAtTheBudget(t *testing.T) {
 
 		runtime.ReadMemStats(&after)
 		if got := problemLines(t, err); got[len(got)-1] != "f: no memory" {
-			t.Errorf("%s: %.200q", name, got)
+			t.Errorf("%s: problems = %.200q, want the last to say that there is no memory", name, got)
 		}
 		if used := after.TotalAlloc - before.TotalAlloc; used > 4*budget {
 			t.Errorf("%s: allocated %d MiB", name, used>>20)

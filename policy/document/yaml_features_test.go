@@ -84,7 +84,7 @@ func TestAliasExpansionIsBounded(t *testing.T) {
 
 	for _, text := range [][]byte{bomb("a", 30), bomb(strings.Repeat("a", 50_000), 3)} {
 		if _, err := Decode(text, "f"); err == nil || !strings.Contains(err.Error(), "aliases expand to more than") {
-			t.Errorf("%.40s: %v", text, err)
+			t.Errorf("Decode(%.40q) = %v, want an error that the aliases expand too far", text, err)
 		}
 	}
 
@@ -103,7 +103,7 @@ func TestAliasExpansionIsBounded(t *testing.T) {
 			return nil
 		})
 		if err == nil || !strings.Contains(err.Error(), "over budget") {
-			t.Errorf("%.40s: %v", text, err)
+			t.Errorf("DecodeWithin(%.40q) = %v, want the budget's error", text, err)
 		}
 	}
 }

@@ -38,7 +38,7 @@ func TestTargetResultAndJUnit(t *testing.T) {
 		text, err := JUnit(&v)
 		var file junitSuites
 		if err != nil || xml.Unmarshal([]byte(text), &file) != nil {
-			t.Fatalf("%s: %v\n%s", c.result, err, text)
+			t.Fatalf("%s: JUnit() gave error %v, want well-formed XML:\n%s", c.result, err, text)
 		}
 
 		var failed []string

@@ -79,7 +79,8 @@ func TestReportOfAbortedRun(t *testing.T) {
 	}
 	v := Report(&r)
 	if v.At.Closed != 0 || v.Reached != 0 || v.Met != nil || v.At.Restored != at(10) {
-		t.Errorf("%+v", v)
+		t.Errorf("Report() = %+v, want it restored at the abort, with no window closed, nothing reached and no verdict",
+			v)
 	}
 }
 

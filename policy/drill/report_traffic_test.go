@@ -72,7 +72,7 @@ func TestReportsJudgeAsTheirStep(t *testing.T) {
 		steps := []policy.DrillStepRun{{DrillStep: policy.DrillStep{UntilBelow: "1%", Floor: c.floor}}}
 		v := AddTail(policy.EvacuationReport{Steps: steps, ServedThrough: c.twins}, &tail.Curve{Rows: c.rows})
 		if got, _ := TrafficVerdict(&v); got.Result != c.want {
-			t.Errorf("%s: %s: %s", name, got.Result, got.Text)
+			t.Errorf("%s: TrafficVerdict() = %s (%s), want %s", name, got.Result, got.Text, c.want)
 		}
 	}
 }

@@ -64,7 +64,7 @@ func TestLatencyRegions(t *testing.T) {
 	}
 
 	if len(l.Regions) != 3 || l.Regions[0].Region != "ap" || l.Regions[1].Region != "eu" || l.Regions[2].Region != "us" {
-		t.Fatalf("%+v", l.Regions)
+		t.Fatalf("regions = %+v, want ap, eu and us, once each and in order", l.Regions)
 	}
 	if r, ok := l.Region("eu"); !ok || r.Ms != 4 {
 		t.Errorf("eu is %+v, %v", r, ok)
@@ -90,7 +90,7 @@ func TestLatencyAndLoadLimits(t *testing.T) {
 	for id, ok := range map[string]bool{"endpoint/web/a": true, "pool/web": true, "region/us": true, "service/www.example.com": true,
 		"": false, "pool/": false, "provider/aws": false, "monitor/web": false, "zone/example.com": false, "web": false} {
 		if (CheckLoadTarget(id) == nil) != ok {
-			t.Errorf("%q: %v", id, CheckLoadTarget(id))
+			t.Errorf("CheckLoadTarget(%q) = %v, want accepted: %t", id, CheckLoadTarget(id), ok)
 		}
 	}
 

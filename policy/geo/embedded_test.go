@@ -76,7 +76,7 @@ func TestEveryEmbeddedCountryHasAPlace(t *testing.T) {
 	continents := []string{"AF", "AN", "AS", "EU", "NA", "OC", "SA"}
 	for _, p := range places[1:] {
 		if !p.Located || !slices.Contains(continents, p.Continent) {
-			t.Errorf("%+v", p)
+			t.Errorf("place = %+v, want it located, and on one of %v", p, continents)
 		}
 	}
 }

@@ -103,7 +103,7 @@ func TestLoadOtherVendors(t *testing.T) {
 		table, err := Load(writeMMDB(t, mmdbwriter.Options{DatabaseType: "homemade"}, map[netip.Prefix]mmdbtype.DataType{
 			netip.MustParsePrefix("192.0.2.0/24"): c.record}), "homemade.mmdb")
 		if err != nil {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: loading the database: %v", name, err)
 			continue
 		}
 

@@ -65,7 +65,7 @@ func TestIslandCountsAbsentAgents(t *testing.T) {
 	reports = append(reports, VantageReport{Vantage: rule.Assigned[2].ID, Opinions: []policy.Opinion{{Key: 1, Status: policy.Down}}})
 	rule.Only = []bool{true, true, true}
 	if edges := Step(policy.NewState(), checks, reports, rule, int64(time.Hour)); len(edges) != 1 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 {
-		t.Errorf("%+v", edges)
+		t.Errorf("Step() = %+v, want one change to down, with 3 ballots", edges)
 	}
 }
 

@@ -113,7 +113,7 @@ func TestAssign(t *testing.T) {
 
 	vantages := Vantages(s)
 	if vantages[0].Provider != "p-eu" || vantages[0].Continent != "EU" || vantages[5].Provider != "" {
-		t.Fatalf("%+v", vantages)
+		t.Fatalf("Vantages() = %+v, want the first at p-eu in EU, and the sixth without a provider", vantages)
 	}
 
 	for _, c := range []struct {

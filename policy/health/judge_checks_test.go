@@ -219,7 +219,7 @@ func BenchmarkStep(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		if e := Step(s, checks, reports, rule, int64(time.Hour)); len(e) != 0 {
-			b.Fatal(len(e))
+			b.Fatalf("Step() made %d changes, want none", len(e))
 		}
 	}
 }

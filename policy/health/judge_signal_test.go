@@ -96,7 +96,7 @@ func TestSignalBallot(t *testing.T) {
 	wants(100, "why")
 	wants(165, "stale: given 1m5s ago, counts for 1m0s; whenStale: down")
 	if v, _ := x.s.Verdicts.Get(x.check.ID); v.Since != 165*second || v.Revision != 7 {
-		t.Errorf("%+v", v)
+		t.Errorf("verdict = %+v, want it since second 165, at revision 7", v)
 	}
 }
 
@@ -200,6 +200,6 @@ func TestSignalBesideProbes(t *testing.T) {
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, At: int64(time.Hour), MaxAge: 1})
 	edges := Step(s, checks, reports, rule, int64(time.Hour))
 	if len(edges) != 2 || edges[0].Status != policy.Down || len(edges[0].Ballots) != 3 || edges[1].Status != policy.Up || edges[1].Check != c.ID {
-		t.Errorf("%+v", edges)
+		t.Errorf("Step() = %+v, want the probed check down with 3 ballots, and then %s up", edges, c.ID)
 	}
 }

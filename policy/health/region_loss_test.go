@@ -130,7 +130,7 @@ func TestLosses(t *testing.T) {
 func TestDescribeLosses(t *testing.T) {
 	got := DescribeLosses(Losses(cluster("n1 a1 n2 n2", defaults)), Never, Delayed)
 	if len(got) != 1 || !strings.HasPrefix(got[0], "monitor m: if provider p1 or region 1 is lost, it takes up to 1m35s") {
-		t.Errorf("%q", got)
+		t.Errorf("DescribeLosses() = %q, want one line that losing provider p1 or region 1 takes up to 1m35s", got)
 	}
 }
 
@@ -157,6 +157,6 @@ func TestStandbys(t *testing.T) {
 	}
 
 	if got := Standbys(s); len(got) != 1 || got[0].Host != "192.0.2.2" || got[0].Monitor.TCP.Port != 80 {
-		t.Errorf("%+v", got)
+		t.Errorf("Standbys() = %+v, want one check of 192.0.2.2 on TCP port 80", got)
 	}
 }

@@ -120,7 +120,7 @@ func TestRoundTripThroughBINDAndKnot(t *testing.T) {
 
 			base, key, private, err := WriteBIND(zone, pair, time.Now().Add(-time.Hour))
 			if err != nil || base != filepath.Base(name) {
-				t.Fatal(base, err)
+				t.Fatalf("WriteBIND() gave the name %q, %v; want %q", base, err, filepath.Base(name))
 			}
 			for file, text := range map[string][]byte{base + ".key": key, base + ".private": private, "zone": []byte("$TTL 60\n@ SOA a. b. 1 1 1 1 1\n@ NS a.\n")} {
 				if err := os.WriteFile(filepath.Join(dir, file), text, 0o600); err != nil {

@@ -15,7 +15,7 @@ func TestCause(t *testing.T) {
 		}
 		seen[string(text)] = true
 		if text := c.Text(math.MaxUint16); (text == "") != (c == CauseNone) || len(text) > 60 {
-			t.Errorf("%s: %q", c, text)
+			t.Errorf("%s: Text() = %q, want at most 60 bytes, and empty only for CauseNone", c, text)
 		}
 	}
 

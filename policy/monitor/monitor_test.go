@@ -119,14 +119,15 @@ func TestMonitorKinds(t *testing.T) {
 	} {
 		var m Monitor
 		if err := json.Unmarshal([]byte(text), &m); err != nil {
-			t.Fatalf("%s: %v", text, err)
+			t.Fatalf("decoding %s: %v", text, err)
 		}
 
 		var p apierr.Problems
 		m.Validate("", &p)
 		if strings.Contains(text, `"icmp":{}}`) && strings.Contains(text, "exec") {
 			if len(p) != 1 || !strings.HasPrefix(p[0].Message, "a monitor needs exactly one of http, https, tcp, tls, icmp, dns, grpc, udp, postgres, mysql, redis, cassandra, mongodb, exec or signal") {
-				t.Errorf("%s: %v", text, p)
+				t.Errorf("%s: Validate() found %v, want one problem that asks for exactly one kind and lists them",
+					text, p)
 			}
 			continue
 		}
@@ -169,13 +170,13 @@ func TestMonitorSecretsAndText(t *testing.T) {
 func TestMonitorDefaults(t *testing.T) {
 	m := Monitor{HTTPS: &HTTPCheck{Host: "h"}}.WithDefaults()
 	if m.Interval != units.Duration(10*time.Second) || m.Timeout != units.Duration(5*time.Second) || m.Fall != 3 || m.Rise != 2 || m.Quorum.String() != "majority" {
-		t.Errorf("%+v", m)
+		t.Errorf("WithDefaults() = %+v, want interval 10s, timeout 5s, fall 3, rise 2 and a majority", m)
 	}
 	if h := m.HTTPS; h.Port != 443 || h.Path != "/" || !slices.Equal(h.Status, HTTPStatuses(200)) || h.SNI != "h" {
-		t.Errorf("%+v", h)
+		t.Errorf("default HTTPS check = %+v, want port 443, path /, status 200 and SNI h", h)
 	}
 	if m := (Monitor{Interval: units.Duration(time.Second), HTTP: &HTTPCheck{}}).WithDefaults(); m.Timeout != units.Duration(500*time.Millisecond) || m.HTTP.Port != 80 {
-		t.Errorf("%+v", m)
+		t.Errorf("WithDefaults() for HTTP every second = %+v, want timeout 500ms and port 80", m)
 	}
 
 	given := &HTTPCheck{}

@@ -65,7 +65,8 @@ func TestEmergencyKeepsATrustedKeyBesideADamagedOne(t *testing.T) {
 	_ = sim.roll(Request{Role: zonesign.KeyKSK})
 	sim.signing.Keys[2].Sealed = []byte("damaged")
 	if err := sim.emergency(DamagedKeys{[]byte("damaged")}); err != nil || sim.signing.Keys[2].SignsKeys {
-		t.Fatalf("%v: %+v", err, sim.signing.Keys)
+		t.Fatalf("emergency rollover: error %v, keys %+v; want success, and the damaged key not signing the key set",
+			err, sim.signing.Keys)
 	}
 	sim.runUntil(Secure)
 }

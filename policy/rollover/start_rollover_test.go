@@ -43,7 +43,7 @@ func TestLostKSKSignsNoNewKeySet(t *testing.T) {
 	sim := secureSimulation(t, zonesign.Policy{Keys: zonesign.KeysSplit})
 	const lost, zsk keySet = 1, 2
 	if err := sim.roll(Request{Emergency: true}); err != nil || len(Describe(sim.signing).DS) != 2 {
-		t.Fatalf("%v: %+v", err, Describe(sim.signing))
+		t.Fatalf("emergency rollover: error %v, status %+v; want success and 2 DS records", err, Describe(sim.signing))
 	}
 
 	for range 1000 {

@@ -163,7 +163,7 @@ func TestPartialLoads(t *testing.T) {
 		w.report(map[string]float64{"endpoint/us/a": c.load, "pool/eu": 0})
 		w.tick(ttl)
 		if got := w.shedding("pool/us"); got.Target == "" || got.Stale != c.stale {
-			t.Errorf("%+v: %+v", c, got)
+			t.Errorf("%+v: shedding = %+v, want pool/us to keep shedding, with Stale %t", c, got, c.stale)
 		}
 	}
 }

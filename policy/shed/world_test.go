@@ -69,7 +69,7 @@ func (w *world) apply(b change.Body) {
 	w.Helper()
 	next, out, err := change.Apply(w.state, w.state.Index+1, change.Change{Actor: "test", Reason: "test", Clock: w.now, Body: b})
 	if err != nil || out.Refused != nil {
-		w.Fatalf("%T: %v %v", b, err, out.Refused)
+		w.Fatalf("applying %T: error %v, refusal %v; want neither", b, err, out.Refused)
 	}
 	w.state = next
 	if w.snap, err = snapshot.Compile(w.snap, next, snapshot.Local{Geo: w.geo}); err != nil {

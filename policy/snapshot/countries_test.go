@@ -111,7 +111,7 @@ func TestReachWithoutData(t *testing.T) {
 
 	r, _, err := s.Reach("s0.example.com", dnszone.TypeA, nil)
 	if err != nil || len(r.Countries) != 1 || r.Countries[0].Weight != 1 || len(r.Regions) == 0 {
-		t.Errorf("%+v %v", r, err)
+		t.Errorf("Reach() = %+v, %v; want one country of weight 1, and some regions", r, err)
 	}
 	if _, _, err := s.Reach("s0.example.com", dnszone.TypeMX, nil); err == nil {
 		t.Error("a service without MX says who gets them")

@@ -35,7 +35,8 @@ func TestCount(t *testing.T) {
 
 	// s1 lacks own1/b, shared0-eu/a and shared0-ap/a; s0 own0/a and the shared ones.
 	if services.All != 2 || services.Short != 2 || len(services.Items) != 2 || services.Items[0].Up >= services.Items[0].Endpoints || services.Items[0].Endpoints != 6 {
-		t.Errorf("%+v", services)
+		t.Errorf("services = %+v, want both listed as short, the first with fewer than its 6 endpoints up",
+			services)
 	}
 }
 

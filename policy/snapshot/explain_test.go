@@ -128,7 +128,7 @@ func TestIslandIsExplained(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(x.Distribution) != 1 || x.Distribution[0].Endpoint != "endpoint/q/c" || !strings.Contains(x.Text(), "this node is behind or has no leader, and uses the probes of the nodes that it can reach") {
-		t.Errorf("%s", x.Text())
+		t.Errorf("want only endpoint/q/c, and a note that the node uses the probes it can reach; got:\n%s", x.Text())
 	}
 	if a := x.Endpoints[0]; a.Measured != policy.Up || a.Status != policy.Down {
 		t.Errorf("measured %s, used as %s", a.Measured, a.Status)
@@ -189,12 +189,12 @@ func TestQuorumWarnings(t *testing.T) {
 	s.Members.Set("1", policy.Member{ID: "1", Node: "ns1", Region: "r0"})
 
 	if w := warned(); !strings.Contains(w, "needs 2 regions, but the nodes are in 1") || !strings.Contains(w, "needs 1 continents, but the nodes are in 0") {
-		t.Error(w)
+		t.Errorf("warnings with one node = %q, want too few regions and too few continents", w)
 	}
 
 	s.Members.Set("2", policy.Member{ID: "2", Node: "ns2", Region: "r1"})
 	if w := warned(); strings.Contains(w, "2 regions") {
-		t.Error(w)
+		t.Errorf("warnings with nodes in two regions = %q, want none about 2 regions", w)
 	}
 }
 
@@ -204,19 +204,19 @@ func TestSignalWarnings(t *testing.T) {
 	s.Monitors.Set("m", policy.Object[monitor.Monitor]{Rev: 9, Spec: monitor.Monitor{Name: "m", Signal: &monitor.SignalCheck{Name: "ok"}}})
 	warned := func() string { return strings.Join(compile(t, nil, s, snapshot.Local{}).Warnings(), "; ") }
 	if w := warned(); !strings.Contains(w, "monitor m: signal ok has never been set, so its servers follow whenStale: keep") {
-		t.Error(w)
+		t.Errorf("warnings = %q, want one that signal ok has never been set", w)
 	}
 
 	v := policy.Signal{Name: "ok", Status: policy.Up, MaxAge: policy.DefaultSignalAge}
 	s.Signals.Set("ok", v)
 	if w := warned(); strings.Contains(w, "signal") {
-		t.Error(w)
+		t.Errorf("warnings with a fresh signal = %q, want none about it", w)
 	}
 
 	v.Stale = true
 	s.Signals.Set("ok", v)
 	if w := warned(); !strings.Contains(w, "monitor m: signal ok is stale (last set at 1970-01-01T00:00:00Z, valid for 1m0s), so its servers follow whenStale: keep") {
-		t.Error(w)
+		t.Errorf("warnings = %q, want one that signal ok is stale, with its time and validity", w)
 	}
 }
 
@@ -296,7 +296,7 @@ func TestScopeIsExplainedOnlyForAddresses(t *testing.T) {
 			t.Fatal(err)
 		}
 		if strings.Contains(x.Text(), "- scope") != q.Client.IsValid() {
-			t.Errorf("%s", x.Text())
+			t.Errorf("client %v: want the scope explained only for an address; got:\n%s", q.Client, x.Text())
 		}
 	}
 }

@@ -388,7 +388,7 @@ func checkSameAnswers(t *rapid.T, a, b *snapshot.Snapshot) {
 			x, _ := json.Marshal(explain(t, a, svc, f, client))
 			y, _ := json.Marshal(explain(t, b, other, f, client))
 			if string(x) != string(y) {
-				t.Fatalf("%s %s:\n%s\n%s", svc.ID, f, x, y)
+				t.Fatalf("the snapshots explain %s %s differently, want the same:\n%s\n%s", svc.ID, f, x, y)
 			}
 
 			for k := range uint64(32) {

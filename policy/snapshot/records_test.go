@@ -209,7 +209,7 @@ func TestHintWarnings(t *testing.T) {
 		"zone example.com: the HTTPS record of to.example.com hints at 192.0.2.9 for www.example.com, which service www.example.com steers",
 	}
 	if len(list) != len(want) {
-		t.Fatalf("%q", list)
+		t.Fatalf("Warnings() = %q, want %q", list, want)
 	}
 
 	for i := range want {

@@ -71,7 +71,7 @@ func TestUnmatchableEntries(t *testing.T) {
 	s := &Snapshot{geo: subdivisionTable(t).Override([]geo.Override{office})}
 	met := policy.Match{ASNs: []uint32{64500}, Subdivisions: []string{"US-CA", "GB-WBK", "DE-BY"}, Countries: []string{"GB", "DE"}, Continents: []string{"NA"}}
 	if got := s.unmatchable(&met); got != nil {
-		t.Errorf("%q", got)
+		t.Errorf("unmatchable() = %q, want nothing, since the table has every entry", got)
 	}
 
 	for want, m := range map[string]policy.Match{

@@ -75,7 +75,7 @@ func TestOnlyPromotionMovesWriters(t *testing.T) {
 		w.s.Controls.Set("c1", action)
 		r := w.tree(t, forRole(monitor.RolePrimary, pool("p")).Steering).Evaluate(v4, Class{Shed: map[string]float64{"p": 1}}, true, nil)
 		if got := shares(r); !approxEqual(got, parseShares(t, "p/a")) {
-			t.Errorf("%s: %s", action.Action, formatShares(got))
+			t.Errorf("with %s, the writers' shares are %s, want all on p/a", action.Action, formatShares(got))
 		}
 	}
 }

@@ -359,7 +359,7 @@ func TestTrace(t *testing.T) {
 	trace = nil
 	w3.tree(t, pool("p").Steering).Evaluate(v4, Class{}, false, &trace)
 	if len(trace) != 1 || !slices.Equal(trace[0].Dropped, []string{"endpoint/p/b: weight 0, standby only"}) {
-		t.Errorf("%+v", trace)
+		t.Errorf("trace = %+v, want one step that drops endpoint/p/b as a standby of weight 0", trace)
 	}
 }
 
@@ -371,7 +371,8 @@ func TestUndrained(t *testing.T) {
 	svc := &policy.Service{Steer: failover(pool("us"), pool("eu"), pool("us"), pool("x"), pool("gone"))}
 	l := CountUndrained(w.s, svc)
 	if l.Endpoints != [policy.AnswerKinds]int{4, 2, 1} || !slices.Equal(UndrainedCoverage(w.s, svc).Regions, []string{"ap", "eu", "us"}) {
-		t.Errorf("%+v", l)
+		t.Errorf("CountUndrained() = %+v in the regions %v, want the endpoints [4 2 1] in [ap eu us]",
+			l, UndrainedCoverage(w.s, svc).Regions)
 	}
 
 	w.drain("region/us")

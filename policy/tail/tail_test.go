@@ -184,7 +184,8 @@ func TestMerge(t *testing.T) {
 	for _, s := range []Series{log, load} {
 		c := Measure(Query{Start: start, Endpoints: twoEndpoints[:1]}, []Series{s}, start+60)
 		if c.State() != Gone || *c.Before != 200 || *c.Gone50 != 10 || *c.Gone90 != 20 {
-			t.Errorf("%s: %v; %s", s.Name, c, c.Milestones())
+			t.Errorf("%s: Measure() = %v; %s; want gone from a rate of 200, by half at 10s and by 90%% at 20s",
+				s.Name, c, c.Milestones())
 		}
 	}
 }
@@ -203,7 +204,7 @@ func TestCompactIsBoundedDespiteGaps(t *testing.T) {
 func TestParseShare(t *testing.T) {
 	for text, want := range map[string]float64{"1%": 0.01, "0.5%": 0.005, "1": 0, "0%": 0, "100%": 0, "-1%": 0, "NaN%": 0, "0x1p0%": 0, "%": 0} {
 		if got, ok := ParseShare(text); ok != (want > 0) || (ok && got != want) {
-			t.Errorf("%q: %v, %v", text, got, ok)
+			t.Errorf("ParseShare(%q) = %v, %v; want %v, %v", text, got, ok, want, want > 0)
 		}
 	}
 }

@@ -71,6 +71,6 @@ func TestRowsStartWithTheirEndpoint(t *testing.T) {
 	q.Endpoints[0].Since = start - 100
 	all := []Series{followed("192.0.2.1", -200, 60, leaves(-100)), followed("192.0.2.2", -200, 60, leaves(0))}
 	if v := Judge(q, Measure(q, all, start+60), DefaultLimit, Facts{}); v.Result != Safe {
-		t.Errorf("%s: %s", v.Result, v.Text)
+		t.Errorf("Judge() = %s (%s), want %s", v.Result, v.Text, Safe)
 	}
 }

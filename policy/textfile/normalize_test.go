@@ -33,7 +33,7 @@ func TestReadText(t *testing.T) {
 		"carriage returns alone":  []byte(strings.ReplaceAll(long, "\n", "\r")),
 	} {
 		if got := Normalize(in); string(got) != long {
-			t.Errorf("%s: %.60q", name, got)
+			t.Errorf("%s: Normalize() = %.60q, want %.60q", name, got, long)
 		}
 	}
 

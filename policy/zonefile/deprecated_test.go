@@ -9,7 +9,7 @@ import (
 func TestParseRR(t *testing.T) {
 	name, set, err := ParseRR("www 300 IN MX 10 Mail", example, 60)
 	if err != nil || name != dnszone.MustName("www.example.com") || set.Type != dnszone.TypeMX || set.TTL != 300 {
-		t.Fatalf("%v %v %v", name, set, err)
+		t.Fatalf("ParseRR() = %v, %v, %v; want an MX record of www.example.com with TTL 300", name, set, err)
 	}
 	if got, _ := FormatRData(set.Type, set.Data[0]); got != "10 Mail.example.com." {
 		t.Errorf("data %q", got)

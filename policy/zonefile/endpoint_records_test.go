@@ -49,6 +49,7 @@ func TestRecords(t *testing.T) {
 	// A hostname endpoint has no address that a hint could match.
 	e := &policy.Endpoint{Name: "e", Hostname: dnszone.MustName("x.example"), Resolve: "flatten", Records: map[string][]string{"HTTPS": {"1 . ipv4hint=192.0.2.1"}}}
 	if sets, problems := Records(e); len(sets) != 0 || len(problems) != 1 || !strings.Contains(problems[0].Message, "has no address of its own") {
-		t.Errorf("%v, %v", sets, problems)
+		t.Errorf("Records() = %v, %v; want no records, and one problem that it has no address of its own",
+			sets, problems)
 	}
 }

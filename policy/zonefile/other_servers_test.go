@@ -35,7 +35,7 @@ func TestAcceptsWhatOthersAccept(t *testing.T) {
 	for _, line := range acceptLines(t) {
 		z, _, err := Parse(strings.NewReader(headText+line), example, "z", Limits{})
 		if err != nil {
-			t.Errorf("%s%v", line, err)
+			t.Errorf("Parse(%q): %v, want it accepted", line, err)
 			continue
 		}
 		roundTrip(t, z)
@@ -177,7 +177,7 @@ func TestSameAsBIND(t *testing.T) {
 			var stdout, stderr bytes.Buffer
 			cmd.Stdout, cmd.Stderr = &stdout, &stderr
 			if err := cmd.Run(); err != nil {
-				t.Fatalf("%v\n%s", err, &stderr)
+				t.Fatalf("running named-checkzone: %v\n%s", err, &stderr)
 			}
 
 			bind, _, err := Parse(&stdout, example, "BIND's dump", Limits{})

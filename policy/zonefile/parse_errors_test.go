@@ -121,7 +121,7 @@ func TestParseReadError(t *testing.T) {
 	broken := io.MultiReader(strings.NewReader(headText), iotest.ErrReader(errors.New("connection reset")))
 	_, _, err := Parse(broken, example, "z", Limits{})
 	if got := strings.Join(problemsOf(t, err), "|"); got != "z:7: the file cannot be read any further: connection reset" {
-		t.Error(got)
+		t.Errorf("problems = %q, want the read error at line 7", got)
 	}
 }
 

@@ -20,12 +20,12 @@ func TestZoneNameFromExports(t *testing.T) {
 		switch {
 		case c.want != "":
 			if list := problemsOf(t, err); len(list) != 1 || !strings.HasPrefix(list[0], c.want) {
-				t.Errorf("%s: %q", c.name, list)
+				t.Errorf("%s: problems = %q, want one that begins with %q", c.name, list, c.want)
 			}
 		case err != nil:
-			t.Errorf("%s: %v", c.name, err)
+			t.Errorf("%s: Parse() = %v, want no error", c.name, err)
 		case z.Name != example || z.Owner(dnszone.MustName("www.example.com")) == nil:
-			t.Errorf("%s: %v", c.name, z.Name)
+			t.Errorf("%s: Parse() gave the zone %v, want example.com with its www", c.name, z.Name)
 		}
 	}
 }

@@ -256,7 +256,7 @@ func TestRData(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got, err := FormatRData(dnszone.TypeSRV, wire); err != nil || got != "1 2 3 host.example.com." {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("FormatRData(SRV) = %q, %v; want 1 2 3 host.example.com.", got, err)
 	}
 	if _, err := ParseRData(dnszone.TypeA, "192.0.2.1\n192.0.2.2", example); apierr.KindOf(err) != apierr.Invalid {
 		t.Errorf("two data: %v", err)
@@ -271,13 +271,13 @@ func TestRData(t *testing.T) {
 		{dnszone.TypeMX, "\x00\x0a"}, {dnszone.TypeSRV, "\x00\x0a\x00\x0a\x00\x0a"}, {dnszone.TypeSOA, "\x00"}, {24, "\x00\x01\x08\x02\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"},
 	} {
 		if got, err := FormatRData(bad.typ, []byte(bad.wire)); apierr.KindOf(err) != apierr.Invalid {
-			t.Errorf("%s %x: %q, %v", TypeString(bad.typ), bad.wire, got, err)
+			t.Errorf("FormatRData(%s, %x) = %q, %v; want an Invalid error", TypeString(bad.typ), bad.wire, got, err)
 		}
 	}
 
 	// RFC 3597 section 5: data of an unknown type uses the generic form.
 	if got, err := FormatRData(65280, []byte{1, 2}); err != nil || got != `\# 2 0102` {
-		t.Errorf("%q, %v", got, err)
+		t.Errorf("FormatRData() of an unknown type = %q, %v; want the generic form", got, err)
 	}
 }
 

@@ -105,7 +105,7 @@ func drawZone(t *rapid.T) *dnszone.Zone {
 	z := dnszone.New(apex)
 	must := func(err error) {
 		if err != nil {
-			t.Fatalf("%v", err)
+			t.Fatalf("building a random zone: %v", err)
 		}
 	}
 

@@ -41,14 +41,14 @@ func TestContentRulesAgreeWithBIND(t *testing.T) {
 	zone, records := head, []string{}
 	for record, valid := range cases {
 		if _, _, err := Parse(strings.NewReader(head+"a "+record+"\n"), dnszone.MustName("example"), "z", Limits{}); (err == nil) != valid {
-			t.Errorf("%s: %v", record, err)
+			t.Errorf("Parse(%s) = %v, want accepted: %t", record, err, valid)
 		}
 
 		name, text, _ := strings.Cut(record, " ")
 		typ, _ := ParseType(name)
 		data, err := ParseRData(typ, text, "")
 		if err != nil { // stored records must stay readable
-			t.Fatalf("%s: %v", record, err)
+			t.Fatalf("ParseRData(%s): %v, want it to stay readable", record, err)
 		}
 
 		zone = zone + fmt.Sprintf("a %s \\# %d %x\n", name, len(data), data)

@@ -21,7 +21,7 @@ func FuzzReadAnswers(f *testing.F) {
 
 	msg, _ := m.Pack()
 	if records, err := ReadAnswers(msg); len(records) != len(m.Answer) {
-		f.Fatal(records, err)
+		f.Fatalf("ReadAnswers() = %v, %v; want %d records", records, err, len(m.Answer))
 	}
 
 	for i := range msg {
@@ -36,7 +36,7 @@ func FuzzReadAnswers(f *testing.F) {
 		records, _ := ReadAnswers(msg)
 		for _, rr := range records {
 			if _, err := FormatRData(rr.Type, rr.Data); err != nil || !rr.Name.Valid() {
-				t.Errorf("%q: %v", rr.Name, err)
+				t.Errorf("ReadAnswers() gave %q with the format error %v, want a valid name and data", rr.Name, err)
 			}
 		}
 	})

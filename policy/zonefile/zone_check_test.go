@@ -93,7 +93,8 @@ func TestCheck(t *testing.T) {
 	set(z, "example.com", 60, "SOA a. b. 1 2 3 4 5")
 	set(z, "example.com", 60, "NS a.")
 	if errs, warnings := Check(z); len(errs) > 0 || len(warnings) != 1 {
-		t.Errorf("%q, %q", problemStrings(errs), problemStrings(warnings))
+		t.Errorf("Check() with only SOA and NS = %q, %q; want no errors and one warning",
+			problemStrings(errs), problemStrings(warnings))
 	}
 
 	set(z, "w.example.com", 60, "CNAME x.")

@@ -57,13 +57,13 @@ func TestReadCities(t *testing.T) {
 
 	cities, err := readCities(file)
 	if err != nil || len(cities) != 2 {
-		t.Fatalf("%v, %v", cities, err)
+		t.Fatalf("readCities() = %v, %v; want 2 cities", cities, err)
 	}
 
 	checkNear(t, "Köln", [2]float64{cities[0].lat, cities[0].lon}, [2]float64{50.93, 6.95})
 	checkNear(t, "Quito", [2]float64{cities[1].lat, cities[1].lon}, [2]float64{-0.22, -78.49})
 	if c, err := findCity(cities, "DE", "", "köln"); err != nil || c.population != 1_000_000 {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("findCity(köln) = %+v, %v; want the city of 1,000,000", c, err)
 	}
 	if _, err := findCity(cities, "DE", "", "Quito"); err == nil {
 		t.Error("Quito is found in Germany")
@@ -94,7 +94,7 @@ func TestCloudRegion(t *testing.T) {
 	} {
 		point, _, err := cloudRegion(strings.Split(line, "\t"), cities, airports)
 		if err != nil {
-			t.Errorf("%q: %v", line, err)
+			t.Errorf("cloudRegion(%q): %v", line, err)
 		}
 		checkNear(t, line, point, want)
 	}
