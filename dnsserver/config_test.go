@@ -45,7 +45,7 @@ func TestConfigValidation(t *testing.T) {
 
 	var e *apierr.Error
 	if !errors.As(c.Validate(), &e) || e.Kind != apierr.Invalid {
-		t.Fatalf("%v", c.Validate())
+		t.Fatalf("Validate() = %v, want an Invalid error", c.Validate())
 	}
 
 	var at []string
@@ -124,7 +124,7 @@ func TestMetricNames(t *testing.T) {
 	}
 
 	for _, p := range problems {
-		t.Errorf("%s: %s", p.Metric, p.Text)
+		t.Errorf("promlint objects to %s: %s", p.Metric, p.Text)
 	}
 }
 

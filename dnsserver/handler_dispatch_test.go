@@ -53,10 +53,10 @@ func TestHandOffSignsQueries(t *testing.T) {
 
 	for _, network := range []string{"udp", "tcp"} {
 		if m := ask(network, "example.test.", dns.TypeSOA); len(m.Answer) != 1 || m.IsTsig() == nil {
-			t.Errorf("%s: %v", network, m)
+			t.Errorf("SOA query over %s: want one answer with a TSIG; got:\n%v", network, m)
 		}
 		if m := ask(network, "big.example.test.", dns.TypeA); m.Truncated != (network == "udp") || m.IsTsig() == nil {
-			t.Errorf("%s: %v", network, m)
+			t.Errorf("large answer over %s: want a TSIG, and truncation only over UDP; got:\n%v", network, m)
 		}
 		if m := ask(network, "example.test.", dns.TypeIXFR); m.Rcode != dns.RcodeRefused || m.IsTsig() == nil {
 			t.Errorf("%s without a handler: %v", network, m)

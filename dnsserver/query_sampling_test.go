@@ -28,7 +28,8 @@ func TestSampling(t *testing.T) {
 			n++
 			var q, r dns.Msg
 			if q.Unpack(s.Query) != nil || r.Unpack(s.Response) != nil || r.Id != q.Id || q.Question[0].Name != "www.example.test." || s.Client != client || s.At.IsZero() {
-				t.Errorf("%+v: %v %v", s, q, r)
+				t.Errorf("sample = %+v, want the client, a time, and the query for www with its response; got:\n%v\n%v",
+					s, q, r)
 			}
 		})
 		return n, dropped

@@ -52,7 +52,7 @@ func runProgram(t *testing.T, input, name string, args ...string) string {
 	cmd.Stdin = strings.NewReader(input)
 	out, err := cmd.CombinedOutput()
 	if _, failed := err.(*exec.ExitError); err != nil && !failed {
-		t.Fatalf("%s: %v", name, err)
+		t.Fatalf("running %s: %v", name, err)
 	}
 	return string(out)
 }

@@ -81,7 +81,7 @@ func TestRFC8906OnAllTransports(t *testing.T) {
 					client := dns.Client{Net: at.network, Timeout: testTimeout, TLSConfig: clientTLSConfig(testCertificate())}
 					m, _, err := client.Exchange(c.q.Copy(), at.addr)
 					if err != nil {
-						t.Errorf("%s, %v: %v", c.what, at, err)
+						t.Errorf("%s: exchange with %v: %v", c.what, at, err)
 						return
 					}
 

@@ -156,7 +156,7 @@ func TestBurstOfUDPQueries(t *testing.T) {
 		}
 		m := new(dns.Msg)
 		if err := m.Unpack(buf[:k]); err != nil || len(m.Answer) != 1 {
-			t.Fatalf("%v\n%v", err, m)
+			t.Fatalf("unpacking a response: error %v, want one answer:\n%v", err, m)
 		}
 		seen[m.Id] = true
 	}

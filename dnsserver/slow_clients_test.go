@@ -150,7 +150,7 @@ func TestUnfinishedLargeQueries(t *testing.T) {
 	conn.Write(frame(large))
 
 	if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
-		t.Fatalf("%v\n%v", err, m)
+		t.Fatalf("large query after the memory is freed: error %v, want one answer:\n%v", err, m)
 	}
 	eventually(t, "a large query that was answered holds nothing", func() bool { return s.tcp.totalGrowth.Load() == 0 })
 }
@@ -169,7 +169,7 @@ func TestHalfClosedAndReset(t *testing.T) {
 
 		for range 2 {
 			if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
-				t.Fatalf("%v\n%v", err, m)
+				t.Fatalf("reading after a half close: error %v, want one answer:\n%v", err, m)
 			}
 		}
 

@@ -122,7 +122,7 @@ func TestTCPQuerySplitAcrossWrites(t *testing.T) {
 		}
 
 		if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
-			t.Errorf("%v\n%v", err, m)
+			t.Errorf("query sent a byte at a time: error %v, want one answer:\n%v", err, m)
 		}
 		if !isAnswered(t, conn, "www.example.test") {
 			t.Error("the connection takes no second query")
@@ -142,7 +142,7 @@ func TestTCPLongQuery(t *testing.T) {
 				t.Fatal(err)
 			}
 			if m, err := receive(conn); err != nil || len(m.Answer) != 1 {
-				t.Fatalf("%v\n%v", err, m)
+				t.Fatalf("query with an option of 60,000 bytes: error %v, want one answer:\n%v", err, m)
 			}
 		}
 	})

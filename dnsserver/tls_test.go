@@ -92,7 +92,7 @@ func TestTLSConfigValidation(t *testing.T) {
 	c := Config{Listen: []string{"127.0.0.1:5300", ":853"}, TLS: TLSConfig{Listen: []string{"127.0.0.1:53", "localhost:853", "127.0.0.1:5300", "[::1]:853", "[::1]:853"}}}
 	var e *apierr.Error
 	if !errors.As(c.Validate(), &e) || e.Kind != apierr.Invalid {
-		t.Fatalf("%v", c.Validate())
+		t.Fatalf("Validate() = %v, want an Invalid error", c.Validate())
 	}
 
 	var at []string

@@ -30,7 +30,7 @@ func respond(t *testing.T, r *Responder, packet []byte, tcp bool) (*dns.Msg, []b
 	b := r.Respond(steeredView(t), nil, &Request{Packet: packet, Client: resolver, TCP: tcp, Keys: keys, Now: now})
 	m := new(dns.Msg)
 	if err := m.Unpack(b); err != nil {
-		t.Fatalf("%v: %x", err, b)
+		t.Fatalf("unpacking the response: %v: %x", err, b)
 	}
 	return m, b
 }

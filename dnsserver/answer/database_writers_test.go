@@ -42,7 +42,7 @@ func TestWritersWithoutLeader(t *testing.T) {
 		v := viewOf(t, withDatabase(steeredState(t), c.unconfirmed), snapshot.Local{Writers: map[string]steer.Writers{"db": c.seen}})
 		m := ask(t, v, c.name+".example.test", dns.TypeA)
 		if m.Rcode != c.rcode || formatRRs(m.Answer) != c.want || len(m.Ns) > 0 || m.Authoritative != (c.rcode == 0) {
-			t.Errorf("%+v:\n%v", c, m)
+			t.Errorf("%+v: want that rcode and answer, no authority records, and AA only on success; got:\n%v", c, m)
 		}
 	}
 }
@@ -52,6 +52,6 @@ func TestSignedZoneDeclinesWriters(t *testing.T) {
 	local := snapshot.Local{Writers: map[string]steer.Writers{"db": {Unconfirmed: true}}}
 	l.view = viewOf(t, withDatabase(l.state.Clone(), policy.UnconfirmedRefuse), local)
 	if m := l.exchange(dnssecQuery("www.example.test.", dns.TypeA)); m.Rcode != dns.RcodeServerFailure || len(m.Answer)+len(m.Ns) > 0 {
-		t.Errorf("%v", m)
+		t.Errorf("with no confirmed primary, want SERVFAIL without records; got:\n%v", m)
 	}
 }

@@ -158,7 +158,7 @@ func TestNameIndexMatchesTreeWalk(t *testing.T) {
 				r.key.set(asked)
 				walked := r.walkZone(&r.key)
 				if err := found.compare(&walked); err != nil {
-					rt.Fatalf("%s: %v", name, err)
+					rt.Fatalf("the index and the tree walk differ for %s: %v", name, err)
 				}
 			}
 		}

@@ -167,7 +167,7 @@ func TestRFC8906(t *testing.T) {
 		for _, tcp := range []bool{false, true} {
 			m := new(dns.Msg)
 			if err := m.Unpack(exchangeRaw(v, packet, tcp)); err != nil {
-				t.Fatalf("%s: %v", c.id, err)
+				t.Fatalf("%s: unpacking the response: %v", c.id, err)
 			}
 
 			bits := m.RecursionAvailable || m.AuthenticatedData || m.CheckingDisabled || m.Zero || m.Truncated
@@ -255,7 +255,7 @@ func TestExtendedError(t *testing.T) {
 		b := exchangeRaw(v, packet, c.tcp)
 		m := new(dns.Msg)
 		if err := m.Unpack(b); err != nil || m.Rcode != dns.RcodeRefused {
-			t.Fatalf("%v\n%v", err, m)
+			t.Fatalf("query outside the zones: error %v, want a REFUSED response:\n%v", err, m)
 		}
 
 		var got bool
@@ -314,7 +314,7 @@ func TestMalformedECS(t *testing.T) {
 		b := exchangeRaw(v, packet, false)
 		m := new(dns.Msg)
 		if err := m.Unpack(b); err != nil {
-			t.Fatalf("%s: %v", c.what, err)
+			t.Fatalf("%s: unpacking the response: %v", c.what, err)
 		}
 
 		if c.ok {
@@ -467,7 +467,7 @@ func FuzzServe(f *testing.F) {
 
 		m := new(dns.Msg)
 		if err := m.Unpack(b); err != nil {
-			t.Fatalf("%v: %x", err, b)
+			t.Fatalf("unpacking the response: %v: %x", err, b)
 		}
 		if _, err := m.Pack(); err != nil {
 			t.Fatalf("does not pack again: %v", err)

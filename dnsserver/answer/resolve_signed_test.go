@@ -82,7 +82,7 @@ func TestChainsWithNSECStayInTheirZone(t *testing.T) {
 		l.publish()
 
 		if m := l.exchangeValidated(dnssecQuery(c.name+"."+c.zone, dns.TypeTXT)); (formatType(dns.TypeSOA, m.Ns) == "") != c.ends {
-			t.Errorf("%+v:\n%v", c, m)
+			t.Errorf("%+v: want a SOA in the authority section: %t; got:\n%v", c, !c.ends, m)
 		}
 	}
 }
@@ -245,7 +245,7 @@ func signedByBIND(t *testing.T, zone, options string) *dnszone.Zone {
 
 	out, err := cmd.Output()
 	if err != nil {
-		t.Fatalf("%v: %s", err, &log)
+		t.Fatalf("signing the zone with BIND: %v: %s", err, &log)
 	}
 
 	z, _ := stateOf(t, map[string]string{"example.test": string(out)}).Zones.Get(keyOf("example.test"))

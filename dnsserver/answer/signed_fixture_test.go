@@ -67,7 +67,7 @@ func (f *fixture) restarted() *fixture {
 func (f *fixture) must(err error) {
 	f.t.Helper()
 	if err != nil {
-		f.t.Fatalf("%v", err)
+		f.t.Fatalf("setting up the signed fixture: %v", err)
 	}
 }
 
@@ -184,7 +184,7 @@ func (f *fixture) exchangeValidated(q *dns.Msg) *dns.Msg {
 	f.t.Helper()
 	m := f.exchange(q)
 	if err := f.validator().validate(m); err != nil {
-		f.t.Fatalf("%v:\n%v", err, m)
+		f.t.Fatalf("validating the response: %v:\n%v", err, m)
 	}
 	return m
 }

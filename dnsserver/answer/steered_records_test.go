@@ -201,7 +201,7 @@ func TestAdditionalIsOptional(t *testing.T) {
 	for n := range 250 {
 		m := askFrom(t, v, fmt.Sprintf("n%d.example.test", n), dns.TypeHTTPS, american, 512)
 		if m.Truncated || len(m.Answer) != 1 {
-			t.Fatalf("n%d: %v", n, m)
+			t.Fatalf("HTTPS query for n%d: want one answer, not truncated; got:\n%v", n, m)
 		}
 		var types []string
 		for _, rr := range m.Extra {

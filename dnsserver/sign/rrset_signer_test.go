@@ -66,7 +66,7 @@ func TestSignaturesVerifyAndRepeat(t *testing.T) {
 			got := must(here.Sign(wildcard, addresses, now))
 			rrsig := toRRs(asked, dnszone.TypeRRSIG, got...)[0].(*dns.RRSIG)
 			if err := rrsig.Verify(key, toRRs(asked, dnszone.TypeA, addresses.Data...)); err != nil || !rrsig.ValidityPeriod(now) {
-				t.Fatalf("%v: %v", rrsig, err)
+				t.Fatalf("verifying %v: error %v, want a signature that is valid now", rrsig, err)
 			}
 			if later := time.Unix(there.Window(wildcard, now).Renew-1, 0); !reflect.DeepEqual(got, must(there.Sign(wildcard, addresses, later))) {
 				t.Fatalf("algorithm %d: another node signs differently", algorithm)
@@ -109,7 +109,8 @@ func TestWindow(t *testing.T) {
 		w := window(at)
 		if w.Inception >= at || w.Expiration-at <= seconds/2 || w.Expiration-at > seconds ||
 			window(w.Start) != w || window(w.Renew-1) != w || window(w.Renew).Start != w.Renew {
-			t.Fatalf("%+v", w)
+			t.Fatalf("window at %d = %+v, want it begun, over half of %ds left, and the same until its renewal",
+				at, w, seconds)
 		}
 	})
 

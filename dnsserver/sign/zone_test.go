@@ -84,7 +84,7 @@ func TestPeersVerifyZones(t *testing.T) {
 				return zonefile.WriteRRset(&text, name, set) == nil
 			})
 			if err != nil || strings.Contains(text.String(), "stale") {
-				t.Fatalf("%v\n%s", err, &text)
+				t.Fatalf("SignZone(): error %v, want a signed zone without the stale records:\n%s", err, &text)
 			}
 
 			dir := t.TempDir()

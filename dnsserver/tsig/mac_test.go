@@ -35,7 +35,7 @@ func TestAlgorithms(t *testing.T) {
 		signed, _ := Sign(message, keyWith("key", algorithm, "secret"), time.Now())
 		err := dns.TsigVerify(signed, base64.StdEncoding.EncodeToString([]byte("secret")), "", false)
 		if err != nil && algorithm != "hmac-md5" { // which miekg/dns lacks
-			t.Errorf("%s: %v", algorithm, err)
+			t.Errorf("%s: miekg/dns rejects the signature: %v", algorithm, err)
 		}
 	}
 }

@@ -237,7 +237,8 @@ func TestRoundTrip(t *testing.T) {
 		out := b.Finish(FlagAA, 0, nil)
 		var got dns.Msg
 		if err := got.Unpack(out[len("before"):]); err != nil || len(got.Answer) != len(want) {
-			t.Fatalf("%v\n%x", err, out)
+			t.Fatalf("unpacking the message: error %v and %d answers, want %d:\n%x",
+				err, len(got.Answer), len(want), out)
 		}
 
 		for i, rr := range got.Answer {

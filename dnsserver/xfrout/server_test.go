@@ -164,7 +164,7 @@ func TestAccess(t *testing.T) {
 		r.enable(c.settings)
 		client := dns.Client{Net: c.net, Timeout: time.Minute, TsigSecret: map[string]string{"transfer.": peerKey.Secret, "other.": peerKey.Secret}}
 		if m, _, err := client.Exchange(c.request, r.addr); m == nil || m.Rcode != c.rcode || len(m.Answer) != c.records {
-			t.Errorf("%s: %v, %v", what, m, err)
+			t.Errorf("%s: response = %v, %v; want rcode %d with %d records", what, m, err, c.rcode, c.records)
 		}
 	}
 }
