@@ -21,7 +21,7 @@ func TestRetryAtTheNextLeader(t *testing.T) {
 	old := c.leader()
 	first, err := old.store.Propose(t.Context(), putMember("once", "once"))
 	if err != nil || first.Replayed {
-		t.Fatalf("%+v, %v", first, err)
+		t.Fatalf("first Propose() = %+v, %v; want it applied, not replayed", first, err)
 	}
 
 	c.awaitConvergence()

@@ -140,7 +140,7 @@ func TestStepDown(t *testing.T) {
 			{"the leader itself", "n0", "n0", "n0"},
 		} {
 			if got, err := stores[1].StepDown(t.Context(), c.from, c.to); got != c.want || err != nil {
-				t.Fatalf("%s: %q, %v", c.what, got, err)
+				t.Fatalf("%s: StepDown() = %q, %v; want %q", c.what, got, err, c.want)
 			}
 		}
 

@@ -340,6 +340,6 @@ func (j *simJudge) logf(format string, args ...any) {
 func (j *simJudge) fault(kind, format string, args ...any) {
 	if !j.faults[kind] {
 		j.faults[kind] = true
-		j.t.Errorf("%v: %s: %s", simNow(), kind, fmt.Sprintf(format, args...))
+		j.t.Errorf("at %v, a fault of kind %s: %s", simNow(), kind, fmt.Sprintf(format, args...))
 	}
 }

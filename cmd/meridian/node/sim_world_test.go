@@ -56,7 +56,7 @@ func simDir(t *testing.T) string {
 // violation reports a violated guarantee. Only the first three are shown, and the first matters most.
 func (w *simWorld) violation(format string, args ...any) {
 	if w.violations.Add(1) <= 3 {
-		w.t.Errorf("%v: %s", simNow(), fmt.Sprintf(format, args...))
+		w.t.Errorf("at %v, an invariant is violated: %s", simNow(), fmt.Sprintf(format, args...))
 	}
 }
 

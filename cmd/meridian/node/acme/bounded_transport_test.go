@@ -29,7 +29,7 @@ func TestLongResponsesFail(t *testing.T) {
 
 	for path, want := range map[string]string{"/header": "exceeded", "/body": "over the limit of 1 MiB"} {
 		if _, err := m.http.Get(ca.URL + path); err == nil || !strings.Contains(err.Error(), want) {
-			t.Errorf("%s: %v", path, err)
+			t.Errorf("GET %s: %v, want an error with %q", path, err, want)
 		}
 	}
 }

@@ -16,7 +16,8 @@ func TestConfig(t *testing.T) {
 	same := Config{Names: []string{"*.xn--bcher-kva.example", "b.example.com"}}
 	good.Validate(&p)
 	if len(p) > 0 || good.wantedCertificate().ID != same.wantedCertificate().ID {
-		t.Fatal(p, good.wantedCertificate())
+		t.Fatalf("Validate() found %v, and the certificate is %+v; want no problems, and the ID of %+v",
+			p, good.wantedCertificate(), same.wantedCertificate())
 	}
 
 	bad := Config{Names: []string{"192.0.2.1", "a.*.example", ""}, Email: "ops", Directory: "http://ca.example", For: []string{"ui"}, EAB: &EAB{}}

@@ -293,7 +293,7 @@ func TestVerdictLog(t *testing.T) {
 
 	list, err := s.VerdictChanges("p/a@m", start.Add(2*time.Second).UnixNano(), start.Add(time.Hour).UnixNano())
 	if err != nil || len(list) != 2 || list[0].Index != 4 || list[1].Index != 3 || list[0].Ballots[0].Error != "why" {
-		t.Errorf("%+v %v", list, err)
+		t.Errorf("VerdictChanges() = %+v, %v; want the changes at indexes 4 and 3, with their ballots", list, err)
 	}
 
 	s.verdicts.size = maxVerdictLogBytes

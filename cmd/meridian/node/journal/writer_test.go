@@ -156,7 +156,7 @@ func TestTornTail(t *testing.T) {
 
 	logs, err := filepath.Glob(filepath.Join(dir, "log-*"))
 	if err != nil || len(logs) != 1 {
-		t.Fatal(logs, err)
+		t.Fatalf("log files = %v, %v; want exactly one", logs, err)
 	}
 
 	whole, err := os.ReadFile(logs[0])

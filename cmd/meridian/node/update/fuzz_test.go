@@ -84,7 +84,7 @@ func FuzzUpdate(f *testing.F) {
 	f.Fuzz(func(t *testing.T, packet []byte) {
 		z := update(t, packet)
 		if mistakes, _ := zonefile.Check(z); len(mistakes) > 0 {
-			t.Fatal(mistakes)
+			t.Fatalf("the zone has the mistakes %v after the update, want none", mistakes)
 		}
 		if err := zonefile.Write(io.Discard, z); err != nil {
 			t.Fatal(err)

@@ -92,7 +92,7 @@ pools:
 	joiner := change.PutToken{Token: policy.Token{ID: "join", Name: "join", Hash: hash[:], Role: policy.RoleNode}, JoinKey: joinKey}
 	for _, b := range []change.Body{joiner, change.PutSecret{Secret: secrets.Secret{Name: "pw", Sealed: sealed}}, change.PutConfig{Config: *doc}} {
 		if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: b}); err != nil || out.Refused != nil {
-			t.Fatal(err, out.Refused)
+			t.Fatalf("proposing %T: error %v, refusal %v; want neither", b, err, out.Refused)
 		}
 	}
 	cfg := nodetest.AgentConfig(t, "probe1", first.Cluster.Listen)
@@ -147,7 +147,7 @@ pools:
 	gone := m
 	gone.Absent = true
 	if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: change.PutMember{Member: gone}}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("marking the agent absent: error %v, refusal %v; want neither", err, out.Refused)
 	}
 	nodetest.Eventually(t, "it is back", func() bool {
 		m, _ := nodetest.MemberOf(n, "probe1")

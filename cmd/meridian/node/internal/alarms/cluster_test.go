@@ -40,7 +40,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 		"versions are mixed: v1 on ns1, ns2; v2 on ns3; new features become available once every node is upgraded",
 	}
 	if !slices.Equal(got.Warnings, want) || got.Critical != nil {
-		t.Errorf("%q", got)
+		t.Errorf("alarms = %q, want nothing critical, and the warnings %q", got, want)
 	}
 
 	now = end.Add(time.Hour)
@@ -50,7 +50,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 
 	ending.Version, ending.Certificate.Soon = "v1", false
 	if got := of(nil, member("ns1", "v1"), ending).Warnings; !slices.Equal(got, []string{"nodes support different sets of Meridian features (feature levels 6 7, where higher is newer); new features become available once every node is upgraded"}) {
-		t.Errorf("%q", got)
+		t.Errorf("warnings = %q, want only the one about feature levels 6 and 7", got)
 	}
 }
 
@@ -86,7 +86,8 @@ func TestMissingMemberAlarms(t *testing.T) {
 	} {
 		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
 		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {
-			t.Errorf("%s: %q", c.members, got)
+			t.Errorf("%s: ForCluster() = %q, want the critical alarms %q, and then the warnings %q",
+				c.members, got, c.critical, c.warnings)
 		}
 	}
 
@@ -96,6 +97,7 @@ func TestMissingMemberAlarms(t *testing.T) {
 	list[2].AddWarning("the disk is slow")
 	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
 	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
-		t.Errorf("%q", got)
+		t.Errorf("ForCluster() = %q, want v3's journal as critical, and then one warning for the disks of v1 and v3",
+			got)
 	}
 }

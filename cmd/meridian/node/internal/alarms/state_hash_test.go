@@ -33,7 +33,8 @@ func TestHashMismatchAlarms(t *testing.T) {
 		AddHashMismatches(c.all, &a)
 		got := strings.Join(a.Warnings, "\n")
 		if !strings.Contains(got, c.want) || (c.want == "") != (got == "") || (len(a.Critical) > 0) != c.critical {
-			t.Errorf("%s: %q", name, a)
+			t.Errorf("%s: alarms = %q, want a warning with %q (none if empty), and critical: %t",
+				name, a, c.want, c.critical)
 		}
 	}
 }

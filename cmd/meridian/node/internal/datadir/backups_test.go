@@ -71,7 +71,7 @@ func TestBackupsBySchedule(t *testing.T) {
 
 	s, h, err := change.ReadBackup(bytes.NewReader(data), feature.Latest)
 	if err != nil || h.Node != "ns1" || h.TakenAt.Hour() != 2 || s.Pools.Len() != 1 {
-		t.Errorf("%+v, %v", h, err)
+		t.Errorf("ReadBackup() gave the header %+v, %v; want ns1's backup from hour 2, with one pool", h, err)
 	}
 
 	// A new process continues the schedule.
@@ -101,7 +101,8 @@ func TestBackupsFail(t *testing.T) {
 	now := time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)
 	b.writeIfDue(now)
 	if w := b.Warnings(); !errors.Is(b.LastError(), os.ErrNotExist) || len(w) != 1 || !strings.Contains(w[0], "cannot write backups to "+b.Config.Dir+" (there is none): ") {
-		t.Errorf("%q, %v", w, b.LastError())
+		t.Errorf("warnings = %q, last error = %v; want ErrNotExist, and one warning that there is no backup",
+			w, b.LastError())
 	}
 	if err := os.WriteFile(b.Config.PassphraseFile, []byte("correct horse battery\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -125,7 +126,7 @@ func TestBackupsFail(t *testing.T) {
 
 	b.writeIfDue(now.Add(25 * time.Hour))
 	if w := b.Warnings(); len(w) != 1 || !strings.Contains(w[0], "the newest is from 2026-01-02T03:05:05Z") {
-		t.Errorf("%q", w)
+		t.Errorf("warnings = %q, want one that gives the time of the newest backup", w)
 	}
 }
 

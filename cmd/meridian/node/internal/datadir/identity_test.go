@@ -49,7 +49,7 @@ func TestDataDirFiles(t *testing.T) {
 		t.Fatal(err)
 	}
 	if b, err := k.Read(TokenFile); err != nil || string(b) != "second" {
-		t.Errorf("%q, %v", b, err)
+		t.Errorf("Read() after two writes = %q, %v; want the second", b, err)
 	}
 
 	files := 0
@@ -117,7 +117,7 @@ func TestReservedID(t *testing.T) {
 	for _, how := range []string{"empty", "cut off", "missing"} {
 		nodetest.Damages[how](t, k.Path(NextIDFile))
 		if next, err := k.ReserveID(); err != nil || next == first || k.ReadID(NextIDFile) != next {
-			t.Errorf("%s: %q, %v", how, next, err)
+			t.Errorf("with the file %s, ReserveID() = %q, %v; want a new ID, stored in the file", how, next, err)
 		}
 	}
 

@@ -106,7 +106,8 @@ func TestDelegation(t *testing.T) {
 
 		got := d.run(t.Context(), z, resolver)
 		if got.State != c.state || (c.state == dnszone.DelegationUnknown) != (got.Problem != "") || len(got.Warnings) != len(c.says) || !slices.Equal(got.Wanted, []string{"ns1.zone.example", "ns2.example"}) {
-			t.Errorf("%s: %+v", what, got)
+			t.Errorf("%s: run() = %+v, want state %v, %d warnings, both wanted servers, and a problem only if unknown",
+				what, got, c.state, len(c.says))
 		}
 
 		for _, text := range c.says {
@@ -116,7 +117,8 @@ func TestDelegation(t *testing.T) {
 		}
 
 		if c.state == dnszone.DelegationOK && (len(got.Servers) != 2 || !got.Servers[0].Answers || got.Servers[0].Serial != 7 || got.Parent != "example") {
-			t.Errorf("%s: %+v", what, got)
+			t.Errorf("%s: run() = %+v, want the parent example and 2 servers, the first answering with serial 7",
+				what, got)
 		}
 	}
 }
@@ -146,7 +148,7 @@ func TestDelegationToThisNode(t *testing.T) {
 	} {
 		d := zoneCheck{Client: dnsquery.Client{Guard: guard, Exempt: c.listeners, Port: port, Resolvers: []string{addr}}}
 		if got := d.run(t.Context(), z, netip.Addr{}); got.State != c.state || len(got.Warnings) > 0 {
-			t.Errorf("%s: %+v", what, got)
+			t.Errorf("%s: run() = %+v, want state %v without warnings", what, got, c.state)
 		}
 	}
 }

@@ -33,7 +33,7 @@ func TestDelegationToOthers(t *testing.T) {
 
 		checkDelegatedToCluster(&out, memberAddresses([]policy.Member{c.member}))
 		if len(out.Warnings) != len(c.says) || (out.State == dnszone.DelegationOK) != (len(c.says) == 0) {
-			t.Errorf("%s: %+v", c.what, out)
+			t.Errorf("%s: delegation = %+v, want %d warnings, and OK only without any", c.what, out, len(c.says))
 			continue
 		}
 

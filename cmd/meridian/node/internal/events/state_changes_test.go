@@ -232,7 +232,8 @@ func TestRecentVerdictChanges(t *testing.T) {
 
 	list := e.RecentChanges("web/a@tcp")
 	if len(list) != maxChangesPerCheck || list[0].Status != policy.Up || list[0].Was != policy.Down || list[0].Circuit != "closed" || list[0].Index != s.Index || len(list[7].Ballots) != 1 || list[7].Since != 12 {
-		t.Errorf("%+v", list)
+		t.Errorf("RecentChanges() = %+v, want the last %d with ballots, from the rise at index %d back to time 12",
+			list, maxChangesPerCheck, s.Index)
 	}
 
 	next := nodetest.AtIndex(s, s.Index+1)

@@ -37,7 +37,7 @@ func (f *cookieCluster) propose(_ context.Context, c change.Change) (policy.Outc
 
 	next, out, err := change.Apply(f.state, f.state.Index+1, c)
 	if err != nil || out.Refused != nil {
-		f.t.Fatalf("%v %v", err, out.Refused)
+		f.t.Fatalf("applying %T: error %v, refusal %v; want neither", c.Body, err, out.Refused)
 	}
 
 	f.state = next

@@ -80,6 +80,6 @@ func TestSuccessors(t *testing.T) {
 
 	names, why := successors(s, &pool, nil)
 	if got := strings.Join(names, ",") + ": " + strings.Join(why, ","); got != "b,c: d lags behind" {
-		t.Error(got)
+		t.Errorf("successors() = %q, want b and c, and that d lags behind", got)
 	}
 }

@@ -13,7 +13,7 @@ func TestNewToken(t *testing.T) {
 	} {
 		token, record, err := newAdminToken(given)
 		if good != (err == nil) {
-			t.Errorf("%q: %v", given, err)
+			t.Errorf("newAdminToken(%q) = %v, want accepted: %t", given, err, good)
 		}
 		if good && (token != given || record.Role != "admin" || len(record.Hash) != 32 || bytes.Contains(record.Hash, []byte(given))) {
 			t.Errorf("%q gives %q, %+v", given, token, record)

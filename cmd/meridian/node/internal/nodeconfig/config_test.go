@@ -32,7 +32,7 @@ func TestConfigDefaults(t *testing.T) {
 
 	c, err = Parse([]byte("node: ns1\ndataDir: /d\ncluster: {listen: \"127.0.0.1:1\", bootstrap: true, grace: 2s}\n"), "node.yaml")
 	if err != nil || c.Cluster.Advertise != "127.0.0.1:1" || c.Cluster.Grace != units.Duration(2*time.Second) {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("Parse() = %+v, %v; want it to advertise its listen address, with a grace of 2s", c, err)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestConfigRules(t *testing.T) {
 		_, err := Parse([]byte("node: ns1\ndataDir: /d\n"+text+"\n"), "f")
 		switch {
 		case want == "" && err != nil:
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("Parse(%s) = %v, want no error", text, err)
 		case want != "" && err == nil:
 			t.Errorf("%s: accepted", text)
 		case want != "":
@@ -157,7 +157,7 @@ func TestLoadConfig(t *testing.T) {
 		t.Fatal(err)
 	}
 	if c, err := Load(file); err != nil || c.Node != "ns1" {
-		t.Errorf("%+v, %v", c, err)
+		t.Errorf("Load() = %+v, %v; want node ns1", c, err)
 	}
 }
 

@@ -49,7 +49,7 @@ func (l *FakeLog) Apply(_ context.Context, c change.Change) (policy.Outcome, err
 	c.Clock = l.StateClock()
 	next, out, err := change.Apply(l.Current, l.Current.Index+1, c)
 	if err != nil || (out.Refused != nil && !l.AllowRejections) {
-		l.t.Errorf("%s: %v, %v", change.KindOf(c.Body), err, out.Refused)
+		l.t.Errorf("applying %s: error %v, refusal %v; want neither", change.KindOf(c.Body), err, out.Refused)
 	}
 
 	l.Current = next

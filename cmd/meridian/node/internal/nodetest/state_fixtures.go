@@ -104,7 +104,7 @@ func StateWithCanary(t *testing.T, hold bool, abort ...string) (s *policy.State,
 		t.Helper()
 		next, out, err := change.Apply(s, s.Index+1, change.Change{Actor: "anna", Body: b})
 		if err != nil || out.Refused != nil {
-			t.Fatalf("%s: %v, %v", change.KindOf(b), err, out.Refused)
+			t.Fatalf("applying %s: error %v, refusal %v; want neither", change.KindOf(b), err, out.Refused)
 		}
 		s = next
 		return out

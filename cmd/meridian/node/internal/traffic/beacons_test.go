@@ -128,10 +128,11 @@ func TestBeaconsOncePerMinute(t *testing.T) {
 		g.from("2a02:8100:1::1", "eu", 7)
 		minute()
 		if r := g.rtt(t, "91.10.3.0/24", "us"); len(g.Proposals()) != 1 || r.Ms != 41.5 || r.Samples != 400 || r.MaxAge != 0 {
-			t.Fatalf("%s: %+v", g.Summary(), r)
+			t.Fatalf("after %s, the RTT is %+v; want one proposal, and 41.5 ms from 400 samples with no maximum age",
+				g.Summary(), r)
 		}
 		if r := g.rtt(t, "2a02:8100:1::/48", "eu"); r.Ms != 7 || r.Samples != 1 {
-			t.Errorf("%+v", r)
+			t.Errorf("RTT of the IPv6 client = %+v, want 7 ms from one sample", r)
 		}
 
 		g.from("91.10.3.77", "us", 45.6) // differs by less than a tenth
@@ -223,7 +224,7 @@ func TestBeaconsWaitForALeader(t *testing.T) {
 	g.Fail = nil
 	g.flush(t.Context())
 	if a, b := g.rtt(t, "91.10.3.0/24", "us"), g.rtt(t, "91.10.4.0/24", "us"); a.Ms != 40 || b.Ms != 50 || len(g.Proposals()) != 2 {
-		t.Errorf("%+v, %+v, %s", a, b, g.Summary())
+		t.Errorf("RTTs = %+v, %+v after %s; want 40 and 50 ms after two proposals", a, b, g.Summary())
 	}
 
 	g.from("91.10.5.77", "us", 40)
@@ -233,7 +234,7 @@ func TestBeaconsWaitForALeader(t *testing.T) {
 	g.flush(t.Context())
 
 	if r := g.rtt(t, "91.10.5.0/24", "us"); r.Ms != 99 {
-		t.Errorf("%+v", r)
+		t.Errorf("RTT after requeueing an older beacon = %+v, want the newer 99 ms", r)
 	}
 }
 

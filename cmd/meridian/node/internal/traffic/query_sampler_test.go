@@ -71,11 +71,11 @@ func TestQuerySampler(t *testing.T) {
 
 	got := tp.result(10, now)
 	if every != 100 || len(got.Items) != 1 || got.Dropped != 3 {
-		t.Fatalf("%+v", got)
+		t.Fatalf("result = %+v at 1 in %d, want one query and 3 dropped at 1 in 100", got, every)
 	}
 	if q := got.Items[0]; q.Name != "www.example.com" || q.Type != "A" || q.Client != netip.MustParsePrefix("91.10.3.0/24") || q.Country != "DE" || len(q.Answers) != 2 || q.Answers[0] != "198.51.100.1" ||
 		q.Rcode != "NOERROR" || q.Scope != 16 || q.Node != "ns1" {
-		t.Errorf("%+v", q)
+		t.Errorf("sampled query = %+v, want ns1's two A answers for www.example.com to 91.10.3.0/24 in DE, scope 16", q)
 	}
 
 	for i := range 3 * querystats.MaxSampledQueries {
@@ -119,6 +119,6 @@ func TestQueriesAreJoined(t *testing.T) {
 
 	if out.Every != 5 || out.Sampled != 4 || out.Dropped != 2 || len(out.Names) != 1 || out.Names[0] != (querystats.Tally{Key: "a", Count: 4, Over: 2}) || !out.Until.Equal(now.Add(time.Minute)) ||
 		!out.Items[0].At.Equal(now.Add(-time.Second)) || !out.Items[3].At.Equal(now.Add(-2*time.Second)) {
-		t.Errorf("%+v", out)
+		t.Errorf("merged sample = %+v, want the counts of both added, and their times on this node's clock", out)
 	}
 }

@@ -95,7 +95,7 @@ func TestHealthyStandbyIsUp(t *testing.T) {
 	}
 
 	if text := strings.Join(got, ", "); text != "endpoint/web/a up up, endpoint/web/b down up, endpoint/web/c down down" {
-		t.Error(text)
+		t.Errorf("health = %q, want a up, the standby b out of the answers but up, and c down", text)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestPrimaryMetrics(t *testing.T) {
 	}
 
 	if text := strings.Join(got, ", "); text != "meridian_database_primaries web 2, meridian_database_primary web 1, meridian_database_without_primary_seconds web 0" {
-		t.Error(text)
+		t.Errorf("metrics = %q, want pool web with 2 primaries, 1 chosen, and 0 seconds without one", text)
 	}
 }
 
@@ -149,7 +149,7 @@ func TestProbeIsRefused(t *testing.T) {
 			}
 		}
 		if _, err := n.Probe(t.Context(), c.endpoint, c.vantage, c.monitor); apierr.KindOf(err) != c.kind || !strings.Contains(err.Error(), c.says) {
-			t.Errorf("%s: %v", name, err)
+			t.Errorf("%s: Probe() = %v, want an error of kind %v with %q", name, err, c.kind, c.says)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func TestHandleProbe(t *testing.T) {
 	answer, err := req(ProbeRequest{Check: c.ID, Key: c.Key})
 	var r policy.ProbeResult
 	if err != nil || json.Unmarshal(answer, &r) != nil || r.Check != c.ID || !r.Evidence.OK {
-		t.Errorf("%s, %v", answer, err)
+		t.Errorf("probe request gave %s, %v; want a successful result for %s", answer, err, c.ID)
 	}
 }
 
@@ -190,12 +190,13 @@ func TestSignalInEvidence(t *testing.T) {
 
 	h, err := n.Evidence(t.Context(), "web/a")
 	if err != nil || len(h.Checks) != 2 || h.Checks[0].Monitor != "billing" {
-		t.Fatalf("%+v, %v", h, err)
+		t.Fatalf("Evidence() = %+v, %v; want 2 checks, billing first", h, err)
 	}
 
 	c := h.Checks[0]
 	if len(c.Reports) != 1 || c.Reports[0].Vantage != "signal/ok" || c.Reports[0].Fresh || c.Reports[0].Error != "never given; whenStale: down" || c.Samples != nil {
-		t.Errorf("%+v", c)
+		t.Errorf("signal's check = %+v, want no samples, and one stale report from signal/ok that it was never given",
+			c)
 	}
 	if len(h.Checks[1].Samples) != 1 {
 		t.Errorf("the check beside it: %+v", h.Checks[1])
@@ -205,6 +206,7 @@ func TestSignalInEvidence(t *testing.T) {
 	s.Signals.Set("ok", policy.Signal{Name: "ok", Status: policy.Up, Reason: "paid", At: time.Now().UnixNano(), MaxAge: units.Duration(time.Hour)})
 	n.State = func() *policy.State { return s }
 	if h, err = n.Evidence(t.Context(), "web/a"); err != nil || h.Checks[0].Reports[0].Status != policy.Up || !h.Checks[0].Reports[0].Fresh || h.Checks[0].Reports[0].Error != "paid" {
-		t.Errorf("%+v, %v", h.Checks[0], err)
+		t.Errorf("after the signal is set, the check is %+v, %v; want a fresh report of up with its reason",
+			h.Checks[0], err)
 	}
 }

@@ -31,13 +31,13 @@ func TestHistoryOfOneNode(t *testing.T) {
 
 	h, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/a", From: end.Add(-time.Minute), To: time.Now(), Step: units.Duration(10 * time.Second)})
 	if err != nil || len(h.Checks) != 1 || h.Step != policy.HistoryResolution || len(h.Checks[0].Timeline) != 1 || len(h.Checks[0].Vantages) != 1 {
-		t.Fatalf("%+v %v", h, err)
+		t.Fatalf("History() = %+v, %v; want one check with one interval and one vantage, at the finest step", h, err)
 	}
 	if p := h.Checks[0].Vantages[0].Points[0]; p.Loss != 0.5 || p.Latency < units.Duration(19*time.Millisecond) || p.Latency > units.Duration(21*time.Millisecond) {
-		t.Errorf("%+v", p)
+		t.Errorf("point = %+v, want a loss of 0.5 and a latency of about 20ms", p)
 	}
 	if p := h.Checks[0].Timeline[0]; p.Status != policy.Down || p.Down != 1 || !p.At.Equal(end.Add(-history.Resolution)) {
-		t.Errorf("%+v", p)
+		t.Errorf("timeline entry = %+v, want down throughout, at %v", p, end.Add(-history.Resolution))
 	}
 	if _, err := n.History(t.Context(), policy.HistoryQuery{Endpoint: "web/none", From: end, To: end.Add(1)}); apierr.KindOf(err) != apierr.NotFound {
 		t.Error(err)

@@ -36,7 +36,7 @@ func TestDeparturesOfOneDecisionAreJoined(t *testing.T) {
 	d := list[0]
 	if d.Index != 20 || d.MaxTTL != 31 || !d.CommittedAt.Equal(now.Add(-1500*time.Millisecond)) || !d.PublishedAt.Equal(now.Add(-800*time.Millisecond)) ||
 		!d.ClosesAt.Equal(now.Add(31*time.Second)) || !d.LastAnswer.Equal(now.Add(-900*time.Millisecond)) || len(d.Nodes) != 2 || !slices.IsSortedFunc(d.Nodes, func(a, b policy.NodeDeparture) int { return len(a.Node) - len(b.Node) }) {
-		t.Errorf("%+v", d)
+		t.Errorf("merged departure = %+v, want index 20 and TTL 31, with the times of both nodes combined", d)
 	}
 }
 

@@ -47,7 +47,7 @@ func (w *trackerFixture) apply(b change.Body) {
 	w.t.Helper()
 	next, out, err := change.Apply(w.state, w.state.Index+1, change.Change{Clock: w.now.UnixNano(), Reason: "r", Body: b})
 	if err != nil || out.Refused != nil {
-		w.t.Fatal(err, out.Refused)
+		w.t.Fatal("applying", change.KindOf(b), "gave error", err, "and refusal", out.Refused, "but want neither")
 	}
 
 	if !w.restoring {

@@ -22,7 +22,7 @@ func TestObservationsAreBoundedAndForgotten(t *testing.T) {
 
 		got := o.find(q)
 		if len(got) != 1 || got[0].Client.String() != "198.51.100.0/24" || got[0].Count != 4 || !got[0].First.Equal(began.Add(11*time.Second)) || !got[0].Last.Equal(began.Add(12*time.Second)) {
-			t.Fatalf("%+v", got)
+			t.Fatalf("find() = %+v, want 198.51.100.0/24 seen 4 times, from second 11 to second 12", got)
 		}
 
 		q.Until = began.Add(12 * time.Second) // the second observation is at Until, so it is excluded

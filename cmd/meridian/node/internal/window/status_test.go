@@ -16,13 +16,13 @@ func TestCachedReplyOfUnreachableNode(t *testing.T) {
 
 	lost := policy.NodeWindow{Publication: policy.Publication{ID: "m1", Error: "no answer"}}
 	if got := k.merge(q, []policy.NodeWindow{lost}); got[0].Done() {
-		t.Errorf("%+v", got)
+		t.Errorf("merge() of a node that never replied = %+v, want it not done", got)
 	}
 
 	k.merge(q, []policy.NodeWindow{results})
 	for range 2 {
 		if got := k.merge(q, []policy.NodeWindow{lost}); !got[0].Done() || got[0].Reachable || !got[0].ClosesAt.Equal(results.ClosesAt) || got[0].Error != "no answer" {
-			t.Errorf("%+v", got)
+			t.Errorf("merge() of a lost node = %+v, want its cached window, marked unreachable with the error", got)
 		}
 	}
 
@@ -51,9 +51,9 @@ func TestWindowRepliesHoldAges(t *testing.T) {
 	w := reply.atTime(now)
 	if !w.PublishedAt.Equal(now.Add(-time.Second)) || !w.JournalledAt.Equal(now.Add(-900*time.Millisecond)) || !w.AppliedAt.Equal(now.Add(-1100*time.Millisecond)) ||
 		!w.LastAnswer.Equal(now.Add(-1001*time.Millisecond)) || !w.ClosesAt.Equal(now.Add(30*time.Second)) || !w.Reachable || w.MaxTTL != 30 {
-		t.Errorf("%+v", w)
+		t.Errorf("atTime(%v) = %+v, want it reachable with TTL 30, and the ages of the reply as times", now, w)
 	}
 	if w := (&Reply{Error: "not yet"}).atTime(now); !w.PublishedAt.IsZero() || !w.ClosesAt.IsZero() || !w.Reachable {
-		t.Errorf("%+v", w)
+		t.Errorf("atTime() of a reply with an error = %+v, want it reachable, neither published nor closing", w)
 	}
 }

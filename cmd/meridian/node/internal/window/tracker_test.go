@@ -156,7 +156,8 @@ func TestDepartureCauses(t *testing.T) {
 		w.publish(up)
 		gone := w.publish(c.next)
 		if len(gone) != 1 || gone[0].cause != c.cause || gone[0].decided != c.decided {
-			t.Errorf("%s: %+v", c.what, gone)
+			t.Errorf("%s: departures = %+v, want one with the cause %v, decided at %d",
+				c.what, gone, c.cause, c.decided)
 		}
 	}
 }
