@@ -48,7 +48,7 @@ func TestReferencePages(t *testing.T) {
 func referencePages(t *testing.T) map[string]string {
 	schemas, err := providerserver.NewProtocol6(meridianProvider{})().GetProviderSchema(t.Context(), new(tfprotov6.GetProviderSchemaRequest))
 	if err != nil || len(schemas.Diagnostics) > 0 {
-		t.Fatal(err, schemas.Diagnostics)
+		t.Fatalf("GetProviderSchema(): error %v, diagnostics %v; want neither", err, schemas.Diagnostics)
 	}
 
 	examples, err := os.ReadFile("examples.tf")

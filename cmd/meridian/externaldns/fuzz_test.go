@@ -75,6 +75,6 @@ func FuzzRecords(f *testing.F) {
 func TestBodyWithTooManyValues(t *testing.T) {
 	w, _ := post(t, "/adjustendpoints", "["+strings.Repeat("{},", maxValues+1)+"{}]")
 	if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "values") {
-		t.Errorf("%d %s", w.Code, w.Body)
+		t.Errorf("POST /adjustendpoints: status %d, want 400 about too many values: %s", w.Code, w.Body)
 	}
 }

@@ -85,7 +85,7 @@ func TestImportedZonesDoNotClash(t *testing.T) {
 		for _, zones := range [][2]string{{"a.example", "b.example"}, {deep + "a.example", deep + "b.example"}} {
 			first, second := of(zones[0], "2").Config, of(zones[1], "3").Config
 			if len(first.Services) != 1 || len(first.Pools) == 0 || len(first.Monitors) != 1 {
-				t.Errorf("%s: %+v", format, first)
+				t.Errorf("%s: imported %+v, want one service, one monitor and some pools", format, first)
 			}
 
 			for _, k := range policy.ObjectKinds {
@@ -109,17 +109,18 @@ func TestOctodnsBackupValues(t *testing.T) {
 		"  - {type: AAAA, value: '2001:db8::8', "+strings.Replace(dynamic, "ONE", "'2001:db8::1'", 1)+"}\n")
 	resort := r.Config.Services[0].Steer.LastResort
 	if r.LeftOut() || resort == nil || resort.Pool != "www.e.example-backup" {
-		t.Fatalf("%s\n%s", notesText(r), configYAML(t, r))
+		t.Fatalf("want nothing left out, and the backup pool as the last resort; got:\n%s\n%s",
+			notesText(r), configYAML(t, r))
 	}
 
 	for _, p := range r.Config.Pools {
 		if p.Name == resort.Pool && (p.Monitor != "" || len(p.Endpoints) != 1 || len(p.Endpoints[0].Addrs()) != 3) {
-			t.Errorf("%+v", p)
+			t.Errorf("backup pool = %+v, want no monitor, and one endpoint with 3 addresses", p)
 		}
 	}
 
 	if r := importOctodns(t, "e.example", head+"  {type: CNAME, value: other.example.net., "+strings.Replace(dynamic, "ONE", "lb.example.net.", 1)+"}\n"); !strings.Contains(configYAML(t, r), "hostname: other.example.net") {
-		t.Error(configYAML(t, r))
+		t.Errorf("want the CNAME's backup value as the hostname other.example.net; got:\n%s", configYAML(t, r))
 	}
 
 	for text, want := range map[string]string{
@@ -129,7 +130,7 @@ func TestOctodnsBackupValues(t *testing.T) {
 		"  {type: A, value: 192.0.2.1, octodns: {healthcheck: {timeout: 3}}, " + strings.Replace(dynamic, "ONE", "192.0.2.1", 1) + "}\n": "octodns.healthcheck.timeout",
 	} {
 		if r := importOctodns(t, "e.example", head+text); !r.LeftOut() || !strings.Contains(notesText(r), want) {
-			t.Errorf("%s: %s", text, notesText(r))
+			t.Errorf("importing %q: want something left out with a note of %q; got:\n%s", text, want, notesText(r))
 		}
 	}
 }
@@ -138,7 +139,8 @@ func TestPowerDNSDetails(t *testing.T) {
 	r := importPowerDNS(t, apexRecords+"a 60 LUA A \"ifurlup('https://a.example/x', {{'192.0.2.1'},{'192.0.2.2'}}, {backupSelector='empty'})\"\n")
 	s := r.Config.Services[0]
 	if r.LeftOut() || s.Steer.LastResort == nil || s.Steer.LastResort.Mode != policy.ResortNoData {
-		t.Errorf("%s\n%s", notesText(r), configYAML(t, r))
+		t.Errorf("backupSelector='empty': want nothing left out, and NODATA as the last resort; got:\n%s\n%s",
+			notesText(r), configYAML(t, r))
 	}
 	if !r.Config.Monitors[0].HTTPS.Insecure || !strings.Contains(notesText(r), "accepts any certificate, as in PowerDNS") {
 		t.Errorf("PowerDNS looks at no certificate: %s", notesText(r))
@@ -187,7 +189,7 @@ func TestRoute53Details(t *testing.T) {
 	for name, text := range map[string]string{"one after another": first + "\n" + second, "in a list": "[" + first + ", " + second + "]"} {
 		r := importRoute53(t, text)
 		if r.LeftOut() {
-			t.Errorf("%s: %s", name, notesText(r))
+			t.Errorf("%s: the import left something out, want all of it:\n%s", name, notesText(r))
 		}
 
 		for owner, want := range map[string]string{"*.w.e": "\x03a@b\x01e\x00", "x.e": "\x07\xc3\xbc \\052"} {
@@ -198,7 +200,7 @@ func TestRoute53Details(t *testing.T) {
 		}
 
 		if !strings.Contains(configYAML(t, r), "10 mx-a.e.") {
-			t.Error(configYAML(t, r))
+			t.Errorf("%s: want the MX value unescaped to 10 mx-a.e.; got:\n%s", name, configYAML(t, r))
 		}
 	}
 

@@ -107,11 +107,11 @@ func TestEncodingsReadTheSame(t *testing.T) {
 	} {
 		want, err := c.read([]byte(c.text))
 		if err != nil {
-			t.Fatalf("%s: %v", name, err)
+			t.Fatalf("%s: importing the plain text: %v", name, err)
 		}
 		for how, text := range encodingVariants(c.text) {
 			if got, err := c.read(text); err != nil || got != want {
-				t.Errorf("%s, %s: %v\n%.600s", name, how, err, got)
+				t.Errorf("%s, %s: error %v, want the same result as for the plain text:\n%.600s", name, how, err, got)
 			}
 		}
 	}

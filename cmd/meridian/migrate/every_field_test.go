@@ -75,7 +75,7 @@ geoip = { maps = < m = { datacenters = [ a, b ], auto_dc_coords = { a = [ 1, 2 ]
 			text := strings.NewReplacer("<", "{", ">", "}").Replace(c.text[:i+1] + c.field + c.text[i+1:])
 			r, err := c.read(text)
 			if err != nil {
-				t.Fatalf("%s: %v", format, err)
+				t.Fatalf("%s: importing with an unknown field: %v", format, err)
 			}
 
 			reported := false
@@ -107,7 +107,7 @@ func TestRoute53Aliases(t *testing.T) {
 	r := read(alias("mx2.e.", "MX", "mx.e.", ""), alias("mx.e.", "MX", "a.e.", ""), alias("v4.e.", "A", "a.e.", ""),
 		alias("both.e.", "A", "a.e.", ""), alias("both.e.", "AAAA", "a.e.", ""), alias("e.", "A", "lb.example.net.", ""))
 	if r.LeftOut() {
-		t.Error(notesText(r))
+		t.Errorf("the import left something out, want every alias:\n%s", notesText(r))
 	}
 	s := compileSnapshot(t, r)
 	for question, want := range map[string]string{
@@ -151,7 +151,7 @@ j: {type: Route53Provider/ALIAS, values: [{name: i, type: A}, {name: d, type: TX
 
 	r, err := read(text)
 	if err != nil || r.LeftOut() {
-		t.Fatal(err, r)
+		t.Fatalf("Octodns() = %+v, %v; want nothing left out", r, err)
 	}
 
 	checkResult(t, r)
@@ -165,7 +165,7 @@ j: {type: Route53Provider/ALIAS, values: [{name: i, type: A}, {name: d, type: TX
 	}
 
 	if got := configYAML(t, r); strings.Count(got, "hostname: x.elb.example.net, resolve: flatten") != 2 || !strings.Contains(got, "hostname: lb.example.net, resolve: flatten") {
-		t.Error(got)
+		t.Errorf("want x.elb.example.net flattened twice, and lb.example.net flattened; got:\n%s", got)
 	}
 
 	for value, want := range map[string]string{

@@ -36,7 +36,7 @@ func TestVSCF(t *testing.T) {
 	} {
 		v, err := parseVSCF([]byte(text), "f", nil)
 		if err != nil {
-			t.Errorf("%s: %v", text, err)
+			t.Errorf("parseVSCF(%q): %v", text, err)
 			continue
 		}
 

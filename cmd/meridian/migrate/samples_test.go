@@ -71,7 +71,7 @@ func checkResult(t *testing.T, r *Result) {
 
 	again, err := document.Decode(text, "out.yaml")
 	if err != nil {
-		t.Fatalf("%v\n%s", err, text)
+		t.Fatalf("decoding the imported configuration: %v\n%s", err, text)
 	}
 	if err := again.Validate(); err != nil {
 		t.Fatal(err)
@@ -283,7 +283,7 @@ func TestAnswersMatchSourceServer(t *testing.T) {
 
 			x, err := s.Explain(query)
 			if err != nil {
-				t.Fatalf("%s %+v: %v", format, q, err)
+				t.Fatalf("%s: explaining %+v: %v", format, q, err)
 			}
 
 			var got []string

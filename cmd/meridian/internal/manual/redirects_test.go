@@ -67,7 +67,7 @@ func browse(t *testing.T, site http.Handler, start string, scripts bool) string 
 		case scripts && script != nil:
 			out, err := exec.Command("node", "testdata/follow.js", at.String(), script[1], html.UnescapeString(script[2])).CombinedOutput()
 			if err != nil {
-				t.Fatalf("%v\n%s", err, out)
+				t.Fatalf("running follow.js: %v\n%s", err, out)
 			}
 			next = string(out)
 		case !scripts && fallback != nil:

@@ -28,7 +28,7 @@ func ask(t *testing.T, source Source, questions []string) []string {
 
 	out, err := exec.Command("node", append([]string{"testdata/ask.js", dir}, questions...)...).CombinedOutput()
 	if err != nil {
-		t.Fatalf("%v\n%s", err, out)
+		t.Fatalf("running ask.js: %v\n%s", err, out)
 	}
 	return strings.Split(string(out), "\n")
 }

@@ -98,7 +98,7 @@ func TestNodeDefaultsAreReal(t *testing.T) {
 	for _, key := range entriesOf[nodeKey](t, readNode) {
 		var stated any
 		if err := yaml.Unmarshal([]byte(key.Default), &stated); err != nil {
-			t.Fatalf("%s: %v", key.Path, err)
+			t.Fatalf("parsing the stated default of %s: %v", key.Path, err)
 		}
 
 		actual := parsed
