@@ -15,9 +15,6 @@ func (s *Server) LastGiven(v *View, service int32, yield func(endpoint string, a
 	s.LastServed(v, service, yield)
 }
 
-// Deprecated: Use [Server.CheckSigning].
-func (s *Server) CanSign() (problem error) { return s.CheckSigning() }
-
 // Deprecated: Use [Server.DrainSamples].
 func (s *Server) Samples(yield func(Sample)) (dropped uint64) { return s.DrainSamples(yield) }
 

@@ -485,18 +485,6 @@ const StaleUnknown = monitor.StaleUnknown
 // Deprecated: Use [monitor.SignalCheck].
 type SignalCheck = monitor.SignalCheck
 
-// Deprecated: Use [Alarms].
-type Amiss = Alarms
-
-// Deprecated: Use [ZoneVersion].
-type Edition = ZoneVersion
-
-// Deprecated: Use [ExactNumbers].
-type Exact = ExactNumbers
-
-// Deprecated: Use [VerdictChange].
-type Edge = VerdictChange
-
 // Deprecated: Use [querystats.MaxSamplingPeriod].
 const MaxSampling = querystats.MaxSamplingPeriod
 

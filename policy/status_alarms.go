@@ -36,6 +36,9 @@ type Alarms struct {
 	Coded    []Alarm  `json:"alarms,omitempty"`   // empty from older versions, so read it with [Alarms.All]
 }
 
+// Amiss gives an embedded [Alarms] the field name under which it was released. Use Alarms everywhere else.
+type Amiss = Alarms
+
 // Raise adds an alarm.
 func (a *Alarms) Raise(alarm Alarm) {
 	a.Coded = append(a.Coded, alarm)

@@ -117,6 +117,9 @@ type ExactNumbers struct {
 	PenaltySetAt time.Time `json:"penaltySetAt,omitzero"`
 }
 
+// Exact gives an embedded [ExactNumbers] the field name under which it was released. Use ExactNumbers everywhere else.
+type Exact = ExactNumbers
+
 // exactNumbersOf returns a verdict's revision as text and its timestamps as times, which JSON clients read without
 // losing precision.
 func exactNumbersOf(v Verdict) ExactNumbers {
