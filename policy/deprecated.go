@@ -574,10 +574,10 @@ func (s Spare) Changes() string { return s.DescribeChanges() }
 // Deprecated: Use [Spare.DescribeVerdicts].
 func (s Spare) Verdicts() string { return s.DescribeVerdicts() }
 
-// Deprecated: Use [Alarms.AddWarning].
+// Deprecated: Use [Alarms.RaiseWarning].
 func (a *Alarms) Warn(format string, args ...any) { a.AddWarning(format, args...) }
 
-// Deprecated: Use [Alarms.AddCritical].
+// Deprecated: Use [Alarms.RaiseCritical].
 func (a *Alarms) Alarm(format string, args ...any) { a.AddCritical(format, args...) }
 
 // Deprecated: Use [PendingTransfer].
@@ -1321,3 +1321,15 @@ type SigningWait = zonesign.Wait
 
 // Deprecated: Use [zonesign.Key].
 type ZoneKey = zonesign.Key
+
+// AddWarning is like [Alarms.RaiseWarning] with the code "other".
+//
+// Deprecated: Use [Alarms.RaiseWarning].
+func (a *Alarms) AddWarning(format string, args ...any) { a.RaiseWarning(otherAlarm, format, args...) }
+
+// AddCritical is like [Alarms.RaiseCritical] with the code "other".
+//
+// Deprecated: Use [Alarms.RaiseCritical].
+func (a *Alarms) AddCritical(format string, args ...any) {
+	a.RaiseCritical(otherAlarm, format, args...)
+}

@@ -66,14 +66,6 @@ func (a *Alarms) RaiseNote(code, format string, args ...any) {
 	a.Raise(Alarm{Code: code, Severity: SeverityNote, Text: fmt.Sprintf(format, args...)})
 }
 
-// AddWarning is like [Alarms.RaiseWarning] with the code "other".
-func (a *Alarms) AddWarning(format string, args ...any) { a.RaiseWarning(otherAlarm, format, args...) }
-
-// AddCritical is like [Alarms.RaiseCritical] with the code "other".
-func (a *Alarms) AddCritical(format string, args ...any) {
-	a.RaiseCritical(otherAlarm, format, args...)
-}
-
 // All returns the alarms and notes, also if they come from an older version, which sends only texts.
 func (a *Alarms) All() []Alarm {
 	if len(a.Coded) > 0 {

@@ -36,3 +36,18 @@ func (a *Assessment) Abandoned(address netip.Addr, endpoints []string) bool {
 	}
 	return abandoned
 }
+
+// ZonesOnOneNode returns, by node, the zones whose nameservers lead only to that one of several nodes.
+//
+// Deprecated: Use [Nameservers.Findings], which reports such zones as [NodeUnlisted].
+func (v *Nameservers) ZonesOnOneNode() map[string][]string {
+	zones := map[string][]string{}
+	for o, names := range v.unlisted {
+		for _, name := range names {
+			if o.sole != "" {
+				zones[o.sole] = append(zones[o.sole], name.String())
+			}
+		}
+	}
+	return zones
+}

@@ -246,16 +246,3 @@ func (v *Nameservers) findUnlisted(zone dnszone.Name, servers []policy.Nameserve
 	}
 	v.unlisted[o] = append(v.unlisted[o], zone)
 }
-
-// ZonesOnOneNode returns, by node, the zones whose nameservers lead only to that one of several nodes.
-func (v *Nameservers) ZonesOnOneNode() map[string][]string {
-	zones := map[string][]string{}
-	for o, names := range v.unlisted {
-		for _, name := range names {
-			if o.sole != "" {
-				zones[o.sole] = append(zones[o.sole], name.String())
-			}
-		}
-	}
-	return zones
-}

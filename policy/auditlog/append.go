@@ -8,14 +8,11 @@ import (
 	"github.com/meridian-gtm/meridian/policy/internal/statehash"
 )
 
-// Append adds an entry to records, evicts the oldest entries that exceed the limits, and returns the new head. last is
-// the current head, or nil for an empty log, and revision is the current revision.
-func Append(records *cowtree.Tree[Record], last *Head, revision uint64, e Entry) *Head {
-	return AppendAndKeep(records, nil, last, revision, e)
-}
-
-// AppendAndKeep is like [Append], but moves the evicted records of successful changes to kept, unless that is nil. It
-// holds the newest of each actor and kind of change. They form no chain, and a large one no longer matches its hash.
+// AppendAndKeep adds an entry to records, evicts the oldest entries that exceed the limits, and returns the new head.
+// last is the current head, or nil for an empty log, and revision is the current revision.
+//
+// It moves the evicted records of successful changes to kept, unless that is nil. kept holds the newest of each actor
+// and kind of change. They form no chain, and a large one no longer matches its hash.
 func AppendAndKeep(records, kept *cowtree.Tree[Record], last *Head, revision uint64, e Entry) *Head {
 	var head Head
 	if last != nil {

@@ -84,13 +84,8 @@ func checkText(data []byte) *apierr.Problem {
 	return nil
 }
 
-// Tree parses YAML or JSON into a tree, with aliases expanded. The tree is nil if the text is empty. The error is a
-// *apierr.Error of kind Invalid with the line.
-func Tree(data []byte, file string) (*yaml.Node, error) {
-	return parseFile(data, file, new(jsonParser))
-}
-
-// RawTree is like Tree, but leaves aliases and merge keys to the caller, who must bound their expansion.
+// RawTree parses YAML or JSON into a tree, which is nil if the text is empty. It leaves aliases and merge keys to the
+// caller, who must bound their expansion. The error is a *apierr.Error of kind Invalid with the line.
 func RawTree(data []byte, file string) (*yaml.Node, error) {
 	return parseFile(data, file, &jsonParser{keepAliases: true})
 }

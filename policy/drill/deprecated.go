@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // This file keeps released names that have since been renamed or moved.
@@ -59,4 +60,31 @@ func After(v policy.EvacuationReport, list []policy.Residual) policy.EvacuationR
 // Deprecated: Use [ApproveAs], which recognizes one person under two names.
 func Approve(s *policy.State, r policy.Drill, now int64, actor string) (Transition, error) {
 	return ApproveAs(s, r, now, policy.Login{Actor: actor})
+}
+
+// Deprecated: Use [FailureText], whose message keeps its code.
+func Failure(s *policy.State, p *policy.DrillPlan) string { return FailureText(s, p).String() }
+
+// Deprecated: Use [BusyText], whose message keeps its code.
+func Busy(s *policy.State, id string) string { return BusyText(s, id).String() }
+
+// Deprecated: Use [WindowsText], whose message keeps its code.
+func Windows(p *policy.DrillPlan, now int64) (code, problem string) {
+	code, t := WindowsText(p, now)
+	return code, t.String()
+}
+
+// Deprecated: Use [AbortWithMessage], whose message keeps its code.
+func Abort(s *policy.State, r policy.Drill, now int64, problem string) Transition {
+	return AbortWithMessage(s, r, now, message.Raw(problem))
+}
+
+// Deprecated: Use [RejectStep], whose message keeps its code.
+func Refused(s *policy.State, r policy.Drill, now int64, step int, problem string) Transition {
+	return RejectStep(s, r, now, step, message.Raw(problem))
+}
+
+// Deprecated: Use [SkipWithMessage], whose message keeps its code.
+func Skip(s *policy.State, r policy.Drill, now int64, code, problem string) policy.Drill {
+	return SkipWithMessage(s, r, now, code, message.Raw(problem))
 }

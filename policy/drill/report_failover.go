@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -18,33 +19,18 @@ const CodeNoLeader = "no-leader"
 // CodeOneView marks the report of a failure that only a minority of the nodes saw, while they were cut off.
 const CodeOneView = "minority-view"
 
+// CheckFailureRate is the name of the check that marks the report of an unreliable pool or endpoint.
+const CheckFailureRate = "failure-rate"
+
 const (
 	maxTargets = 100 // targets listed in a report
 	maxNamed   = 4   // names listed in a sentence
 
-	incidentSpan = int64(10 * time.Second) // departures within this time of the first are one incident
 	recoveryWait = int64(30 * time.Minute) // how long after its TTL window a report waits for the targets to recover
 
 	// confirmationWait is how long a new leader has to confirm the removals that nodes made while there was no leader.
 	confirmationWait = int64(20 * time.Second)
-	// leaderlessRetention is how long after a leaderless period an unconfirmed failure in it is still reported. Nodes
-	// forget past leaders when they restart, so an old partition would look like such a period.
-	leaderlessRetention = int64(10 * time.Minute)
 )
-
-// FailureNotes holds observations that the leader makes during a failure and that cannot be reconstructed afterwards.
-type FailureNotes struct {
-	First map[int64]int64  // time of the first failed probe, keyed by the time of the verdict; NoteOnsets overrides it
-	Local map[string]int64 // the same for removals in island mode, by LocalKey
-	Rules []string         // descriptions of the interventions of safety rules for automation
-
-	unreliable map[string]unreliableEndpoint // by ID
-	onsets     map[onsetKey]int64
-}
-
-// LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
-// polls.
-func LocalKey(dep *policy.Departure) string { return fmt.Sprint(dep.Endpoint, "@", dep.Index) }
 
 // phaseAbsorbed marks the report of a failure that moved no client out of its pool.
 const phaseAbsorbed = "absorbed"
@@ -140,6 +126,18 @@ func (f Failover) checks() []policy.DrillCheck {
 		return nil
 	}
 	return []policy.DrillCheck{unreliableCheck(f.Rate, len(f.Relapses) > 0)}
+}
+
+// unreliableCheck returns the warning about endpoints that failed a share of their probes, or that flapped if it is 0.
+func unreliableCheck(rate int, relapsed bool) policy.DrillCheck {
+	text := "the servers were unreliable: they failed again soon after they had recovered"
+	if rate > 0 {
+		text = fmt.Sprintf("the servers were unreliable: up to %d%% of their probes failed", rate)
+	}
+	if relapsed {
+		text += "; they returned to the answers and left again, and the times are those of their first departure"
+	}
+	return policy.DrillCheck{Name: CheckFailureRate, Result: policy.CheckWarn, Text: text}
 }
 
 // servers names the servers that failed.
@@ -242,6 +240,19 @@ func endpointRecovery(s *policy.State, id string, now int64) (region string, sin
 
 	reliable := !flapping && s.IncidentOf(pool, e).FailureVerdict == nil
 	return e.RegionOr(pool), v.Since, reliable && (!known || v.Status == policy.Up)
+}
+
+// flaps reports whether a check whose monitor has maxFailureRate failed again soon after it had recovered, and has not
+// been stable since. An overloaded server does that before it can be found unreliable: it recovers as its clients leave.
+func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
+	if health.RemainingPenalty(*v, now) == 0 {
+		return false
+	}
+
+	check, _ := policy.SplitCheckID(v.Check)
+	_, name, _ := strings.Cut(check, "@")
+	m := s.Monitors.Ref(name)
+	return m != nil && m.Spec.AvoidsUnreliable()
 }
 
 // endpointByID returns the endpoint of a target, which may also be one of its addresses, or nil.

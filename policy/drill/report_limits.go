@@ -25,17 +25,6 @@ func markTruncated(v *policy.EvacuationReport) {
 	v.Problem = strings.TrimPrefix(v.Problem+"; "+truncatedNote, "; ")
 }
 
-// anyDownSince reports whether a check that went down at about the time of a decision is still down.
-func anyDownSince(s *policy.State, decided int64) bool {
-	for _, v := range s.Verdicts.Refs {
-		if v.Status == policy.Down && v.Since >= decided-incidentSpan && v.Since <= decided+incidentSpan {
-			return true
-		}
-	}
-
-	return false
-}
-
 // timeByWindowStep takes the end of a run's TTL window from the window step that follows its last controls. Unlike the
 // departures that the nodes remember, that step covers every service.
 func timeByWindowStep(v *policy.EvacuationReport, r *policy.Drill) {

@@ -165,20 +165,6 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 	return due, pending
 }
 
-// AddFirstFailure adds the first failed probe of the old primary to the report of a promotion. A report with a problem
-// is truncated, and its total must remain a lower bound.
-func (n *FailureNotes) AddFirstFailure(v *policy.EvacuationReport) {
-	var primary string
-	if len(v.Targets) > 0 {
-		primary = v.Targets[0]
-	}
-
-	if first := n.onset(primary, v.At.Decided); first != 0 && first <= v.At.Decided && v.Problem == "" {
-		v.At.First = first
-		v.Timeline = slices.Insert(v.Timeline, 0, policy.DrillNote{At: first, Phase: "failing", Text: "the first probe failed"})
-	}
-}
-
 // endpointOf returns the pool and the name of the departed endpoint.
 func endpointOf(dep policy.Departure) (pool, name string) {
 	pool, name, _ = strings.Cut(strings.TrimPrefix(dep.Endpoint, "endpoint/"), "/")

@@ -16,7 +16,7 @@ type healthView struct {
 	down    map[string]bool   // checks that only this node considers down
 	domains map[string]string // failure domains that count as down
 	// ignorePenalty counts endpoints that wait only for a flap penalty as up, because clients get them when nothing
-	// else works.
+	// else works. Only deprecated_outages.go sets it.
 	ignorePenalty bool
 }
 

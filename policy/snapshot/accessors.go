@@ -4,7 +4,6 @@ import (
 	"iter"
 	"slices"
 
-	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -26,13 +25,6 @@ func (svc *Service) Pools() []*steer.Pool {
 		}
 	}
 	return pools
-}
-
-// PoolsBySide is like Pools, but yields the pools of each side separately. Clients never move from one side to the other.
-func (svc *Service) PoolsBySide(yield func([]*steer.Pool) bool) {
-	if yield(svc.tree.Pools) && svc.inside != nil {
-		yield(svc.inside.tree.Pools)
-	}
 }
 
 // Tiers is a set of tiers.
@@ -73,40 +65,4 @@ func (s *Snapshot) Tiers(yield func(*Service, Tiers) bool) {
 			return
 		}
 	}
-}
-
-// RegionShares returns each region's share of the service's answers if every located IPv4 address asked equally often.
-// It uses A records where there are any. An answer with several regions is split evenly between them.
-func (svc *Service) RegionShares() map[string]float64 {
-	shares, weights := map[string]float64{}, svc.classifier.locatedWeights()
-	kind, _ := svc.Kind(dnszone.TypeANY)
-	for class := range svc.outcomes[kind] {
-		o := &svc.outcomes[kind][class]
-		for i, set := range o.sets {
-			regions := svc.Sets[set].Regions
-			for _, region := range regions {
-				shares[region] += weights[class] * o.probs[i] / float64(len(regions))
-			}
-		}
-	}
-
-	return shares
-}
-
-// locatedWeights returns each class's share of the addresses that have a place, or of all addresses if none has.
-func (cf *classifier) locatedWeights() []float64 {
-	if len(cf.countryBlocks) == 0 {
-		return cf.weight
-	}
-
-	weights, total := make([]float64, len(cf.weight)), 0.0
-	for _, p := range cf.countryBlocks {
-		weights[p.class] += p.addresses
-		total += p.addresses
-	}
-
-	for class := range weights {
-		weights[class] /= total
-	}
-	return weights
 }

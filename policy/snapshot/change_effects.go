@@ -116,19 +116,6 @@ func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
 	return c, false
 }
 
-// EffectsFrom is like [Comparison.Effects], with clients weighted by population.
-func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
-	return s.Compare(before, nil).Effects()
-}
-
-// AllEffectsFrom is like EffectsFrom, but compares every service. Checks must use it, because a limit on what is
-// listed must not limit what is checked.
-func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
-	c := s.Compare(before, nil)
-	list, _, _ := c.effects(c, math.MaxInt)
-	return list
-}
-
 // Effects returns the effect on each service whose answers differ, largest first. It lists the 100 services that
 // matter most. more is the number of further services with an effect.
 func (c *Comparison) Effects() (list []Effect, more int) {

@@ -61,11 +61,6 @@ func (s *Snapshot) Reach(service string, typ uint16, assume []string) (*Reach, *
 	return s.Compare(s, nil).Reach(service, typ, assume)
 }
 
-// ReachFrom is like [Comparison.Difference], with clients weighted by population.
-func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect {
-	return s.Compare(before, nil).Difference(svc, typ)
-}
-
 // WorldReach is like [Comparison.WorldReach], with clients weighted by population.
 func (s *Snapshot) WorldReach() *Reach { return s.Compare(s, nil).WorldReach() }
 

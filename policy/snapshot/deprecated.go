@@ -3,11 +3,13 @@ package snapshot
 import (
 	"cmp"
 	"iter"
+	"math"
 	"net/netip"
 	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -205,4 +207,75 @@ func (s *Snapshot) Healthy(service string) (up, all int) {
 		}
 	}
 	return up, all
+}
+
+// PoolsBySide is like Pools, but yields the pools of each side separately. Clients never move from one side to the other.
+//
+// Deprecated: Use [Service.Pools], which returns the pools of both sides.
+func (svc *Service) PoolsBySide(yield func([]*steer.Pool) bool) {
+	if yield(svc.tree.Pools) && svc.inside != nil {
+		yield(svc.inside.tree.Pools)
+	}
+}
+
+// RegionShares returns each region's share of the service's answers if every located IPv4 address asked equally often.
+// It uses A records where there are any. An answer with several regions is split evenly between them.
+//
+// Deprecated: Use [Comparison.RegionShares], which weights clients and not addresses.
+func (svc *Service) RegionShares() map[string]float64 {
+	shares, weights := map[string]float64{}, svc.classifier.locatedWeights()
+	kind, _ := svc.Kind(dnszone.TypeANY)
+	for class := range svc.outcomes[kind] {
+		o := &svc.outcomes[kind][class]
+		for i, set := range o.sets {
+			regions := svc.Sets[set].Regions
+			for _, region := range regions {
+				shares[region] += weights[class] * o.probs[i] / float64(len(regions))
+			}
+		}
+	}
+
+	return shares
+}
+
+// locatedWeights returns each class's share of the addresses that have a place, or of all addresses if none has.
+func (cf *classifier) locatedWeights() []float64 {
+	if len(cf.countryBlocks) == 0 {
+		return cf.weight
+	}
+
+	weights, total := make([]float64, len(cf.weight)), 0.0
+	for _, p := range cf.countryBlocks {
+		weights[p.class] += p.addresses
+		total += p.addresses
+	}
+
+	for class := range weights {
+		weights[class] /= total
+	}
+	return weights
+}
+
+// EffectsFrom is like [Comparison.Effects], with clients weighted by population.
+//
+// Deprecated: Use [Snapshot.Compare] and [Comparison.Effects].
+func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
+	return s.Compare(before, nil).Effects()
+}
+
+// AllEffectsFrom is like EffectsFrom, but compares every service. Checks must use it, because a limit on what is
+// listed must not limit what is checked.
+//
+// Deprecated: Use [Comparison.Effects], or [Comparison.Difference] for each service.
+func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
+	c := s.Compare(before, nil)
+	list, _, _ := c.effects(c, math.MaxInt)
+	return list
+}
+
+// ReachFrom is like [Comparison.Difference], with clients weighted by population.
+//
+// Deprecated: Use [Snapshot.Compare] and [Comparison.Difference].
+func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect {
+	return s.Compare(before, nil).Difference(svc, typ)
 }

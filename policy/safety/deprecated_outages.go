@@ -8,6 +8,76 @@ import (
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
+// Outages returns a state's outages, at most one for each service, in order of services. The caller must not modify
+// them. down holds the checks that only this node considers down.
+//
+// Deprecated: Use package assess, which judges the answers that are served.
+func Outages(s *policy.State, down map[string]bool) []Outage {
+	if len(down) == 0 && !anyFailure(s) {
+		return nil
+	}
+	return findOutages(s, down)
+}
+
+// OutagesAfter is like Outages, but for the time when a planned or gradual control has taken full effect.
+//
+// Deprecated: Use package assess.
+func OutagesAfter(s *policy.State, down map[string]bool, control string) []Outage {
+	c, ok := s.Controls.Get(control)
+	if ok && c.Phase != policy.InForce {
+		c.Phase, c.Ramp = policy.InForce, nil
+		s = s.WithControls([]policy.Control{c})
+	}
+	return Outages(s, down)
+}
+
+// anyFailure reports whether any verdict is down or any pool has lost its primary.
+func anyFailure(s *policy.State) bool {
+	for _, p := range s.Primaries.Refs {
+		if p.Lost != 0 {
+			return true
+		}
+	}
+
+	for _, v := range s.Verdicts.Refs {
+		if v.Status == policy.Down {
+			return true
+		}
+	}
+	return false
+}
+
+// findOutages does the work of Outages.
+func findOutages(s *policy.State, down map[string]bool) (list []Outage) {
+	view := newHealthView(s, down)
+	view.ignorePenalty = true
+	common := &outageFinder{healthView: view, forces: s.ActiveControls(""), pools: map[string]availability{}}
+
+	own := map[string]bool{}
+	for _, c := range s.Controls.Refs {
+		if t, _ := policy.ParseTarget(c.Target); t.Kind == "service" {
+			own[t.Name] = true
+		}
+	}
+
+	for id, o := range s.Services.Refs {
+		v := common
+		if own[id] {
+			v = &outageFinder{healthView: view, forces: s.ActiveControls(id).WithoutServiceForceDowns(), pools: map[string]availability{}}
+		}
+
+		for side, inside := range o.Spec.Sides {
+			if outage, ok := v.service(side); ok {
+				outage.Service, outage.Inside = id, inside
+				list = append(list, outage)
+				break
+			}
+		}
+	}
+
+	return list
+}
+
 // availability summarizes the endpoints under a steering branch. The sets have a bit for each policy.AnswerKind.
 type availability struct {
 	has       uint16 // all endpoints

@@ -5,17 +5,14 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// firstFailure returns the time of the first failed probe that led to the departure, or 0 if it is unknown.
-func (n *FailureNotes) firstFailure(dep *policy.Departure) int64 {
-	if dep.Cause == policy.DepartureIsland {
-		return n.Local[LocalKey(dep)]
-	}
-	return n.onset(dep.Endpoint, nanos(dep.DecidedAt))
-}
+// leaderlessRetention is how long after a leaderless period an unconfirmed failure in it is still reported. Nodes
+// forget past leaders when they restart, so an old partition would look like such a period.
+const leaderlessRetention = int64(10 * time.Minute)
 
 // Failovers returns the reports that are due for endpoints that left the answers because they were found down. A report
 // is due when its TTL window has closed and the endpoints have recovered, or have stayed down for half an hour. pending
@@ -141,4 +138,15 @@ func failoverReport(s *policy.State, one incident, d *policy.Departures, noted F
 	setRecoveryTime(&v)
 	v.Timeline = Failover{Elected: one.elected, Relapses: one.relapses, Minority: one.minority, Witnesses: one.witnesses(), Endpoints: endpoints}.timeline(s, &v)
 	return shrinkReport(v), true
+}
+
+// anyDownSince reports whether a check that went down at about the time of a decision is still down.
+func anyDownSince(s *policy.State, decided int64) bool {
+	for _, v := range s.Verdicts.Refs {
+		if v.Status == policy.Down && v.Since >= decided-incidentSpan && v.Since <= decided+incidentSpan {
+			return true
+		}
+	}
+
+	return false
 }

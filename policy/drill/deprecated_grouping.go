@@ -9,7 +9,10 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// This file groups departures for [Failovers], which the nodes no longer use.
+// This file groups departures for [Failovers].
+
+// incidentSpan is how long after the first departure of an incident further ones belong to it.
+const incidentSpan = int64(10 * time.Second)
 
 // incident is a group of departures that share one failover report.
 type incident struct {

@@ -1,24 +1,18 @@
 package drill
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/health"
 )
 
-// CheckFailureRate is the name of the check that marks the report of an unreliable pool or endpoint.
-const CheckFailureRate = "failure-rate"
-
-// An unreliableEndpoint is what the leader saw of an endpoint while it was unreliable.
-type unreliableEndpoint struct {
-	rate int   // the highest, in percent; 0 if it only flapped
-	back int64 // when it stopped being unreliable
-}
-
 // NoteUnreliable records the endpoints that are unreliable or flap. The state forgets them before their report is due.
+//
+// Deprecated: Set [Failover.Rate] and [Failover.Relapses].
 func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
 	for check, v := range s.Verdicts.Refs {
 		if !v.Failures.InIncident() && !flaps(s, v, now) {
@@ -40,19 +34,6 @@ func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
 		}
 		n.unreliable[id] = e
 	}
-}
-
-// flaps reports whether a check whose monitor has maxFailureRate failed again soon after it had recovered, and has not
-// been stable since. An overloaded server does that before it can be found unreliable: it recovers as its clients leave.
-func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
-	if health.RemainingPenalty(*v, now) == 0 {
-		return false
-	}
-
-	check, _ := policy.SplitCheckID(v.Check)
-	_, name, _ := strings.Cut(check, "@")
-	m := s.Monitors.Ref(name)
-	return m != nil && m.Spec.AvoidsUnreliable()
 }
 
 // poolOf returns the pool in the ID of an endpoint.
@@ -124,18 +105,6 @@ func (n *FailureNotes) addUnreliable(v *policy.EvacuationReport, one incident) {
 	}
 }
 
-// unreliableCheck returns the warning about endpoints that failed a share of their probes, or that flapped if it is 0.
-func unreliableCheck(rate int, relapsed bool) policy.DrillCheck {
-	text := "the servers were unreliable: they failed again soon after they had recovered"
-	if rate > 0 {
-		text = fmt.Sprintf("the servers were unreliable: up to %d%% of their probes failed", rate)
-	}
-	if relapsed {
-		text += "; they returned to the answers and left again, and the times are those of their first departure"
-	}
-	return policy.DrillCheck{Name: CheckFailureRate, Result: policy.CheckWarn, Text: text}
-}
-
 // partOf reports whether the incident is a relapse that a report of unreliable endpoints covers.
 func (i *incident) partOf(v *policy.EvacuationReport) bool {
 	unreliable := slices.ContainsFunc(v.Checks, func(c policy.DrillCheck) bool { return c.Name == CheckFailureRate })
@@ -146,4 +115,57 @@ func (i *incident) partOf(v *policy.EvacuationReport) bool {
 	return !slices.ContainsFunc(i.departures, func(dep policy.Departure) bool {
 		return !slices.ContainsFunc(v.Targets, func(target string) bool { return poolOf(target) == poolOf(dep.Endpoint) })
 	})
+}
+
+// maxOnsets limits the onsets that FailureNotes holds.
+const maxOnsets = 50
+
+// NoteOnsets records when the failures began that led to the verdicts and promotions after since. As lookup asks the
+// vantages, it is called for only one endpoint of each decision in each report.
+//
+// Deprecated: Set [Failover.First], or [FailureNotes.First] for a promotion.
+func (n *FailureNotes) NoteOnsets(d *policy.Departures, since time.Time, lookup func(endpoint string, decided int64) int64) {
+	if n.onsets == nil {
+		n.onsets = map[onsetKey]int64{}
+	}
+
+	reports, _ := incidents(d)
+	for i, dep := range d.Items {
+		if dep.Cause == policy.DeparturePromotion {
+			reports = append(reports, incident{departures: d.Items[i : i+1], decided: nanos(dep.DecidedAt)})
+		}
+	}
+
+	// A new leader sees all past failures too, and those must not use up the limit.
+	slices.SortStableFunc(reports, func(a, b incident) int { return cmp.Compare(b.decided, a.decided) })
+
+	for _, one := range reports {
+		dated := map[int64]bool{}
+		for _, dep := range one.departures {
+			if _, ok := n.onsets[onsetKey{dep.Endpoint, nanos(dep.DecidedAt)}]; ok {
+				dated[nanos(dep.DecidedAt)] = true
+			}
+		}
+
+		for _, dep := range one.departures {
+			if at := nanos(dep.DecidedAt); !dated[at] && dep.DecidedAt.After(since) && len(n.onsets) < maxOnsets {
+				dated[at] = true
+				n.onsets[onsetKey{dep.Endpoint, at}] = lookup(dep.Endpoint, at)
+			}
+		}
+	}
+}
+
+// LocalKey returns the key of a removal in island mode. Such a removal has no timestamp that stays the same between
+// polls.
+//
+// Deprecated: Set [Failover.First], which needs no key.
+func LocalKey(dep *policy.Departure) string { return fmt.Sprint(dep.Endpoint, "@", dep.Index) }
+
+// firstFailure returns the time of the first failed probe that led to the departure, or 0 if it is unknown.
+func (n *FailureNotes) firstFailure(dep *policy.Departure) int64 {
+	if dep.Cause == policy.DepartureIsland {
+		return n.Local[LocalKey(dep)]
+	}
+	return n.onset(dep.Endpoint, nanos(dep.DecidedAt))
 }
