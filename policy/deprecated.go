@@ -568,10 +568,10 @@ func FixedTTL(s Seconds) *TTL { return &TTL{Max: s, Min: s} }
 // Deprecated: Use [FailureTolerance].
 type Spare = FailureTolerance
 
-// Deprecated: Use [Spare.DescribeChanges].
+// Deprecated: Use [FailureTolerance.DescribeChanges].
 func (s Spare) Changes() string { return s.DescribeChanges() }
 
-// Deprecated: Use [Spare.DescribeVerdicts].
+// Deprecated: Use [FailureTolerance.DescribeVerdicts].
 func (s Spare) Verdicts() string { return s.DescribeVerdicts() }
 
 // Deprecated: Use [Alarms.RaiseWarning].
@@ -657,10 +657,10 @@ type Forces = ActiveControls
 // Deprecated: Use [State.ActiveControls].
 func (s *State) Forces(service string) Forces { return s.ActiveControls(service) }
 
-// Deprecated: Use [Forces.EffectOn].
+// Deprecated: Use [ActiveControls.EffectOn].
 func (f Forces) On(pool *Pool, e *Endpoint) Force { return f.EffectOn(pool, e) }
 
-// Deprecated: Use [Forces.WithoutServiceForceDowns].
+// Deprecated: Use [ActiveControls.WithoutServiceForceDowns].
 func (f Forces) Rehearsed() Forces { return f.WithoutServiceForceDowns() }
 
 // Deprecated: Use [Control.Active].
@@ -725,7 +725,7 @@ func (s Signal) Due() int64 { return s.StaleAt() }
 // Deprecated: Use [SignalReading].
 type Reading = SignalReading
 
-// Deprecated: Use [Reading.Opinion].
+// Deprecated: Use [SignalReading.Opinion].
 func (r *Reading) Voice() HealthVoice { return r.Opinion() }
 
 // Deprecated: Use [SignalVantagePrefix].

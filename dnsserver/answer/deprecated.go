@@ -19,15 +19,15 @@ const AheadMost = MaxBatchSize
 // Deprecated: Use [BatchQuery].
 type Asked = BatchQuery
 
-// Deprecated: Use [Ahead.Add].
+// Deprecated: Use [Batch.Add].
 func (b *Ahead) Look(v *View, i int, packet []byte) { b.Add(v, i, packet) }
 
-// Deprecated: Use [Ahead.Lookup].
+// Deprecated: Use [Batch.Lookup].
 func (b *Ahead) Reach(v *View, n int, cache *sigcache.Cache, clientOf func(i int) (netip.Addr, uint64)) {
 	b.Lookup(v, n, cache, clientOf)
 }
 
-// Deprecated: Use [Ahead.PrefetchSignatures].
+// Deprecated: Use [Batch.PrefetchSignatures].
 func (b *Ahead) Soon(i int, cache *sigcache.Cache) { b.PrefetchSignatures(i, cache) }
 
 // Deprecated: Use [Responder.NeedsHandOff].

@@ -14,7 +14,7 @@ import (
 // Deprecated: Use [Server.RecordState].
 func (s *Server) Saw(state *policy.State) { s.RecordState(state) }
 
-// Deprecated: Use [Server.ExtendWindow].
+// Deprecated: Follow [Config.OnSerial].
 func (s *Server) Extend(state *policy.State, q policy.WindowQuery, window policy.Window) policy.Window {
 	return s.ExtendWindow(state, q, window)
 }

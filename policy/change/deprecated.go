@@ -61,12 +61,12 @@ func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) { return Ap
 // Deprecated: Use [CanaryCache].
 type Trial = CanaryCache
 
-// Deprecated: Use [Trial.ServedState].
+// Deprecated: Use [CanaryCache.ServedState].
 func (t *Trial) Canaried(s *policy.State, node string, now int64) (*policy.State, error) {
 	return t.ServedState(s, node, now)
 }
 
-// Deprecated: Use [Trial.NextCanaryChange].
+// Deprecated: Use [CanaryCache.NextCanaryChange].
 func (t *Trial) Canary(s *policy.State, v policy.Draft, now int64) Body {
 	return t.NextCanaryChange(s, v, now)
 }

@@ -12,7 +12,7 @@ import (
 // Deprecated: Use [Transition].
 type Move = Transition
 
-// Deprecated: Use [Move.SetLeader].
+// Deprecated: Use [Transition.SetLeader].
 func (m *Move) Led(label, before string, now int64) { m.SetLeader(label, before, now) }
 
 // Deprecated: Use [DueTimes].

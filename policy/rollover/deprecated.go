@@ -10,7 +10,7 @@ import (
 // Deprecated: Use [KeySpec].
 type Order = KeySpec
 
-// Deprecated: Use [Order.Generate].
+// Deprecated: Use [KeySpec.Generate].
 func (o Order) Make(maker KeyMaker) (keys []zonesign.Key, _ error) { return o.Generate(maker) }
 
 // Deprecated: Use [LogPosition].

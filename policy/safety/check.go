@@ -1,6 +1,6 @@
 // Package safety decides whether a change is safe. It compares the states before and after, and rejects a change that
 // leaves a service with only drained endpoints or breaks a safety rule. Health counts only for rules that ask for it.
-// The package also reports the status of the rules, and the services that have no working endpoint ([Outages]).
+// The package also reports the status of the rules, and words each [Outage] that package assess finds.
 //
 // Start with [Check]. The package must not know the kinds of change, Raft or the wall clock: it sees only states.
 package safety
@@ -38,7 +38,7 @@ type Options struct {
 	Alone bool
 	// Automatic marks a change to the configuration by the cluster itself. The rules for automation apply to it too.
 	Automatic bool
-	// Forecasts, if not nil, spares a change that is checked twice a second forecast.
+	// Forecasts, if not nil, keeps the load forecast of the change, so that later checks of the same change reuse it.
 	Forecasts *ForecastCache
 }
 

@@ -13,7 +13,7 @@ type For = Options
 // Deprecated: Use [Findings].
 type Found = Findings
 
-// Deprecated: Use [Found.Err].
+// Deprecated: Use [Findings.Err].
 func (f Found) Refusal(by For) error { return f.Err(by) }
 
 // Deprecated: Use [Evaluate].

@@ -63,7 +63,7 @@ func JoinKey(token string) []byte {
 //	joiner -> server   nonce (32), proof (32) over "client", exporter, nonce
 //	server -> joiner   nonce (32), proof (32) over "server", exporter, both nonces
 //	joiner -> server   length (4), JoinRequest as JSON
-//	server -> joiner   status (1), length (4), JoinReply or policy.Error as JSON
+//	server -> joiner   status (1), length (4), JoinReply or apierr.Error as JSON
 //
 // The server sends nothing before it has verified the joiner's proof, and the joiner sends nothing about itself before
 // it has verified the server's.

@@ -91,7 +91,7 @@ func (b *builder) note(at position, format string, args ...any) {
 	b.addNote(at, false, format, args...)
 }
 
-// objectName converts any text to an object name that passes [policy.CheckLabel].
+// objectName converts any text to an object name that passes apierr.CheckLabel.
 func objectName(text string) string {
 	name := strings.Map(func(r rune) rune {
 		if r < 0x80 && apierr.CheckLabel("x"+string(r)) == nil {
