@@ -10,6 +10,6 @@
 //
 // The package knows nothing of Raft, the API or the DNS server, and does not count votes.
 //
-// Start reading at prober.go, schedule.go and sample.go. Each kind of probe is a function in a file named after its
-// protocol, and an entry in [Kinds].
+// Start reading at prober.go, schedule.go and sample.go. Each kind of probe is a function in kind_PROTOCOL.go, and
+// an entry in [Kinds].
 package probes
