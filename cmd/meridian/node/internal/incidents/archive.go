@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	maxPages = 10_000
-	maxBytes = 16 << 20
-	// youth is for how long a page neither counts against the limits nor is evicted, so that its report can be written.
+	maxSegments = 10_000
+	maxBytes    = 16 << 20
+	// youth is for how long a segment neither counts against the limits nor is evicted, so that its report can be written.
 	youth = 5 * minute
 )
 
-// An archive holds the pages of all nodes. It is safe for concurrent use.
+// An archive holds the segments of all nodes. It is safe for concurrent use.
 type archive struct {
 	run uint64 // tells this process's numbers from those of earlier ones
 
@@ -26,7 +26,7 @@ type archive struct {
 
 	mu        sync.Mutex
 	own       string // the name of this node's head
-	pages     map[string]*page
+	segments  map[string]*segment
 	numbers   map[string]int // in order of arrival
 	latest    int
 	unsaved   map[string]bool
@@ -38,7 +38,7 @@ type archive struct {
 	merged    *story
 }
 
-// A peerState says how far a peer's pages have been copied.
+// A peerState says how far a peer's segments have been copied.
 type peerState struct {
 	Run    uint64 `json:"run,omitempty"`
 	Number int    `json:"number,omitempty"`
@@ -48,16 +48,16 @@ type peerState struct {
 func newArchive() *archive {
 	run := rand.Uint64()
 	return &archive{
-		run: run, own: fmt.Sprintf("%x", run), pages: map[string]*page{}, numbers: map[string]int{}, unsaved: map[string]bool{},
+		run: run, own: fmt.Sprintf("%x", run), segments: map[string]*segment{}, numbers: map[string]int{}, unsaved: map[string]bool{},
 		until: map[string]int64{}, peers: map[string]peerState{},
 	}
 }
 
 // ownHead returns this node's head, which is empty at first.
-func (a *archive) ownHead() *page {
+func (a *archive) ownHead() *segment {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return cmp.Or(a.pages[a.own], &page{Name: a.own, Head: &head{}})
+	return cmp.Or(a.segments[a.own], &segment{Name: a.own, Head: &head{}})
 }
 
 func (a *archive) forgottenUpTo() int64 {
@@ -87,29 +87,29 @@ func (a *archive) isLive(name string) bool {
 	return name == a.own && a.until[name] != 0
 }
 
-// add adds the pages that are new, or newer.
-func (a *archive) add(pages ...*page) {
+// add adds the segments that are new, or newer.
+func (a *archive) add(segments ...*segment) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	for _, p := range pages {
-		old := a.pages[p.Name]
-		if old != nil && old.Version >= p.Version {
+	for _, seg := range segments {
+		old := a.segments[seg.Name]
+		if old != nil && old.Version >= seg.Version {
 			continue
 		}
-		if old == nil || p.Head == nil || p.Head.Changed > old.Version || !a.isLive(p.Name) {
+		if old == nil || seg.Head == nil || seg.Head.Changed > old.Version || !a.isLive(seg.Name) {
 			a.changes++
 		}
-		if p.Head != nil {
-			a.forgotten = max(a.forgotten, p.Head.Forgotten)
+		if seg.Head != nil {
+			a.forgotten = max(a.forgotten, seg.Head.Forgotten)
 		}
 
 		a.latest++
-		a.pages[p.Name], a.numbers[p.Name], a.unsaved[p.Name] = p, a.latest, true
+		a.segments[seg.Name], a.numbers[seg.Name], a.unsaved[seg.Name] = seg, a.latest, true
 	}
 }
 
-// evict drops the pages that are too old. If the rest exceed the limits, it drops the mildest, oldest first.
+// evict drops the segments that are too old. If the rest exceed the limits, it drops the mildest, oldest first.
 func (a *archive) evict(now int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -119,46 +119,46 @@ func (a *archive) evict(now int64) {
 	}
 
 	count, size := 0, 0
-	byWorth := func(p, q *page) int { return cmp.Or(cmp.Compare(q.gravity, p.gravity), cmp.Compare(q.end, p.end)) }
-	for _, p := range slices.SortedFunc(maps.Values(a.pages), byWorth) {
-		if p.Name == a.own || max(now-p.end, p.end-now) < youth {
+	byWorth := func(x, y *segment) int { return cmp.Or(cmp.Compare(y.gravity, x.gravity), cmp.Compare(y.end, x.end)) }
+	for _, seg := range slices.SortedFunc(maps.Values(a.segments), byWorth) {
+		if seg.Name == a.own || max(now-seg.end, seg.end-now) < youth {
 			continue
 		}
 
-		if now-p.end <= int64(history.Retention) {
-			count, size = count+1, size+p.size
-			if count <= maxPages && size <= maxBytes {
+		if now-seg.end <= int64(history.Retention) {
+			count, size = count+1, size+seg.size
+			if count <= maxSegments && size <= maxBytes {
 				continue
 			}
-			a.forgotten = max(a.forgotten, min(now, p.end))
+			a.forgotten = max(a.forgotten, min(now, seg.end))
 		}
 
-		delete(a.pages, p.Name)
-		delete(a.numbers, p.Name)
-		a.unsaved[p.Name] = true
+		delete(a.segments, seg.Name)
+		delete(a.numbers, seg.Name)
+		a.unsaved[seg.Name] = true
 		a.changes++
 	}
 }
 
-// takeUnsaved returns the pages that have changed since the last call, by name. Evicted ones are nil.
-func (a *archive) takeUnsaved() map[string]*page {
+// takeUnsaved returns the segments that have changed since the last call, by name. Evicted ones are nil.
+func (a *archive) takeUnsaved() map[string]*segment {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	changed := map[string]*page{}
+	changed := map[string]*segment{}
 	for name := range a.unsaved {
-		changed[name] = a.pages[name]
+		changed[name] = a.segments[name]
 	}
 	clear(a.unsaved)
 	return changed
 }
 
-// markUnsaved gives back pages from takeUnsaved that could not be written.
-func (a *archive) markUnsaved(pages map[string]*page) {
+// markUnsaved gives back segments from takeUnsaved that could not be written.
+func (a *archive) markUnsaved(segments map[string]*segment) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	for name := range pages {
+	for name := range segments {
 		a.unsaved[name] = true
 	}
 }
@@ -174,7 +174,7 @@ func (a *archive) story() *story {
 		return a.merged
 	}
 
-	pages, until := slices.Collect(maps.Values(a.pages)), maps.Clone(a.until)
+	segments, until := slices.Collect(maps.Values(a.segments)), maps.Clone(a.until)
 	for name := range until {
 		if a.isLive(name) {
 			until[name] = forever
@@ -183,17 +183,17 @@ func (a *archive) story() *story {
 	a.changes = 0
 	a.mu.Unlock()
 
-	a.merged = merge(pages, until)
+	a.merged = merge(segments, until)
 	return a.merged
 }
 
-// lacks returns the names of the pages that the archive does not have in the given versions.
+// lacks returns the names of the segments that the archive does not have in the given versions.
 func (a *archive) lacks(versions map[string]int64) (names []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
 	for name, version := range versions {
-		if p := a.pages[name]; p == nil || p.Version < version {
+		if seg := a.segments[name]; seg == nil || seg.Version < version {
 			names = append(names, name)
 		}
 	}
@@ -213,7 +213,7 @@ func (a *archive) observedBy(id string) int64 {
 	return a.until[a.peers[id].Head]
 }
 
-// setPeer records that the archive has all of a peer's pages, up to its observation at until.
+// setPeer records that the archive has all of a peer's segments, up to its observation at until.
 func (a *archive) setPeer(id string, state peerState, until int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -232,8 +232,8 @@ func (a *archive) setPeer(id string, state peerState, until int64) {
 
 // addContact notes the last observation of a peer that has stopped or fallen silent. The caller must hold a.mu.
 func (a *archive) addContact(head string) {
-	if p := a.pages[head]; p != nil {
-		a.contacts = append(a.contacts, contact{p.Node, a.until[head]})
+	if seg := a.segments[head]; seg != nil {
+		a.contacts = append(a.contacts, contact{seg.Node, a.until[head]})
 		a.contacts = a.contacts[max(0, len(a.contacts)-maxContacts):]
 	}
 }

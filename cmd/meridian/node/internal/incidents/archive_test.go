@@ -41,14 +41,14 @@ func TestHistorySurvivesItsNodes(t *testing.T) {
 
 func TestRoutineEvictsNoOutage(t *testing.T) {
 	a := newArchive()
-	a.add(&page{Name: "outage", end: second, gravity: gravity(assess.StateDown)})
-	for i := range int64(maxPages + 1) {
-		a.add(&page{Name: fmt.Sprint(i), end: minute + i})
+	a.add(&segment{Name: "outage", end: second, gravity: gravity(assess.StateDown)})
+	for i := range int64(maxSegments + 1) {
+		a.add(&segment{Name: fmt.Sprint(i), end: minute + i})
 	}
 
 	a.evict(60 * minute)
-	if len(a.pages) != maxPages || a.pages["outage"] == nil || a.pages["1"] != nil || a.forgotten != minute+1 {
-		t.Errorf("%d pages are left, the outage is %v, and the time up to %d is forgotten", len(a.pages), a.pages["outage"], a.forgotten)
+	if len(a.segments) != maxSegments || a.segments["outage"] == nil || a.segments["1"] != nil || a.forgotten != minute+1 {
+		t.Errorf("%d segments are left, the outage is %v, and the time up to %d is forgotten", len(a.segments), a.segments["outage"], a.forgotten)
 	}
 }
 

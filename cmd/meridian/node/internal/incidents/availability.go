@@ -152,7 +152,7 @@ func (r *Recorder) AvailabilityBetween(ctx context.Context, service string, from
 	}
 
 	var copying sync.WaitGroup
-	copying.Go(func() { r.copyPages(ctx, rpc.ConfirmTimeout) })
+	copying.Go(func() { r.copySegments(ctx, rpc.ConfirmTimeout) })
 
 	all := span{nanos(from), min(nanos(to), nanos(now))}
 	req := StatesRequest{Service: service, Spans: []span{all}}

@@ -17,19 +17,21 @@ const (
 	headFile     = "head"
 )
 
-// path returns the path of a file in the directory of the pages.
+// path returns the path of a file in the directory of the segments.
 func (r *Recorder) path(name string) string { return filepath.Join(r.Dir, "periods", name) }
 
-// fileName returns the file of a page other than the node's own head. Names come from other nodes, so it is a hash.
-func fileName(page string) string { return fmt.Sprintf("%.12x.json.gz", sha256.Sum256([]byte(page))) }
+// fileName returns the file of a segment other than the node's own head. Names come from other nodes, so it is a hash.
+func fileName(segment string) string {
+	return fmt.Sprintf("%.12x.json.gz", sha256.Sum256([]byte(segment)))
+}
 
-// load reads the pages of earlier runs. It removes files that a crash has left incomplete.
+// load reads the segments of earlier runs. It removes files that a crash has left incomplete.
 func (r *Recorder) load() {
 	r.logFailure(os.MkdirAll(r.path(""), 0o700))
 	files, err := os.ReadDir(r.path(""))
 	r.logFailure(err)
 
-	var own *page
+	var own *segment
 	for _, file := range files {
 		path := r.path(file.Name())
 		data, err := os.ReadFile(path)
@@ -38,11 +40,11 @@ func (r *Recorder) load() {
 			continue
 		}
 
-		switch p, err := decodePage(data); {
-		case err == nil && file.Name() == headFile && p.Head != nil:
-			own = p
-		case err == nil && file.Name() == fileName(p.Name):
-			r.archive.add(p)
+		switch seg, err := decodeSegment(data); {
+		case err == nil && file.Name() == headFile && seg.Head != nil:
+			own = seg
+		case err == nil && file.Name() == fileName(seg.Name):
+			r.archive.add(seg)
 		default:
 			r.Log.Warn("removing a damaged file of the history", "file", path)
 			r.logFailure(os.Remove(path))
@@ -59,7 +61,7 @@ func (r *Recorder) load() {
 }
 
 // resume continues from the head of the previous run, whose open periods end where they were last seen.
-func (r *Recorder) resume(old *page) {
+func (r *Recorder) resume(old *segment) {
 	t := &r.tracker
 	t.watches, t.booting = slices.Clone(old.Head.Watches), map[string]bool{}
 	for _, id := range old.Head.Booting {
@@ -81,35 +83,35 @@ func (r *Recorder) resume(old *page) {
 	r.archive.contacts = slices.Clone(old.Head.Contacts)
 	r.archive.mu.Unlock()
 
-	next := &page{Name: old.Name, Node: old.Node, Version: old.Version + 1, Head: old.Head}
-	r.archive.add(append(closedPages(next, old.Periods), next.seal())...)
+	next := &segment{Name: old.Name, Node: old.Node, Version: old.Version + 1, Head: old.Head}
+	r.archive.add(append(closedSegments(next, old.Periods), next.seal())...)
 }
 
-// save writes the pages that have changed, and removes those that exceed the limits.
+// save writes the segments that have changed, and removes those that exceed the limits.
 func (r *Recorder) save() {
 	own := r.archive.ownHead()
 	if r.Current() { // otherwise the clock may be wrong
 		r.archive.evict(r.now())
 	}
 
-	write := func(file string, p *page) error {
-		return atomicfile.WriteBytes(r.path(file), atomicfile.Options{Durable: p.Node == r.Node}, p.data)
+	write := func(file string, seg *segment) error {
+		return atomicfile.WriteBytes(r.path(file), atomicfile.Options{Durable: seg.Node == r.Node}, seg.data)
 	}
 
 	var err error
 	changed := r.archive.takeUnsaved()
-	for name, p := range changed {
-		if p == nil {
+	for name, seg := range changed {
+		if seg == nil {
 			r.logFailure(os.RemoveAll(r.path(fileName(name))))
 		} else if name != own.Name && err == nil {
-			err = write(fileName(name), p)
+			err = write(fileName(name), seg)
 		}
-		if p == nil || (name != own.Name && err == nil) {
+		if seg == nil || (name != own.Name && err == nil) {
 			delete(changed, name)
 		}
 	}
-	if p := changed[own.Name]; p != nil && err == nil { // last, because it lacks the periods that the others have closed
-		err = write(headFile, p)
+	if seg := changed[own.Name]; seg != nil && err == nil { // last, because it lacks the periods that the others have closed
+		err = write(headFile, seg)
 	}
 
 	if err != nil {

@@ -8,29 +8,29 @@ import (
 	"testing"
 )
 
-// checkPage checks that a page survives being stored, and that its incidents can be told.
-func checkPage(t *testing.T, p *page) {
-	stored := (&page{Name: p.Name, Node: p.Node, Version: p.Version, Periods: p.Periods, Head: p.Head}).seal()
-	again, err := decodePage(stored.data)
+// checkSegment checks that a segment survives being stored, and that its incidents can be told.
+func checkSegment(t *testing.T, seg *segment) {
+	stored := (&segment{Name: seg.Name, Node: seg.Node, Version: seg.Version, Periods: seg.Periods, Head: seg.Head}).seal()
+	again, err := decodeSegment(stored.data)
 	if err != nil {
-		t.Fatalf("the stored page cannot be read: %v", err)
+		t.Fatalf("the stored segment cannot be read: %v", err)
 	}
 
 	got, _ := json.Marshal(again)
-	want, _ := json.Marshal(p)
+	want, _ := json.Marshal(seg)
 	if !bytes.Equal(got, want) {
 		t.Errorf("got %s after storing, want %s", got, want)
 	}
 
-	for _, v := range told(merge([]*page{again}, nil)) {
+	for _, v := range told(merge([]*segment{again}, nil)) {
 		if !v.Ended.IsZero() && v.Ended.Before(v.Began) {
 			t.Errorf("%s ends at %v, before it begins at %v", v.Id, v.Ended, v.Began)
 		}
 	}
 }
 
-// The input is a page's JSON, because no mutation of its compressed form would pass the checksum.
-func FuzzPage(f *testing.F) {
+// The input is a segment's JSON, because no mutation of its compressed form would pass the checksum.
+func FuzzSegment(f *testing.F) {
 	f.Add([]byte(`{"name":"a","node":"ns1","version":3,"head":{"watches":[{"from":1000000000,"to":90000000000}],"until":90000000000,"changed":2},"periods":[
 {"kind":"failure","from":9000000000,"to":50000000000,"code":"down","why":"timeout","first":5000000000,"since":9000000000,"whole":true,"targets":["endpoint/a/x"],"services":["www.example.com"]},
 {"kind":"effect","from":9000000000,"to":50000000000,"state":"fallback","moves":"sa\teu\tBR\nus\teu","services":["www.example.com"],"changes":[{"number":4,"text":"alice changed pool a"}]},
@@ -46,13 +46,13 @@ func FuzzPage(f *testing.F) {
 		_, _ = w.Write(text) // a buffer takes everything
 		_ = w.Close()
 
-		p, err := decodePage(data.Bytes())
+		seg, err := decodeSegment(data.Bytes())
 		if err != nil {
 			return
 		}
-		checkPage(t, p)
+		checkSegment(t, seg)
 
-		for _, one := range p.Periods {
+		for _, one := range seg.Periods {
 			once := encodeMoves(one.Moves.decode())
 			if twice := encodeMoves(once.decode()); twice != once {
 				t.Errorf("got the moves %q, want %q", twice, once)
@@ -74,10 +74,10 @@ func FuzzLegacyRecord(f *testing.F) {
 			return
 		}
 
-		p := old.page("ns1")
-		if slices.ContainsFunc(p.Periods, func(one *period) bool { return one.Incident != old.ID }) {
+		seg := old.segment("ns1")
+		if slices.ContainsFunc(seg.Periods, func(one *period) bool { return one.Incident != old.ID }) {
 			t.Errorf("a period lacks the ID %q", old.ID)
 		}
-		checkPage(t, p)
+		checkSegment(t, seg)
 	})
 }

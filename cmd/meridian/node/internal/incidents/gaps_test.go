@@ -84,15 +84,15 @@ func TestCostIsALowerBoundIfTheRecordBreaksOff(t *testing.T) {
 	})
 }
 
-func TestUnreadablePageHidesNoOther(t *testing.T) {
+func TestUnreadableSegmentHidesNoOther(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
-		w.archive.add(&page{Name: "damaged", Version: 1, data: []byte("?"), end: w.now()})
+		w.archive.add(&segment{Name: "damaged", Version: 1, data: []byte("?"), end: w.now()})
 		w.set(policy.Down, "a/z")
 		w.pass(3)
 
 		next := w.start("ns2", w.TempDir())
 		next.Log = slog.New(slog.DiscardHandler)
-		next.copyPages(w.Context(), copyTimeout)
+		next.copySegments(w.Context(), copyTimeout)
 		if got := len(next.archive.story().incidents); got != 1 {
 			w.Errorf("the new node has %d incidents, want 1", got)
 		}

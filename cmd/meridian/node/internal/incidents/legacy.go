@@ -52,7 +52,7 @@ func (r *Recorder) loadRecords() {
 		case r.archive.ownHead().Head.Until-nanos(old.Until) > int64(history.Retention):
 			r.logFailure(os.Remove(path))
 		default:
-			r.archive.add(old.page(r.Node))
+			r.archive.add(old.segment(r.Node))
 		}
 	}
 }
@@ -67,9 +67,9 @@ func (r *Recorder) loadEarlier() {
 	r.earlier = known[max(0, len(known)-maxEarlier):]
 }
 
-// page converts a record to periods.
-func (old *record) page(node string) *page {
-	all := &page{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}
+// segment converts a record to periods.
+func (old *record) segment(node string) *segment {
+	all := &segment{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}
 	add := func(k kind, from, to int64) *period {
 		p := &period{facts: facts{Kind: k, span: span{from, max(to, from+1)}, Behind: old.Alone, Incident: old.ID, Partial: old.Partial || old.Open}}
 		for _, text := range old.Changes {

@@ -23,23 +23,23 @@ type story struct {
 	reported []atomic.Bool // for each incident, whether it is known to need no further report
 }
 
-// merge merges pages by time. For each moment it believes the nodes that were up to date, or if none was, those that were
+// merge merges segments by time. For each moment it believes the nodes that were up to date, or if none was, those that were
 // running. until says, by head, how long its open periods are known to have lasted.
-func merge(pages []*page, until map[string]int64) *story {
+func merge(segments []*segment, until map[string]int64) *story {
 	st := &story{running: map[string]spans{}, behind: map[string][]span{}, contacts: map[string][]int64{}}
 	var complete []span // the incidents that release 0.5.0 saw while it was up to date
 	var earlier []span  // when it was up to date
-	for _, pg := range pages {
+	for _, seg := range segments {
 		end := forever
-		if pg.Head != nil {
-			end = max(pg.Head.Until, until[pg.Name])
-			st.addWatches(pg, end)
-			earlier = append(earlier, pg.Head.Earlier...)
+		if seg.Head != nil {
+			end = max(seg.Head.Until, until[seg.Name])
+			st.addWatches(seg, end)
+			earlier = append(earlier, seg.Head.Earlier...)
 		}
 
-		for _, stored := range pg.Periods {
+		for _, stored := range seg.Periods {
 			p := *stored
-			p.node = pg.Node
+			p.node = seg.Node
 			if p.To > end {
 				p.To, p.Cut = max(end, p.From+1), true
 			}
@@ -76,23 +76,23 @@ func merge(pages []*page, until map[string]int64) *story {
 }
 
 // addWatches adds the watches in a head, the last of which lasted until end, and its contacts.
-func (st *story) addWatches(pg *page, end int64) {
-	for i, w := range pg.Head.Watches {
-		if i == len(pg.Head.Watches)-1 {
+func (st *story) addWatches(seg *segment, end int64) {
+	for i, w := range seg.Head.Watches {
+		if i == len(seg.Head.Watches)-1 {
 			w.To = end
 		}
 		if w.Behind {
-			st.behind[pg.Node] = append(st.behind[pg.Node], w.span)
+			st.behind[seg.Node] = append(st.behind[seg.Node], w.span)
 		} else {
 			st.current = append(st.current, w.span)
 		}
 
-		st.running[pg.Node] = append(st.running[pg.Node], w.span)
+		st.running[seg.Node] = append(st.running[seg.Node], w.span)
 		st.measured = append(st.measured, span{w.From - int64(time.Millisecond), w.To + saveInterval}) // states are saved at other times
 	}
-	st.running[pg.Node] = unite(st.running[pg.Node])
+	st.running[seg.Node] = unite(st.running[seg.Node])
 
-	for _, c := range pg.Head.Contacts {
+	for _, c := range seg.Head.Contacts {
 		st.contacts[c.Node] = append(st.contacts[c.Node], c.At)
 	}
 }

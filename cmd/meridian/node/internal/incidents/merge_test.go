@@ -70,9 +70,9 @@ func drawView(r *rand.Rand, truth *slotStates) view {
 	return v
 }
 
-func (v *view) pages(node string) []*page {
+func (v *view) segments(node string) []*segment {
 	h := &head{}
-	list := []*page{{Name: node, Node: node, Head: h}}
+	list := []*segment{{Name: node, Node: node, Head: h}}
 	for slot, mode := range v.modes {
 		if mode == stopped {
 			continue
@@ -87,7 +87,7 @@ func (v *view) pages(node string) []*page {
 			f := e
 			f.Kind, f.Targets, f.cause = kindFailure, []string{fmt.Sprint("endpoint/p/", service)}, cause{Code: assess.Down, Since: w.From, Why: string(e.State)}
 			if e.State != assess.StateUp {
-				list = append(list, &page{Node: node, Periods: []*period{&e, &f}})
+				list = append(list, &segment{Node: node, Periods: []*period{&e, &f}})
 			}
 		}
 	}
@@ -112,12 +112,12 @@ func TestMergeOfRandomParts(t *testing.T) {
 		truth := drawStates(r)
 		views := []view{drawView(r, &truth), drawView(r, &truth), drawView(r, &truth)}
 		shuffled := func() *story {
-			var pages []*page
+			var segments []*segment
 			for i, name := range r.Perm(len(views)) {
-				pages = append(pages, views[i].pages(fmt.Sprint("ns", name))...)
+				segments = append(segments, views[i].segments(fmt.Sprint("ns", name))...)
 			}
-			r.Shuffle(len(pages), reflect.Swapper(pages))
-			return merge(pages, nil)
+			r.Shuffle(len(segments), reflect.Swapper(segments))
+			return merge(segments, nil)
 		}
 
 		st := shuffled()
@@ -134,7 +134,7 @@ func TestMergeOfRandomParts(t *testing.T) {
 			}
 		}
 
-		for _, in := range merge(views[0].pages("ns0"), nil).incidents {
+		for _, in := range merge(views[0].segments("ns0"), nil).incidents {
 			if st.withID(in.id) == nil {
 				t.Fatalf("seed %d: %s, which one node listed by itself, is not found", seed, in.id)
 			}

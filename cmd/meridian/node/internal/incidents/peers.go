@@ -22,52 +22,52 @@ const (
 const (
 	copyInterval = 5 * time.Second
 	copyTimeout  = 30 * time.Second
-	maxReply     = 1 << 20 // bytes of pages, after which a reply gets no more
+	maxReply     = 1 << 20 // bytes of segments, after which a reply gets no more
 	maxExport    = 8 << 20 // bytes of states in a reply
 )
 
-// A PagesRequest asks which pages have changed since an earlier reply, and for the data of some.
+// A PagesRequest asks which segments have changed since an earlier reply, and for the data of some.
 type PagesRequest struct {
 	After peerState `json:"after"`
 	Want  []string  `json:"want,omitempty"`
 }
 
-type pagesReply struct {
+type segmentsReply struct {
 	State    peerState        `json:"state"`
 	Until    int64            `json:"until"` // the node's last observation
 	Versions map[string]int64 `json:"versions,omitempty"`
-	Pages    [][]byte         `json:"pages,omitempty"`
+	Segments [][]byte         `json:"pages,omitempty"`
 }
 
 // Pages serves CallPages.
-func (r *Recorder) Pages(_ string, req PagesRequest) pagesReply {
+func (r *Recorder) Pages(_ string, req PagesRequest) segmentsReply {
 	a, now := r.archive, r.now()
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	reply := pagesReply{State: peerState{Run: a.run, Number: a.latest}, Until: a.until[a.own], Versions: map[string]int64{}}
+	reply := segmentsReply{State: peerState{Run: a.run, Number: a.latest}, Until: a.until[a.own], Versions: map[string]int64{}}
 	if now-reply.Until <= maxStep {
 		reply.State.Head = a.own
 	}
 
 	for name, number := range a.numbers {
 		if req.After.Run != a.run || number > req.After.Number {
-			reply.Versions[name] = a.pages[name].Version
+			reply.Versions[name] = a.segments[name].Version
 		}
 	}
 
 	size := 0
 	for _, name := range req.Want {
-		if p := a.pages[name]; p != nil && size < maxReply {
-			reply.Pages = append(reply.Pages, p.data)
-			size += len(p.data)
+		if seg := a.segments[name]; seg != nil && size < maxReply {
+			reply.Segments = append(reply.Segments, seg.data)
+			size += len(seg.data)
 		}
 	}
 	return reply
 }
 
-// copyPages copies the pages that this node lacks, and returns the nodes from which it could not.
-func (r *Recorder) copyPages(ctx context.Context, timeout time.Duration) (missing []policy.Member) {
+// copySegments copies the segments that this node lacks, and returns the nodes from which it could not.
+func (r *Recorder) copySegments(ctx context.Context, timeout time.Duration) (missing []policy.Member) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 
@@ -75,7 +75,7 @@ func (r *Recorder) copyPages(ctx context.Context, timeout time.Duration) (missin
 	copied := make([]bool, len(nodes))
 	var all sync.WaitGroup
 	for i, m := range nodes {
-		all.Go(func() { copied[i] = r.Peers.Silence(m.ID) == 0 && r.copyPagesOf(limited, m) == nil })
+		all.Go(func() { copied[i] = r.Peers.Silence(m.ID) == 0 && r.copySegmentsOf(limited, m) == nil })
 	}
 	all.Wait()
 
@@ -101,32 +101,32 @@ func (r *Recorder) otherNodes() []policy.Member {
 	return nil
 }
 
-// copyPagesOf copies the pages of one peer. Heads are added last, because they lack the periods that have been closed.
-func (r *Recorder) copyPagesOf(ctx context.Context, m policy.Member) error {
+// copySegmentsOf copies the segments of one peer. Heads are added last, because they lack the periods that have been closed.
+func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 	req := PagesRequest{After: r.archive.peer(m.ID)}
 	own, received := r.archive.ownHead().Name, map[string]int64{}
-	var heads []*page
+	var heads []*segment
 
 	for {
-		var reply pagesReply
+		var reply segmentsReply
 		if err := r.Peers.Call(ctx, m.Cluster, CallPages, req, &reply); err != nil {
 			return err
 		}
 
-		stuck := len(req.Want) > 0 // the pages that are left cannot be had
-		for _, data := range reply.Pages {
-			p, err := decodePage(data)
+		stuck := len(req.Want) > 0 // the segments that are left cannot be had
+		for _, data := range reply.Segments {
+			seg, err := decodeSegment(data)
 			switch {
 			case err != nil:
 				r.logFailure(fmt.Errorf("reading a page from %s: %w", m.Node, err))
 				continue
-			case p.Name == own:
-			case p.Head != nil:
-				heads = append(heads, p)
+			case seg.Name == own:
+			case seg.Head != nil:
+				heads = append(heads, seg)
 			default:
-				r.archive.add(p)
+				r.archive.add(seg)
 			}
-			received[p.Name], stuck = p.Version, false
+			received[seg.Name], stuck = seg.Version, false
 		}
 
 		maps.DeleteFunc(reply.Versions, func(name string, version int64) bool { return name == own || received[name] >= version })

@@ -128,11 +128,11 @@ func (r *Recorder) Steps() []timing.Step {
 		r.Yield(ctx)
 		timing.Sleep(ctx, min(restFactor*r.observe(ctx), maxRest))
 	}
-	copyPages := func(ctx context.Context) {
+	copySegments := func(ctx context.Context) {
 		r.Yield(ctx)
-		r.copyPages(ctx, copyTimeout)
+		r.copySegments(ctx, copyTimeout)
 	}
-	return []timing.Step{{Interval: interval, Do: observe}, {Interval: copyInterval, Do: copyPages}}
+	return []timing.Step{{Interval: interval, Do: observe}, {Interval: copyInterval, Do: copySegments}}
 }
 
 // now returns the time on the state's clock. A node that starts without a leader relies on the difference that it last knew.
@@ -226,7 +226,7 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 // tenth of the time since that change.
 func (r *Recorder) store(assessed bool, maxAge int64) {
 	t, old := &r.tracker, r.archive.ownHead()
-	head := &page{
+	head := &segment{
 		Name: old.Name, Node: r.Node, Version: max(old.Version+1, t.until), Periods: old.Periods,
 		Head: &head{Until: t.until, Changed: old.Head.Changed, Forgotten: r.archive.forgottenUpTo(), Ahead: r.ahead.Load()},
 	}
@@ -249,7 +249,7 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 	head.Head.Watches, head.Head.Asked = slices.Clone(t.watches), maps.Clone(r.asked)
 	head.Head.Earlier = r.earlier
 	head.Head.Booting = slices.Sorted(maps.Keys(t.booting))
-	r.archive.add(append(closedPages(head, pack(t.closed)), head.seal())...)
+	r.archive.add(append(closedSegments(head, pack(t.closed)), head.seal())...)
 	r.archive.observed(t.until)
 	t.closed = nil
 }
@@ -319,7 +319,7 @@ func (r *Recorder) directoryOf(s *policy.State) *directory {
 	return d
 }
 
-// survive logs a panic, so that no content of a page stops a node. It must be deferred.
+// survive logs a panic, so that no content of a segment stops a node. It must be deferred.
 func (r *Recorder) survive() { r.logFailure(recover()) }
 
 // logFailure logs a failure, unless it is nil or another was logged in the last hour.

@@ -33,7 +33,7 @@ func (r *Recorder) Reports(ctx context.Context) (due []policy.EvacuationReport, 
 	due, pending = r.reports(&policy.Departures{})
 	r.reportAt.Store(new(time.Now().Add(min(restFactor*time.Since(began), maxRest))))
 	if pending || len(due) > 0 {
-		r.copyPages(ctx, time.Second)
+		r.copySegments(ctx, time.Second)
 	}
 	if len(due) == 0 {
 		return nil, pending

@@ -231,7 +231,7 @@ func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
 // search answers a query with the latest periods of all nodes. It waits at most two seconds for them.
 func (r *Recorder) search(ctx context.Context, q Query) (list api.IncidentList) {
 	deadline := time.Now().Add(rpc.ConfirmTimeout)
-	failed := r.copyPages(ctx, rpc.ConfirmTimeout)
+	failed := r.copySegments(ctx, rpc.ConfirmTimeout)
 
 	var rendered []api.Incident
 	for _, reply := range rpc.Broadcast[[]api.Incident](ctx, r.Peers, failed, time.Until(deadline), Call, q, nil) {

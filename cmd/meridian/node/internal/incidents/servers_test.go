@@ -145,13 +145,13 @@ func TestLostNodeIsInTheTimeline(t *testing.T) {
 }
 
 func TestRollingUpgradeLeavesNoDoubt(t *testing.T) {
-	var pages []*page
+	var segments []*segment
 	for node, s := range map[string]span{"ns1": {minute, 3 * minute}, "ns2": {2 * minute, 4 * minute}} {
 		p := &period{facts: facts{Kind: kindFailure, span: s, Incident: "i1", Partial: true}, Targets: []string{"pool/a"}}
-		pages = append(pages, &page{Node: node, Periods: []*period{p}}, &page{Node: node, Head: &head{Earlier: spans{s}}})
+		segments = append(segments, &segment{Node: node, Periods: []*period{p}}, &segment{Node: node, Head: &head{Earlier: spans{s}}})
 	}
 
-	st := merge(pages, nil)
+	st := merge(segments, nil)
 	if notes := st.account(st.incidents[0], 5*minute, nil).notes(); len(notes) > 0 {
 		t.Errorf("got the notes %q, although some node was always up to date", notes)
 	}

@@ -40,7 +40,7 @@ type tracker struct {
 	failures map[string]*entry // by target
 	served   map[servedKey]*entry
 	cached   []*entry
-	closed   []*entry // not yet in a page
+	closed   []*entry // not yet in a segment
 
 	booting     map[string]bool // the endpoints that have never been up or in the answers
 	interrupted map[string]bool // the targets that had failed before a gap

@@ -220,7 +220,7 @@ func (w *world) pass(seconds int) {
 	}
 
 	for _, r := range w.nodes {
-		r.copyPages(w.Context(), copyTimeout)
+		r.copySegments(w.Context(), copyTimeout)
 		r.copyStates(w.Context())
 		r.save()
 	}

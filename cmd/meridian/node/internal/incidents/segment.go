@@ -14,12 +14,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
-// maxPageText limits the JSON of a page that is read.
-const maxPageText = 64 << 20
+// maxSegmentText limits the JSON of a segment that is read.
+const maxSegmentText = 64 << 20
 
-// A page is the unit in which periods are stored, copied and evicted. It is never modified once it is sealed. Each node
-// has one page with a Head and its open periods, which later versions replace. The others have closed periods.
-type page struct {
+// A segment is the unit in which periods are stored, copied and evicted. It is never modified once it is sealed. Each node
+// has one segment with a Head and its open periods, which later versions replace. The others have closed periods.
+type segment struct {
 	Name    string    `json:"name"` // unique in the cluster
 	Node    string    `json:"node"`
 	Version int64     `json:"version"`
@@ -47,8 +47,8 @@ type head struct {
 	Asked   map[string]int64 `json:"asked,omitempty"`
 }
 
-// closedPages returns pages for the periods that a head no longer has. Routine gets its own, so that it is evicted alone.
-func closedPages(h *page, periods []*period) (list []*page) {
+// closedSegments returns segments for the periods that a head no longer has. Routine gets its own, so that it is evicted alone.
+func closedSegments(h *segment, periods []*period) (list []*segment) {
 	groups := map[string][]*period{}
 	for _, p := range periods {
 		key := "routine"
@@ -59,7 +59,7 @@ func closedPages(h *page, periods []*period) (list []*page) {
 	}
 
 	for key, group := range groups {
-		one := &page{Name: fmt.Sprint(h.Name, "-", h.Version, "-", key), Node: h.Node, Version: 1, Periods: group}
+		one := &segment{Name: fmt.Sprint(h.Name, "-", h.Version, "-", key), Node: h.Node, Version: 1, Periods: group}
 		list = append(list, one.seal())
 	}
 	return list
@@ -68,48 +68,48 @@ func closedPages(h *page, periods []*period) (list []*page) {
 // compressors holds gzip writers, which take a megabyte each.
 var compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 
-// seal encodes a new page, and returns it.
-func (p *page) seal() *page {
+// seal encodes a new segment, and returns it.
+func (seg *segment) seal() *segment {
 	w := compressors.Get().(*gzip.Writer)
 	defer compressors.Put(w)
 
 	var data bytes.Buffer
 	w.Reset(&data)
-	_ = json.NewEncoder(w).Encode(p) // numbers and strings always encode
+	_ = json.NewEncoder(w).Encode(seg) // numbers and strings always encode
 	_ = w.Close()
 
-	p.measure(data.Bytes())
-	return p
+	seg.measure(data.Bytes())
+	return seg
 }
 
-// decodePage decodes the data of a page.
-func decodePage(data []byte) (*page, error) {
+// decodeSegment decodes the data of a segment.
+func decodeSegment(data []byte) (*segment, error) {
 	r, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
 		return nil, err
 	}
-	text, err := io.ReadAll(io.LimitReader(r, maxPageText))
+	text, err := io.ReadAll(io.LimitReader(r, maxSegmentText))
 	if err != nil {
 		return nil, err
 	}
 
-	p := &page{}
-	if err := json.Unmarshal(text, p); err != nil {
+	seg := &segment{}
+	if err := json.Unmarshal(text, seg); err != nil {
 		return nil, err
 	}
-	if p.Name == "" || slices.ContainsFunc(p.Periods, isMalformed) {
+	if seg.Name == "" || slices.ContainsFunc(seg.Periods, isMalformed) {
 		return nil, errors.New("it is not a page of periods")
 	}
 
-	for _, one := range p.Periods {
-		share(one.Services)
-		share(one.Targets)
+	for _, p := range seg.Periods {
+		share(p.Services)
+		share(p.Targets)
 	}
-	p.measure(data)
-	return p, nil
+	seg.measure(data)
+	return seg, nil
 }
 
-// share replaces names with the copies that recently decoded pages have.
+// share replaces names with the copies that recently decoded segments have.
 func share(names []string) {
 	for i, name := range names {
 		names[i] = unique.Make(name).Value()
@@ -125,15 +125,15 @@ func isMalformed(p *period) bool {
 }
 
 // measure sets the fields that are not stored. Names compress well, but take memory, so each counts for a few bytes.
-func (p *page) measure(data []byte) {
-	p.data = data
-	for _, one := range p.Periods {
-		p.size += 100 + len(one.Moves)/4 + 8*(len(one.Services)+len(one.Targets)+len(one.Servers))
-		p.end, p.gravity = max(p.end, one.To), max(p.gravity, gravity(one.State))
+func (seg *segment) measure(data []byte) {
+	seg.data = data
+	for _, p := range seg.Periods {
+		seg.size += 100 + len(p.Moves)/4 + 8*(len(p.Services)+len(p.Targets)+len(p.Servers))
+		seg.end, seg.gravity = max(seg.end, p.To), max(seg.gravity, gravity(p.State))
 	}
 
-	p.size = max(p.size, len(data))
-	if p.Head != nil {
-		p.end, p.gravity = p.Head.Until, gravity(assess.StateDown)
+	seg.size = max(seg.size, len(data))
+	if seg.Head != nil {
+		seg.end, seg.gravity = seg.Head.Until, gravity(assess.StateDown)
 	}
 }
