@@ -1,15 +1,3 @@
-// Package incidents keeps the history of what real failures did to clients. Each node records periods (recorder.go,
-// tracker.go) and copies those of the others (peers.go), which needs no leader and adds nothing to the Raft log. The
-// periods are merged by time (merge.go) and grouped into incidents (grouping.go). Sentences, timelines, availability and
-// failover reports are all computed from the result. Start reading at period.go.
-//
-// For each moment, the history has the worst state that an up-to-date node saw. If no node was up to date, it has the
-// worst state that any running node saw. A node observes the services once a second, or as rarely as every ten seconds
-// while thousands of them change.
-//
-// If endpoints left the answers several times in one incident, its report times the first failover, and its timeline
-// shows the others. A second report follows if the failure returns, or an outage ends, after the first was stored. Only
-// the leader stores reports, so a failover in island mode is reported once there is a leader again.
 package incidents
 
 import (
