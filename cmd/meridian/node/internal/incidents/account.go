@@ -76,7 +76,8 @@ func failuresIn(periods []*period) (list []*failure) {
 	for _, p := range periods {
 		for _, target := range p.Targets {
 			f := latest[target]
-			if name := p.Servers[target]; f != nil && f.server != "" && name != "" && name != f.server && p.Since != f.Since {
+			name := p.Servers[target]
+			if f != nil && f.server != "" && name != "" && name != f.server && p.Since != f.Since {
 				f = nil // the endpoint has another server now
 			}
 			if f == nil || !f.last.isContinuedBy(p) {
@@ -104,19 +105,24 @@ func failuresIn(periods []*period) (list []*failure) {
 // include adds another period of the failure.
 func (f *failure) include(p *period) {
 	if p.Code == assess.Unreliable && f.Code != p.Code {
-		f.Code, f.Why = p.Code, p.Why
+		f.Code = p.Code
+		f.Why = p.Why
 	}
 	if p.From-f.From <= gatherLimit {
-		f.Whole, f.Regional = f.Whole || p.Whole, f.Regional || p.Regional
+		f.Whole = f.Whole || p.Whole
+		f.Regional = f.Regional || p.Regional
 	}
 	if p.First <= f.Since {
 		f.First = earliest(f.First, p.First)
 	}
 	if p.To > f.To || (p.To == f.To && p.Recovered) {
-		f.To, f.Recovered, f.last = p.To, p.Recovered, p
+		f.To = p.To
+		f.Recovered = p.Recovered
+		f.last = p
 	}
 
-	f.Why, f.Rate = cmp.Or(f.Why, p.Why), max(f.Rate, p.Rate)
+	f.Why = cmp.Or(f.Why, p.Why)
+	f.Rate = max(f.Rate, p.Rate)
 	f.server = cmp.Or(f.server, p.Servers[f.target])
 	f.Partly = f.Partly && p.Partly
 	f.confirmed = f.confirmed || !p.Behind
@@ -135,7 +141,8 @@ func (in *incident) state() assess.State {
 func (in *incident) services(states ...assess.State) []string {
 	var lists [][]string
 	for _, p := range slices.Concat(in.effects, in.failures) {
-		if (p.Kind == kindEffect && slices.Contains(states, p.State)) || (p.Kind == kindFailure && slices.Contains(states, assess.StateUp)) {
+		if (p.Kind == kindEffect && slices.Contains(states, p.State)) ||
+			(p.Kind == kindFailure && slices.Contains(states, assess.StateUp)) {
 			lists = append(lists, p.Services)
 		}
 	}
@@ -174,7 +181,8 @@ func (a *account) witnesses() (nodes []string) {
 
 	if len(nodes) == 0 {
 		for _, p := range a.story.recorded {
-			if p.overlaps(a.span) && slices.ContainsFunc(a.effects, func(e *period) bool { return overlap(p.Services, e.Services) }) {
+			sharesService := func(e *period) bool { return overlap(p.Services, e.Services) }
+			if p.overlaps(a.span) && slices.ContainsFunc(a.effects, sharesService) {
 				nodes = append(nodes, p.node)
 			}
 		}
@@ -196,7 +204,9 @@ func (a *account) unconfirmed() spans {
 // isCut reports whether the incident may have begun before its record does, or lasted beyond it.
 func (a *account) isCut() bool {
 	watched := func(at int64) bool {
-		return slices.ContainsFunc(slices.Collect(maps.Values(a.story.running)), func(set spans) bool { return set.contains(at) })
+		return slices.ContainsFunc(slices.Collect(maps.Values(a.story.running)), func(set spans) bool {
+			return set.contains(at)
+		})
 	}
 
 	return slices.ContainsFunc(slices.Concat(a.failures, a.effects), func(p *period) bool {
@@ -214,15 +224,19 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 		relapse     bool
 	}
 
-	latest, places := map[key]int{}, map[string]int{}
-	for _, f := range slices.SortedStableFunc(slices.Values(failures), func(f, g *failure) int { return cmp.Compare(timeOf(f), timeOf(g)) }) {
+	latest := map[key]int{}
+	places := map[string]int{}
+
+	byTime := func(f, g *failure) int { return cmp.Compare(timeOf(f), timeOf(g)) }
+	for _, f := range slices.SortedStableFunc(slices.Values(failures), byTime) {
 		if timeOf(f) == 0 {
 			continue
 		}
 
 		k := key{f.Code, f.Why, f.Region, f.relapse}
 		if _, ok := latest[k]; !ok && len(latest) >= maxSentences/2 {
-			k.why, k.region = "", ""
+			k.why = ""
+			k.region = ""
 		}
 
 		i, ok := latest[k]
@@ -230,7 +244,10 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 			i = len(list)
 			list = append(list, nil)
 		}
-		list[i], latest[k], places[f.target] = append(list[i], f), i, i+1
+
+		list[i] = append(list[i], f)
+		latest[k] = i
+		places[f.target] = i + 1
 	}
 	return list
 }
@@ -277,7 +294,9 @@ func (a *account) toldEffects() []*period {
 }
 
 // mainPhases is like phasesOf, but returns up to limit phases, and how many milder or shorter ones it left out.
-func mainPhases(effects []*period, tolerance int64, common func(effect) effect, limit int) (list []*phase, omitted int) {
+func mainPhases(
+	effects []*period, tolerance int64, common func(effect) effect, limit int,
+) (list []*phase, omitted int) {
 	list = phasesOf(effects, tolerance, common)
 	if len(list) > limit {
 		list = phasesOf(effects, gatherLimit, common)
@@ -301,7 +320,10 @@ func phasesOf(effects []*period, tolerance int64, common func(effect) effect) (l
 	recent := map[effect][]*phase{}
 	for _, p := range effects {
 		e := common(p.effect)
-		recent[e] = slices.DeleteFunc(recent[e], func(ph *phase) bool { return p.From-ph.From > tolerance || p.From >= ph.To })
+		recent[e] = slices.DeleteFunc(recent[e], func(ph *phase) bool {
+			return p.From-ph.From > tolerance || p.From >= ph.To
+		})
+
 		i := slices.IndexFunc(recent[e], func(ph *phase) bool { return max(p.To-ph.To, ph.To-p.To) <= tolerance })
 		if i < 0 {
 			i = len(recent[e])
@@ -311,7 +333,9 @@ func phasesOf(effects []*period, tolerance int64, common func(effect) effect) (l
 
 		ph := recent[e][i]
 		ph.uneven = ph.uneven || p.From-ph.From > second || max(p.To-ph.To, ph.To-p.To) > second
-		ph.effect, ph.To, ph.lastBegan = e, max(ph.To, p.To), p.From
+		ph.effect = e
+		ph.To = max(ph.To, p.To)
+		ph.lastBegan = p.From
 		ph.parts = append(ph.parts, p)
 		ph.Services = append(ph.Services, p.Services...)
 	}

@@ -20,12 +20,18 @@ func withoutAddress(target string) string {
 }
 
 // surveyAddresses adds the dead addresses of member i of a pool. If that has failed, it stands for those that failed with it.
-func (t *tracker) surveyAddresses(v *survey, o *observation, p *steer.Pool, i int, removals map[string][]*window.Removal) {
+func (t *tracker) surveyAddresses(
+	v *survey, o *observation, p *steer.Pool, i int, removals map[string][]*window.Removal,
+) {
 	m := &p.Members[i]
 	pool := &o.snap.State.Pools.Ref(p.Name).Spec
 	for _, a := range o.snap.AddressStatuses(pool, &pool.Endpoints[i]) {
 		target := policy.AddressCheckID(m.ID, a.Address)
-		s := &sighting{cause: cause{Code: assess.Down, Why: a.Cause, Region: m.Region, Since: nanos(a.Since)}, unplanned: m.Drained == ""}
+		s := &sighting{
+			cause:     cause{Code: assess.Down, Why: a.Cause, Region: m.Region, Since: nanos(a.Since)},
+			unplanned: m.Drained == "",
+		}
+
 		known := t.failures[target] != nil
 
 		switch left := removals[target]; {

@@ -12,7 +12,8 @@ import (
 // simulateAddresses is like simulate, but the endpoint a/x and the standby b/x have further addresses.
 func simulateAddresses(t *testing.T, test func(*world)) {
 	more := strings.NewReplacer(
-		"address: 192.0.2.11", `addresses: [192.0.2.11, 192.0.2.13, "2001:db8::1"]`, "address: 192.0.2.21", "addresses: [192.0.2.21, 192.0.2.22]")
+		"address: 192.0.2.11", `addresses: [192.0.2.11, 192.0.2.13, "2001:db8::1"]`,
+		"address: 192.0.2.21", "addresses: [192.0.2.21, 192.0.2.22]")
 
 	simulate(t, stateOf(t, more.Replace(document)), func(w *world) {
 		for _, c := range w.snap.State.AllChecks() {
@@ -26,7 +27,9 @@ func simulateAddresses(t *testing.T, test func(*world)) {
 // judge gives a verdict to a check that has passed before.
 func (w *world) judge(status policy.Status, check string) {
 	w.edit(func(s *policy.State) {
-		s.Verdicts.Set(check, policy.Verdict{Check: check, Status: status, Since: s.Clock, Ramp: 100, PassedIPv4: true, PassedIPv6: true})
+		s.Verdicts.Set(check, policy.Verdict{
+			Check: check, Status: status, Since: s.Clock, Ramp: 100, PassedIPv4: true, PassedIPv6: true,
+		})
 	})
 }
 
@@ -64,7 +67,9 @@ func TestDeadAddressOnAnIsland(t *testing.T) {
 
 		w.wantIncidents(unfiltered, 1)
 		w.wantCost(0, detection+11)
-		if got := w.newest().Servers; len(got) != 1 || got[0].Endpoint != "endpoint/a/x" || got[0].Address != "192.0.2.13" {
+
+		got := w.newest().Servers
+		if len(got) != 1 || got[0].Endpoint != "endpoint/a/x" || got[0].Address != "192.0.2.13" {
 			w.Errorf("got the servers %+v, want 192.0.2.13 of endpoint/a/x", got)
 		}
 	})
@@ -78,7 +83,8 @@ func TestReportOfFlappingAddressWaits(t *testing.T) {
 		w.pass(45)
 		w.judge(policy.Up, check)
 		w.edit(func(s *policy.State) {
-			m, _ := stateOf(t, strings.Replace(document, "{port: 80}", "{port: 80}, maxFailureRate: 20%", 1)).Monitors.Get("m")
+			text := strings.Replace(document, "{port: 80}", "{port: 80}, maxFailureRate: 20%", 1)
+			m, _ := stateOf(t, text).Monitors.Get("m")
 			s.Monitors.Set("m", m)
 
 			v, _ := s.Verdicts.Get(check)
@@ -114,7 +120,8 @@ func TestAddressRelapsesAfterItsService(t *testing.T) {
 	simulateAddresses(t, func(w *world) {
 		w.edit(func(s *policy.State) {
 			pool, _ := s.Pools.Get("a")
-			strict, _ := stateOf(t, strings.Replace(document, "name: a,", "name: a, minAvailable: 2,", 1)).Pools.Get("a")
+			text := strings.Replace(document, "name: a,", "name: a, minAvailable: 2,", 1)
+			strict, _ := stateOf(t, text).Pools.Get("a")
 			pool.Spec.MinAvailable = strict.Spec.MinAvailable
 			pool.Rev++
 			s.Pools.Set("a", pool)

@@ -48,8 +48,13 @@ type peerState struct {
 func newArchive() *archive {
 	run := rand.Uint64()
 	return &archive{
-		run: run, own: fmt.Sprintf("%x", run), segments: map[string]*segment{}, numbers: map[string]int{}, unsaved: map[string]bool{},
-		until: map[string]int64{}, peers: map[string]peerState{},
+		run:      run,
+		own:      fmt.Sprintf("%x", run),
+		segments: map[string]*segment{},
+		numbers:  map[string]int{},
+		unsaved:  map[string]bool{},
+		until:    map[string]int64{},
+		peers:    map[string]peerState{},
 	}
 }
 
@@ -105,7 +110,9 @@ func (a *archive) add(segments ...*segment) {
 		}
 
 		a.latest++
-		a.segments[seg.Name], a.numbers[seg.Name], a.unsaved[seg.Name] = seg, a.latest, true
+		a.segments[seg.Name] = seg
+		a.numbers[seg.Name] = a.latest
+		a.unsaved[seg.Name] = true
 	}
 }
 
@@ -118,7 +125,7 @@ func (a *archive) evict(now int64) {
 		return
 	}
 
-	count, size := 0, 0
+	var count, size int
 	byWorth := func(x, y *segment) int { return cmp.Or(cmp.Compare(y.gravity, x.gravity), cmp.Compare(y.end, x.end)) }
 	for _, seg := range slices.SortedFunc(maps.Values(a.segments), byWorth) {
 		if seg.Name == a.own || max(now-seg.end, seg.end-now) < youth {
@@ -126,7 +133,8 @@ func (a *archive) evict(now int64) {
 		}
 
 		if now-seg.end <= int64(history.Retention) {
-			count, size = count+1, size+seg.size
+			count++
+			size += seg.size
 			if count <= maxSegments && size <= maxBytes {
 				continue
 			}
@@ -174,12 +182,14 @@ func (a *archive) story() *story {
 		return a.merged
 	}
 
-	segments, until := slices.Collect(maps.Values(a.segments)), maps.Clone(a.until)
+	segments := slices.Collect(maps.Values(a.segments))
+	until := maps.Clone(a.until)
 	for name := range until {
 		if a.isLive(name) {
 			until[name] = forever
 		}
 	}
+
 	a.changes = 0
 	a.mu.Unlock()
 

@@ -47,8 +47,10 @@ func TestRoutineEvictsNoOutage(t *testing.T) {
 	}
 
 	a.evict(60 * minute)
-	if len(a.segments) != maxSegments || a.segments["outage"] == nil || a.segments["1"] != nil || a.forgotten != minute+1 {
-		t.Errorf("%d segments are left, the outage is %v, and the time up to %d is forgotten", len(a.segments), a.segments["outage"], a.forgotten)
+	if len(a.segments) != maxSegments || a.segments["outage"] == nil || a.segments["1"] != nil ||
+		a.forgotten != minute+1 {
+		t.Errorf("got %d segments, the outage %v and the time up to %d forgotten; want %d, the outage and %d",
+			len(a.segments), a.segments["outage"], a.forgotten, maxSegments, minute+1)
 	}
 }
 
@@ -60,23 +62,28 @@ func TestRecordsOfRelease050Open(t *testing.T) {
 
 	simulate(t, stateOf(t, document), func(w *world) {
 		for _, node := range []string{"ns2", "ns3"} {
-			dir, text := filepath.Join(w.TempDir(), "incidents"), fmt.Appendf(nil, stored, time.Now().Add(-day).Format(time.DateOnly))
+			dir := filepath.Join(w.TempDir(), "incidents")
+			text := fmt.Appendf(nil, stored, time.Now().Add(-day).Format(time.DateOnly))
 			if node == "ns3" { // it saw only the end of the outage
 				text = []byte(strings.NewReplacer("03:00:10", "03:00:30", ":31000", ":11000").Replace(string(text)))
 			}
-			if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "i1.json"), text, 0o600)); err != nil {
+			path := filepath.Join(dir, "i1.json")
+			if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(path, text, 0o600)); err != nil {
 				w.Fatal(err)
 			}
 			w.start(node, filepath.Dir(dir))
 		}
 		w.pass(1)
 
-		w.wantIncidents(unfiltered, 1, "03:00:00 UTC: timeout", "1m29s in all", "Brazil went from sa to eu", "down for 31s", "alice", "lasted 2m0s")
+		w.wantIncidents(unfiltered, 1, "03:00:00 UTC: timeout", "1m29s in all", "Brazil went from sa to eu",
+			"down for 31s", "alice", "lasted 2m0s")
 		w.wantReports(0)
 		if v := w.newest(); v.Id != "i1" || len(v.Effects) != 2 {
 			w.Errorf("%s has the effects %+v", v.Id, v.Effects)
 		}
-		if v, _ := w.AvailabilityBetween(w.Context(), www, time.Now().Add(-3*day), time.Now().Add(-time.Hour)); v.Total.Down != 31 || v.Total.Failovers != nil {
+
+		v, _ := w.AvailabilityBetween(w.Context(), www, time.Now().Add(-3*day), time.Now().Add(-time.Hour))
+		if v.Total.Down != 31 || v.Total.Failovers != nil {
 			w.Errorf("want 31 s down, and no measured cost: %+v", v.Total)
 		}
 	})

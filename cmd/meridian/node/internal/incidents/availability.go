@@ -23,7 +23,9 @@ type stateSpans map[assess.State]spans
 func (r *Recorder) statesOf(service string, within span) (current, behind stateSpans, err error) {
 	found := map[bool]stateSpans{false: {}, true: {}}
 	err = r.states.All(service, func(state string, behind bool, p policy.Period) {
-		s, list := span{max(within.From, nanos(p.From)), min(within.To, nanos(p.To))}, found[behind][assess.State(state)]
+		s := span{max(within.From, nanos(p.From)), min(within.To, nanos(p.To))}
+		list := found[behind][assess.State(state)]
+
 		switch last := len(list) - 1; {
 		case s.length() == 0:
 		case last >= 0 && list[last].To == s.From:
@@ -48,10 +50,12 @@ type tally struct {
 
 // tallyStates merges the nodes' records of a service's states as merge does, and adds the outages of its incidents.
 func (st *story) tallyStates(service string, records []statesReply) *tally {
-	all, confirmed := stateSpans{}, slices.Clone(st.current)
+	all := stateSpans{}
+	confirmed := slices.Clone(st.current)
 	for _, one := range records {
 		for state, list := range one.Current {
-			all[state], confirmed = append(all[state], list...), append(confirmed, list...)
+			all[state] = append(all[state], list...)
+			confirmed = append(confirmed, list...)
 		}
 	}
 
@@ -114,7 +118,11 @@ func (t *tally) addCost(st *story, service string, forgotten int64) {
 
 	t.pools = unite(t.pools)
 	t.servers = unite(t.servers).without(t.pools)
-	t.undated = unite(slices.Concat(unite(t.undated).without(unite(dated)), unite(cuts).without(t.pools).without(t.servers)))
+
+	openStarts := unite(t.undated).without(unite(dated))
+	openEnds := unite(cuts).without(t.pools).without(t.servers)
+	t.undated = unite(slices.Concat(openStarts, openEnds))
+
 	t.unmeasured = t.known.without(st.measured.within(span{forgotten, forever}))
 }
 
@@ -122,15 +130,26 @@ func (t *tally) addCost(st *story, service string, forgotten int64) {
 func (t *tally) render(s span) api.AvailabilityPeriod {
 	in := func(set spans) float64 { return time.Duration(set.within(s).length()).Seconds() }
 	p := api.AvailabilityPeriod{
-		From: clockTime(s.From), To: clockTime(s.To), Up: in(t.states[assess.StateUp]), Fallback: in(t.states[assess.StateFallback]),
-		Degraded: in(t.states[assess.StateDegraded]), Down: in(t.states[assess.StateDown]),
-		Unknown: in(spans{s}.without(t.known)), Unconfirmed: in(t.unconfirmed),
+		From:        clockTime(s.From),
+		To:          clockTime(s.To),
+		Up:          in(t.states[assess.StateUp]),
+		Fallback:    in(t.states[assess.StateFallback]),
+		Degraded:    in(t.states[assess.StateDegraded]),
+		Down:        in(t.states[assess.StateDown]),
+		Unknown:     in(spans{s}.without(t.known)),
+		Unconfirmed: in(t.unconfirmed),
 	}
+
 	if working := p.Up + p.Fallback; in(t.known) > 0 {
 		p.Available = new(working / (working + p.Degraded + p.Down))
 	}
 
-	cost := api.FailoverCost{Pools: in(t.pools), Servers: in(t.servers), NotMeasured: in(t.unmeasured), AtLeast: in(t.undated) > 0}
+	cost := api.FailoverCost{
+		Pools:       in(t.pools),
+		Servers:     in(t.servers),
+		NotMeasured: in(t.unmeasured),
+		AtLeast:     in(t.undated) > 0,
+	}
 	if cost.NotMeasured < in(t.known) || cost.Pools+cost.Servers > 0 {
 		p.Failovers = &cost
 	}
@@ -145,8 +164,11 @@ func (r *Recorder) Availability(service string, period time.Duration) (api.Avail
 
 // AvailabilityBetween returns the record of a service between two times, up to now, in total and by day in UTC. It has
 // no days if none is within the time that is kept. The service may have been deleted since.
-func (r *Recorder) AvailabilityBetween(ctx context.Context, service string, from, to time.Time) (api.Availability, error) {
-	v, now := api.Availability{Service: service, Node: r.Node}, clockTime(r.now())
+func (r *Recorder) AvailabilityBetween(
+	ctx context.Context, service string, from, to time.Time,
+) (api.Availability, error) {
+	v := api.Availability{Service: service, Node: r.Node}
+	now := clockTime(r.now())
 	if !from.Before(now) || now.Sub(to) > history.Retention {
 		return v, nil
 	}
@@ -157,9 +179,8 @@ func (r *Recorder) AvailabilityBetween(ctx context.Context, service string, from
 	all := span{nanos(from), min(nanos(to), nanos(now))}
 	req := StatesRequest{Service: service, Spans: []span{all}}
 	nodes := append(r.otherNodes(), policy.Member{ID: r.Peers.Self(), Node: r.Node})
-	replies := rpc.Broadcast(ctx, r.Peers, nodes, rpc.ConfirmTimeout, CallStates, req, func(context.Context) (statesReply, error) {
-		return r.States("", req), nil
-	})
+	local := func(context.Context) (statesReply, error) { return r.States("", req), nil }
+	replies := rpc.Broadcast(ctx, r.Peers, nodes, rpc.ConfirmTimeout, CallStates, req, local)
 	copying.Wait()
 
 	var records []statesReply
@@ -173,10 +194,12 @@ func (r *Recorder) AvailabilityBetween(ctx context.Context, service string, from
 	slices.Sort(v.Missing)
 
 	if len(v.Missing) == len(nodes) {
-		return v, apierr.Errorf(apierr.Unavailable, "%s cannot read its history: %s; ask another node", r.Node, replies[len(nodes)-1].Value.Problem)
+		return v, apierr.Errorf(apierr.Unavailable, "%s cannot read its history: %s; ask another node",
+			r.Node, replies[len(nodes)-1].Value.Problem)
 	}
 	if len(records) == 0 && !r.State().Services.Has(service) {
-		return v, apierr.Errorf(apierr.NotFound, "there is no service %q, and %s has no record of one in this period", service, r.Node)
+		return v, apierr.Errorf(apierr.NotFound, "there is no service %q, and %s has no record of one in this period",
+			service, r.Node)
 	}
 
 	st := r.archive.story()

@@ -38,7 +38,8 @@ func newDirectory(whole *policy.State) *directory {
 // formerVersions reads the versions in the newest entries of the audit log, up to maxAuditRead.
 func formerVersions(s *policy.State) map[string][]version {
 	versions := map[string][]version{}
-	for i, total := s.Audit.Len()-1, 0; i >= 0 && total < maxAuditRead; i-- {
+	total := 0
+	for i := s.Audit.Len() - 1; i >= 0 && total < maxAuditRead; i-- {
 		entry, size := auditEntry(s, i)
 		total += size
 

@@ -58,7 +58,8 @@ func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 
 	for _, e := range t.cached {
 		if f := t.failures[e.target]; f != nil && o.now-e.Published <= gatherGap { // a pool loses its servers one by one
-			e.Whole, e.State = e.Whole || f.Whole, f.State
+			e.Whole = e.Whole || f.Whole
+			e.State = f.State
 		}
 	}
 	t.endFailures(o, v)
@@ -73,7 +74,9 @@ func (t *tracker) updatePartly(v *survey) {
 		}
 
 		if _, known := works[e.server]; !known {
-			works[e.server] = slices.ContainsFunc(e.server.Endpoints, func(id string) bool { return v.failed[id] == nil })
+			works[e.server] = slices.ContainsFunc(e.server.Endpoints, func(id string) bool {
+				return v.failed[id] == nil
+			})
 		}
 		e.Partly = works[e.server]
 	}
@@ -129,7 +132,9 @@ func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 		}
 
 		e := &entry{facts: t.begin(o, kindFailure, s.Since, delay), target: target}
-		e.cause, e.Since = s.cause, cmp.Or(s.Since, o.now)
+		e.cause = s.cause
+		e.Since = cmp.Or(s.Since, o.now)
+
 		if isEndpoint(target) {
 			e.server = o.servers.Of(withoutAddress(target))
 			e.name = serverName(o.servers, target)
@@ -201,9 +206,11 @@ func dateFailures(o *observation, fresh []*entry, onset onsetFunc) {
 
 // update adds a sighting to the period of a failure.
 func (e *entry) update(s *sighting, now int64) {
-	e.State, e.Rate = severity[max(gravity(e.State), gravity(s.state))], max(e.Rate, s.Rate)
+	e.State = severity[max(gravity(e.State), gravity(s.state))]
+	e.Rate = max(e.Rate, s.Rate)
 	if now-e.From <= gatherLimit {
-		e.Whole, e.Regional = e.Whole || s.Whole, e.Regional || s.Regional
+		e.Whole = e.Whole || s.Whole
+		e.Regional = e.Regional || s.Regional
 	}
 
 	// Thousands of endpoints may share long lists, which are therefore told apart by their ends.
@@ -239,8 +246,17 @@ func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, serve
 	}
 
 	open := func(k kind, from int64, services []string) *entry {
-		e := &entry{facts: facts{Kind: k, span: span{from, forever}, Behind: o.behind}, target: failure.target, services: [][]string{services}}
-		e.cause = cause{First: failure.First, Since: failure.Since, Whole: s.Whole, Onset: s.Onset && !t.isLate(o, failure.Since, from)}
+		e := &entry{
+			facts:    facts{Kind: k, span: span{from, forever}, Behind: o.behind},
+			target:   failure.target,
+			services: [][]string{services},
+		}
+		e.cause = cause{
+			First: failure.First,
+			Since: failure.Since,
+			Whole: s.Whole,
+			Onset: s.Onset && !t.isLate(o, failure.Since, from),
+		}
 		e.State = failure.State
 		return e
 	}

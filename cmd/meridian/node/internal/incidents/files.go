@@ -63,16 +63,19 @@ func (r *Recorder) load() {
 // resume continues from the head of the previous run, whose open periods end where they were last seen.
 func (r *Recorder) resume(old *segment) {
 	t := &r.tracker
-	t.watches, t.booting = slices.Clone(old.Head.Watches), map[string]bool{}
+	t.watches = slices.Clone(old.Head.Watches)
+	t.booting = map[string]bool{}
 	for _, id := range old.Head.Booting {
 		t.booting[id] = true
 	}
+
 	maps.Copy(r.asked, old.Head.Asked)
 	r.ahead.Store(old.Head.Ahead)
 	r.earlier = old.Head.Earlier
 
 	for _, p := range old.Periods {
-		p.To, p.Cut = max(old.Head.Until, p.From+1), true
+		p.To = max(old.Head.Until, p.From+1)
+		p.Cut = true
 		for _, target := range p.Targets {
 			t.interrupted[target] = true
 		}

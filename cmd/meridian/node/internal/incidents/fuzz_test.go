@@ -10,7 +10,8 @@ import (
 
 // checkSegment checks that a segment survives being stored, and that its incidents can be told.
 func checkSegment(t *testing.T, seg *segment) {
-	stored := (&segment{Name: seg.Name, Node: seg.Node, Version: seg.Version, Periods: seg.Periods, Head: seg.Head}).seal()
+	stored := &segment{Name: seg.Name, Node: seg.Node, Version: seg.Version, Periods: seg.Periods, Head: seg.Head}
+	stored.seal()
 	again, err := decodeSegment(stored.data)
 	if err != nil {
 		t.Fatalf("the stored segment cannot be read: %v", err)

@@ -135,7 +135,9 @@ func TestMomentaryMoveIsNotOnTheMap(t *testing.T) {
 }
 
 func TestDeadStandbyIsNotAServicesOwnIncident(t *testing.T) {
-	simulate(t, stateOf(t, document+"  - {name: two.example.com, steer: {failover: [{pool: eu}, {pool: a}]}}"), func(w *world) {
+	const service = "  - {name: two.example.com, steer: {failover: [{pool: eu}, {pool: a}]}}"
+
+	simulate(t, stateOf(t, document+service), func(w *world) {
 		w.set(policy.Down, "a/x", "a/z")
 		w.pass(100)
 		w.set(policy.Down, "eu/x")
@@ -155,8 +157,10 @@ func TestOutageDuringAnUpgradeIsToldOnce(t *testing.T) {
 		time.Sleep(20 * time.Second)
 		w.pass(30)
 
-		dir, text := filepath.Join(w.TempDir(), "incidents"), fmt.Appendf(nil, stored, began.Format(time.RFC3339), time.Now().Format(time.RFC3339))
-		if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "i1.json"), text, 0o600)); err != nil {
+		dir := filepath.Join(w.TempDir(), "incidents")
+		text := fmt.Appendf(nil, stored, began.Format(time.RFC3339), time.Now().Format(time.RFC3339))
+		path := filepath.Join(dir, "i1.json")
+		if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(path, text, 0o600)); err != nil {
 			w.Fatal(err)
 		}
 		w.start("ns2", filepath.Dir(dir))

@@ -48,7 +48,13 @@ type grouping struct {
 
 // group returns the incidents of sorted periods, oldest first.
 func group(periods []*period) []*incident {
-	g := &grouping{targets: map[string]link{}, services: map[string]link{}, causes: map[string]link{}, labelled: map[string]*incident{}}
+	g := &grouping{
+		targets:  map[string]link{},
+		services: map[string]link{},
+		causes:   map[string]link{},
+		labelled: map[string]*incident{},
+	}
+
 	for i, p := range periods {
 		switch p.Kind {
 		case kindFailure:
@@ -112,7 +118,8 @@ func (g *grouping) continued(p *period) *incident {
 
 // isContinuedBy reports whether a later period of the same target is about the same failure.
 func (p *period) isContinuedBy(later *period) bool {
-	return later.From < p.To || later.Since == p.Since || (!p.Recovered && !p.Replaced && later.From-p.To <= relapseWindow)
+	return later.From < p.To || later.Since == p.Since ||
+		(!p.Recovered && !p.Replaced && later.From-p.To <= relapseWindow)
 }
 
 // ofServices returns the latest incident of a failure's services, if they all had an effect within some time before it.
@@ -190,10 +197,12 @@ func (g *grouping) onlyRelapses(periods []*period) bool {
 func (g *grouping) addFailure(p *period, rest []*period) {
 	in := g.continued(p)
 	if in == nil && !admits(g.wave, p.From) && g.onlyRelapses(rest) {
-		g.wave, g.gathered = span{p.From, p.From}, nil
+		g.wave = span{p.From, p.From}
+		g.gathered = nil
 	}
 	if in == nil && g.gathered == nil && admits(g.wave, p.From) {
-		in, g.wave.To = g.relapsed(p), p.From
+		in = g.relapsed(p)
+		g.wave.To = p.From
 	}
 	if in == nil {
 		in = g.gather(p)
@@ -233,7 +242,10 @@ func (g *grouping) addEffect(p *period) {
 
 // ofEffect returns the incident of an effect on a service.
 func (g *grouping) ofEffect(p *period, service string) *incident {
-	switch last, failure := g.services[service], g.causes[service]; {
+	last := g.services[service]
+	failure := g.causes[service]
+
+	switch {
 	case g.labelled[p.Incident] != nil:
 		return g.labelled[p.Incident]
 	case last.to != nil && p.From <= last.To:

@@ -71,7 +71,14 @@ func (r *Recorder) loadEarlier() {
 func (old *record) segment(node string) *segment {
 	all := &segment{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}
 	add := func(k kind, from, to int64) *period {
-		p := &period{facts: facts{Kind: k, span: span{from, max(to, from+1)}, Behind: old.Alone, Incident: old.ID, Partial: old.Partial || old.Open}}
+		p := &period{facts: facts{
+			Kind:     k,
+			span:     span{from, max(to, from+1)},
+			Behind:   old.Alone,
+			Incident: old.ID,
+			Partial:  old.Partial || old.Open,
+		}}
+
 		for _, text := range old.Changes {
 			p.Changes = append(p.Changes, revision{Text: text})
 		}
@@ -84,7 +91,9 @@ func (old *record) segment(node string) *segment {
 		services = append(services, e.Services)
 		if e.State != assess.StateUp {
 			p := add(kindEffect, nanos(e.Began), nanos(e.Until))
-			p.effect, p.Services, p.Lasted = e.effect, e.Services, e.Lasted
+			p.effect = e.effect
+			p.Services = e.Services
+			p.Lasted = e.Lasted
 			p.Moves = encodeMoves(e.Moves)
 		}
 	}
@@ -92,7 +101,9 @@ func (old *record) segment(node string) *segment {
 	concerned := union(services)
 	for _, c := range old.Causes {
 		p := add(kindFailure, max(nanos(c.Began), nanos(old.Began)), nanos(old.Until))
-		p.cause, p.Targets, p.Services = c.cause, c.Targets, concerned
+		p.cause = c.cause
+		p.Targets = c.Targets
+		p.Services = concerned
 		p.Since = nanos(c.Began)
 	}
 
@@ -107,7 +118,8 @@ func withoutRepeats(effects []*period) (kept []*period) {
 	for _, p := range effects {
 		covers := func(other *period) bool {
 			s := other.widened(skew)
-			return s.From <= p.From && p.To <= s.To && other.node != p.node && other.effect == p.effect && slices.Equal(other.Services, p.Services)
+			return s.From <= p.From && p.To <= s.To && other.node != p.node &&
+				other.effect == p.effect && slices.Equal(other.Services, p.Services)
 		}
 		if !slices.ContainsFunc(kept, covers) {
 			kept = append(kept, p)
@@ -128,7 +140,8 @@ func (st *story) addRendered(list, others []api.Incident) []api.Incident {
 		i := slices.IndexFunc(list, func(known api.Incident) bool { return v.Id == known.Id })
 		if i < 0 {
 			i = slices.IndexFunc(list, func(known api.Incident) bool {
-				related := overlap(v.Targets, known.Targets) || (gravity(assess.State(v.State)) > 0 && overlap(v.Services, known.Services))
+				related := overlap(v.Targets, known.Targets) ||
+					(gravity(assess.State(v.State)) > 0 && overlap(v.Services, known.Services))
 				return spanOf(v).overlaps(spanOf(known)) && related
 			})
 		}

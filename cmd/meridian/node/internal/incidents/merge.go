@@ -41,7 +41,8 @@ func merge(segments []*segment, until map[string]int64) *story {
 			p := *stored
 			p.node = seg.Node
 			if p.To > end {
-				p.To, p.Cut = max(end, p.From+1), true
+				p.To = max(end, p.From+1)
+				p.Cut = true
 			}
 			if p.Incident != "" && !p.Partial {
 				complete = append(complete, p.span)
@@ -50,7 +51,8 @@ func merge(segments []*segment, until map[string]int64) *story {
 		}
 	}
 
-	st.current, st.measured = unite(st.current), unite(st.measured)
+	st.current = unite(st.current)
+	st.measured = unite(st.measured)
 	slices.SortFunc(st.recorded, comparePeriods)
 
 	confirmed := unite(append(complete, st.current...))
@@ -101,7 +103,8 @@ func (st *story) addWatches(seg *segment, end int64) {
 func (p *period) outside(set spans) (parts []*period) {
 	for _, s := range set.gapsIn(p.span) {
 		part := *p
-		part.span, part.Lasted = s, min(p.Lasted, s.length())
+		part.span = s
+		part.Lasted = min(p.Lasted, s.length())
 		part.Onset = p.Onset && s.From == p.From
 		part.Recovered = p.Recovered && s.To == p.To
 		parts = append(parts, &part)
@@ -132,7 +135,10 @@ func gravest(periods []*period) (list []*period) {
 	for _, service := range slices.Sorted(maps.Keys(byService)) {
 		for _, s := range stretchesOf(byService[service]) {
 			if alike[s] == nil {
-				alike[s] = &period{facts: facts{Kind: kindEffect, span: s.span, Cut: s.cut, effect: s.first.effect}, Changes: s.first.Changes}
+				alike[s] = &period{
+					facts:   facts{Kind: kindEffect, span: s.span, Cut: s.cut, effect: s.first.effect},
+					Changes: s.first.Changes,
+				}
 				list = append(list, alike[s])
 			}
 			alike[s].Services = append(alike[s].Services, service)
@@ -176,7 +182,8 @@ func stretchesOf(effects []*period) (list []stretch) {
 
 		cut := winner.Cut && end == winner.To
 		if last := len(list) - 1; last >= 0 && list[last].To == at && list[last].first.effect == winner.effect {
-			list[last].To, list[last].cut = end, cut
+			list[last].To = end
+			list[last].cut = cut
 		} else {
 			list = append(list, stretch{span{at, end}, winner, cut})
 		}

@@ -79,13 +79,19 @@ func (v *view) segments(node string) []*segment {
 		}
 
 		w := watch{span{slotTime(slot) + v.offset, slotTime(slot+1) + v.offset}, mode == behind}
-		h.Watches, h.Until = append(h.Watches, w), w.To
+		h.Watches = append(h.Watches, w)
+		h.Until = w.To
 		for service := range v.states {
-			e := period{facts: facts{Kind: kindEffect, span: w.span, Behind: w.Behind}, Services: []string{fmt.Sprint(service)}}
+			e := period{
+				facts:    facts{Kind: kindEffect, span: w.span, Behind: w.Behind},
+				Services: []string{fmt.Sprint(service)},
+			}
 			e.State = v.states[service][slot]
 
 			f := e
-			f.Kind, f.Targets, f.cause = kindFailure, []string{fmt.Sprint("endpoint/p/", service)}, cause{Code: assess.Down, Since: w.From, Why: string(e.State)}
+			f.Kind = kindFailure
+			f.Targets = []string{fmt.Sprint("endpoint/p/", service)}
+			f.cause = cause{Code: assess.Down, Since: w.From, Why: string(e.State)}
 			if e.State != assess.StateUp {
 				list = append(list, &segment{Node: node, Periods: []*period{&e, &f}})
 			}
@@ -99,8 +105,12 @@ func told(st *story) (list []api.Incident) {
 	for _, in := range st.incidents {
 		a := st.account(in, slotTime(slots+1), newDirectory(policy.NewState()))
 		v := a.render()
-		v.Effects, v.Servers, v.Summary = a.renderEffects(), a.servers(), v.Summary[:len(v.Summary)-len(v.Notes)]
-		v.Node, v.Nodes, v.Notes = "", nil, nil
+		v.Effects = a.renderEffects()
+		v.Servers = a.servers()
+		v.Summary = v.Summary[:len(v.Summary)-len(v.Notes)]
+		v.Node = ""
+		v.Nodes = nil
+		v.Notes = nil
 		list = append(list, v)
 	}
 	return list
@@ -128,7 +138,9 @@ func TestMergeOfRandomParts(t *testing.T) {
 
 		for service := range truth {
 			for slot := range slots {
-				if got, want := toldStates(incidents, service, slot), believedStates(views, service, slot); !slices.Equal(got, want) {
+				got := toldStates(incidents, service, slot)
+				want := believedStates(views, service, slot)
+				if !slices.Equal(got, want) {
 					t.Fatalf("seed %d: in slot %d, service %d was %v, want %v", seed, slot, service, got, want)
 				}
 			}
@@ -147,7 +159,8 @@ func toldStates(incidents []api.Incident, service, slot int) (list []string) {
 	at := clockTime(slotTime(slot) + slotLength/2)
 	for _, v := range incidents {
 		for _, e := range v.Effects {
-			if e.State != string(assess.StateUp) && e.Began.Before(at) && at.Before(e.Until) && has(e.Services, fmt.Sprint(service)) {
+			if e.State != string(assess.StateUp) && e.Began.Before(at) && at.Before(e.Until) &&
+				has(e.Services, fmt.Sprint(service)) {
 				list = append(list, e.State)
 			}
 		}
@@ -158,7 +171,10 @@ func toldStates(incidents []api.Incident, service, slot int) (list []string) {
 // believedStates returns what toldStates should: the gravest state among the most credible nodes.
 func believedStates(views []view, service, slot int) []string {
 	best := slices.MaxFunc(views, func(a, b view) int {
-		return cmp.Or(cmp.Compare(a.modes[slot], b.modes[slot]), cmp.Compare(gravity(a.states[service][slot]), gravity(b.states[service][slot])))
+		return cmp.Or(
+			cmp.Compare(a.modes[slot], b.modes[slot]),
+			cmp.Compare(gravity(a.states[service][slot]), gravity(b.states[service][slot])),
+		)
 	})
 	if state := best.states[service][slot]; best.modes[slot] != stopped && state != assess.StateUp {
 		return []string{string(state)}

@@ -19,7 +19,9 @@ func routeOf(m api.IncidentMove) route { return route{m.From, m.To, len(m.Countr
 // mainMoves returns the moves of the incident with their services. Unless there are no others, it leaves out those of
 // the moments in which places fail or recover one after another.
 func (a *account) mainMoves() []api.IncidentMove {
-	effects := slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool { return p.length() <= skew || p.Moves == "" })
+	effects := slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool {
+		return p.length() <= skew || p.Moves == ""
+	})
 	if len(effects) == 0 {
 		effects = a.effects
 	}

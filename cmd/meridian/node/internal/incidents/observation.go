@@ -83,7 +83,8 @@ func (o *observation) changeBehind(x *assess.Impact, began int64, services []str
 func (o *observation) effectOf(x *assess.Impact) effect {
 	e := effect{State: x.State}
 	if out := x.Outage; out != nil {
-		e.Outage, e.Clients = out.Code, clientsOf(out)
+		e.Outage = out.Code
+		e.Clients = clientsOf(out)
 		if len(out.Detail.Holding) > 0 {
 			e.Held = out.Detail.Holding[0].Target
 		}
@@ -95,9 +96,14 @@ func (o *observation) effectOf(x *assess.Impact) effect {
 	var list []api.IncidentMove
 	for _, d := range x.Moves {
 		for i, to := range d.To {
-			m := api.IncidentMove{From: "pool " + d.From.Pool, To: "pool " + to.Pool, Countries: o.countriesOf(d.Clients(i))}
+			m := api.IncidentMove{
+				From:      "pool " + d.From.Pool,
+				To:        "pool " + to.Pool,
+				Countries: o.countriesOf(d.Clients(i)),
+			}
 			if d.From.Region != to.Region {
-				m.From, m.To = cmp.Or(d.From.Region, m.From), cmp.Or(to.Region, m.To)
+				m.From = cmp.Or(d.From.Region, m.From)
+				m.To = cmp.Or(to.Region, m.To)
 			}
 			list = append(list, m)
 		}

@@ -29,9 +29,11 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 	changes := a.changes()
 	for _, c := range changes {
 		e := event(a.From, "change", c.Text)
-		if i := slices.IndexFunc(entries, func(e auditlog.Entry) bool { return e.Revision == c.Number }); i >= 0 && c.Number != 0 {
+		i := slices.IndexFunc(entries, func(e auditlog.Entry) bool { return e.Revision == c.Number })
+		if i >= 0 && c.Number != 0 {
 			e = event(entries[i].Clock, "change", strings.TrimPrefix(c.Text, "It began soon after "))
 		}
+
 		e.Revision = int64(c.Number)
 		list = append(list, e)
 	}
@@ -43,9 +45,12 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 		}
 	}
 
-	concerns, controls := a.scope(s), controlsIn(s, entries)
+	concerns := a.scope(s)
+	controls := controlsIn(s, entries)
 	for _, entry := range entries {
-		named := slices.ContainsFunc(changes, func(c revision) bool { return c.Number != 0 && c.Number == entry.Revision })
+		named := slices.ContainsFunc(changes, func(c revision) bool {
+			return c.Number != 0 && c.Number == entry.Revision
+		})
 		routine := strings.HasPrefix(entry.Actor, "node/") && entry.Kind != "endpoint.expire"
 		if named || routine || entry.Clock < from || entry.Clock > a.To || entry.Refused != "" {
 			continue
@@ -81,7 +86,8 @@ func auditEntries(s *policy.State, from int64) (list []auditlog.Entry) {
 	})
 	for total := 0; i < s.Audit.Len() && total < maxAuditRead; i++ {
 		e, size := auditEntry(s, i)
-		list, total = append(list, e), total+size
+		list = append(list, e)
+		total += size
 	}
 	return list
 }
@@ -196,7 +202,9 @@ func (a *account) scope(s *policy.State) func(id string) bool {
 		id = poolOf(id)
 		if _, ok := known[id]; !ok && !strings.HasPrefix(id, "pool/") && !strings.HasPrefix(id, "service/") {
 			t, err := policy.ParseTarget(id)
-			known[id] = err == nil && slices.ContainsFunc(s.EndpointsOf(t), func(e string) bool { return known[poolOf(e)] })
+			known[id] = err == nil && slices.ContainsFunc(s.EndpointsOf(t), func(e string) bool {
+				return known[poolOf(e)]
+			})
 		}
 		return known[id] || strings.HasPrefix(id, "switch/")
 	}

@@ -41,11 +41,17 @@ type segmentsReply struct {
 
 // Pages serves CallPages.
 func (r *Recorder) Pages(_ string, req PagesRequest) segmentsReply {
-	a, now := r.archive, r.now()
+	a := r.archive
+	now := r.now()
+
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	reply := segmentsReply{State: peerState{Run: a.run, Number: a.latest}, Until: a.until[a.own], Versions: map[string]int64{}}
+	reply := segmentsReply{
+		State:    peerState{Run: a.run, Number: a.latest},
+		Until:    a.until[a.own],
+		Versions: map[string]int64{},
+	}
 	if now-reply.Until <= maxStep {
 		reply.State.Head = a.own
 	}
@@ -104,7 +110,8 @@ func (r *Recorder) otherNodes() []policy.Member {
 // copySegmentsOf copies the segments of one peer. Heads are added last, because they lack the periods that have been closed.
 func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 	req := PagesRequest{After: r.archive.peer(m.ID)}
-	own, received := r.archive.ownHead().Name, map[string]int64{}
+	own := r.archive.ownHead().Name
+	received := map[string]int64{}
 	var heads []*segment
 
 	for {
@@ -126,10 +133,14 @@ func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 			default:
 				r.archive.add(seg)
 			}
-			received[seg.Name], stuck = seg.Version, false
+			received[seg.Name] = seg.Version
+			stuck = false
 		}
 
-		maps.DeleteFunc(reply.Versions, func(name string, version int64) bool { return name == own || received[name] >= version })
+		maps.DeleteFunc(reply.Versions, func(name string, version int64) bool {
+			return name == own || received[name] >= version
+		})
+
 		req.Want = r.archive.lacks(reply.Versions)
 		if len(req.Want) == 0 || stuck {
 			r.archive.add(heads...)
@@ -218,13 +229,22 @@ func (r *Recorder) copyStatesOf(ctx context.Context, m policy.Member, gaps spans
 		return true
 	}
 
-	reply := rpc.Broadcast[statesReply](ctx, r.Peers, []policy.Member{m}, copyTimeout, CallStates, StatesRequest{Spans: gaps}, nil)[0]
+	req := StatesRequest{Spans: gaps}
+	reply := rpc.Broadcast[statesReply](ctx, r.Peers, []policy.Member{m}, copyTimeout, CallStates, req, nil)[0]
 	if reply.Err != nil || reply.Value.Problem != "" {
 		return false
 	}
-	if from, to := gaps[0].From, gaps[len(gaps)-1].To; reply.Value.TooLarge {
+
+	if reply.Value.TooLarge {
+		from := gaps[0].From
+		to := gaps[len(gaps)-1].To
+		if to-from < minute {
+			return true
+		}
+
 		middle := from + (to-from)/2
-		return to-from < minute || (r.copyStatesOf(ctx, m, gaps.within(span{from, middle})) && r.copyStatesOf(ctx, m, gaps.within(span{middle, to})))
+		return r.copyStatesOf(ctx, m, gaps.within(span{from, middle})) &&
+			r.copyStatesOf(ctx, m, gaps.within(span{middle, to}))
 	}
 
 	r.recording.Lock()

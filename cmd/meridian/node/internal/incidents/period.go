@@ -147,10 +147,18 @@ func (m moves) decode() (list []api.IncidentMove) {
 
 // comparePeriods orders periods by time, with causes before their effects. It ignores who recorded them.
 func comparePeriods(a, b *period) int {
-	if order := cmp.Or(cmp.Compare(a.From, b.From), cmp.Compare(b.Kind, a.Kind), cmp.Compare(a.Since, b.Since), cmp.Compare(a.To, b.To)); order != 0 {
+	order := cmp.Or(
+		cmp.Compare(a.From, b.From),
+		cmp.Compare(b.Kind, a.Kind),
+		cmp.Compare(a.Since, b.Since),
+		cmp.Compare(a.To, b.To),
+	)
+	if order != 0 {
 		return order
 	}
-	if order := cmp.Or(slices.Compare(a.Targets, b.Targets), slices.Compare(a.Services, b.Services)); order != 0 || a.facts == b.facts {
+
+	order = cmp.Or(slices.Compare(a.Targets, b.Targets), slices.Compare(a.Services, b.Services))
+	if order != 0 || a.facts == b.facts {
 		return order
 	}
 	return cmp.Compare(fmt.Sprint(a.facts), fmt.Sprint(b.facts))
@@ -164,7 +172,8 @@ func sortedSet(list []string) []string {
 
 // union returns the names in any of the lists, sorted. It reads a list that is given many times only once.
 func union(lists [][]string) []string {
-	read, names := map[*string]int{}, map[string]bool{}
+	read := map[*string]int{}
+	names := map[string]bool{}
 	for _, list := range lists {
 		if len(list) > 0 && read[&list[0]] < len(list) {
 			read[&list[0]] = len(list)

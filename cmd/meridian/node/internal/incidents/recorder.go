@@ -151,9 +151,15 @@ func (r *Recorder) next() (*snapshot.Snapshot, []window.Removal) {
 	r.swapping.Lock()
 	defer r.swapping.Unlock()
 
-	old, last, removals := r.beforeLift, r.assessed, r.removals
-	r.beforeLift, r.removals = nil, nil
-	if old != nil && last != nil && last.Position.Before(old.Position) && last.State.Verdicts.Sum() != old.State.Verdicts.Sum() {
+	old := r.beforeLift
+	last := r.assessed
+	removals := r.removals
+
+	r.beforeLift = nil
+	r.removals = nil
+
+	if old != nil && last != nil && last.Position.Before(old.Position) &&
+		last.State.Verdicts.Sum() != old.State.Verdicts.Sum() {
 		n := sort.Search(len(removals), func(i int) bool { return removals[i].Index > old.Position.Index })
 		r.removals = removals[n:]
 		return old, removals[:n]
@@ -172,8 +178,10 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 		}
 	}()
 
-	watched, current := r.watching, r.Current()
+	watched := r.watching
+	current := r.Current()
 	r.watching = false
+
 	if r.suspension.isWaking() {
 		r.tracker.suspended = true
 		return 0
@@ -188,7 +196,13 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 	}
 
 	// A node that has a leader again keeps its own verdicts for a moment.
-	o := &observation{snap: snap, previous: r.assessed, removals: removals, now: r.now(), behind: !current || len(snap.LocallyDown()) > 0}
+	o := &observation{
+		snap:     snap,
+		previous: r.assessed,
+		removals: removals,
+		now:      r.now(),
+		behind:   !current || len(snap.LocallyDown()) > 0,
+	}
 	o.ahead = time.Duration(r.ahead.Load())
 	held := watched && !r.tracker.isGap(o.now)
 
@@ -197,7 +211,9 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 	if r.tracker.advance(o) || len(removals) > 0 || r.outdatedBy(snap) {
 		states = r.assess(o)
 		took = time.Since(began)
-		r.tracker.updateFailures(o, func(endpoint string, decided int64) (int64, string) { return r.Onset(ctx, endpoint, decided) })
+		r.tracker.updateFailures(o, func(endpoint string, decided int64) (int64, string) {
+			return r.Onset(ctx, endpoint, decided)
+		})
 		r.tracker.updateEffects(o)
 	}
 
@@ -205,7 +221,9 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 	r.store(states != nil, saveInterval)
 	r.logFailure(errors.Join(r.states.SetBehind(r.behind || o.behind), r.states.Record(clockTime(o.now), held, states)))
 
-	r.assessed, r.watching, r.behind = snap, true, o.behind
+	r.assessed = snap
+	r.watching = true
+	r.behind = o.behind
 	return took
 }
 
@@ -213,12 +231,22 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 // maxAge. It does so sooner after a change, because an outage may take the node with it: a crash then loses about a
 // tenth of the time since that change.
 func (r *Recorder) store(assessed bool, maxAge int64) {
-	t, old := &r.tracker, r.archive.ownHead()
+	t := &r.tracker
+	old := r.archive.ownHead()
 	head := &segment{
-		Name: old.Name, Node: r.Node, Version: max(old.Version+1, t.until), Periods: old.Periods,
-		Head: &head{Until: t.until, Changed: old.Head.Changed, Forgotten: r.archive.forgottenUpTo(), Ahead: r.ahead.Load()},
+		Name:    old.Name,
+		Node:    r.Node,
+		Version: max(old.Version+1, t.until),
+		Periods: old.Periods,
+		Head: &head{
+			Until:     t.until,
+			Changed:   old.Head.Changed,
+			Forgotten: r.archive.forgottenUpTo(),
+			Ahead:     r.ahead.Load(),
+		},
 	}
 	head.Head.Contacts = r.archive.lastContacts()
+
 	if assessed || len(t.closed) > 0 {
 		head.Periods = pack(t.open())
 	}
@@ -234,9 +262,11 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 		return
 	}
 
-	head.Head.Watches, head.Head.Asked = slices.Clone(t.watches), maps.Clone(r.asked)
+	head.Head.Watches = slices.Clone(t.watches)
+	head.Head.Asked = maps.Clone(r.asked)
 	head.Head.Earlier = r.earlier
 	head.Head.Booting = slices.Sorted(maps.Keys(t.booting))
+
 	r.archive.add(append(closedSegments(head, pack(t.closed)), head.seal())...)
 	r.archive.observed(t.until)
 	t.closed = nil
@@ -254,7 +284,8 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 		return true
 	case old == snap:
 		return false
-	case old.Services.Len() != snap.Services.Len(), assess.Differs(old.State, snap.State), !maps.Equal(old.Frozen(), snap.Frozen()):
+	case old.Services.Len() != snap.Services.Len(), assess.Differs(old.State, snap.State),
+		!maps.Equal(old.Frozen(), snap.Frozen()):
 		return true
 	}
 
@@ -269,9 +300,13 @@ func (r *Recorder) assess(o *observation) map[string]string {
 	logs := r.Logs()
 	a := assess.WithLogs(o.snap, o.now, logs)
 	found, impacts := r.Tracer.Impacts(a)
-	r.impacts, r.detected = impacts, a.DetectedKeys()
+
+	r.impacts = impacts
+	r.detected = a.DetectedKeys()
 	r.failing = logs.Failing
-	o.assessment, o.impacts = a, impacts
+
+	o.assessment = a
+	o.impacts = impacts
 	o.servers = r.directoryOf(o.snap.State).current
 
 	states := make(map[string]string, len(found))

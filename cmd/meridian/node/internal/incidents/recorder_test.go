@@ -30,7 +30,8 @@ func TestOnlyRealFailuresCount(t *testing.T) {
 		"simulated failure": {action: policy.ForceDown, target: "pool/a", want: spent{fallback: 5}},
 		"switched off":      {action: policy.ForceDown, target: "service/" + www},
 		"the drain's destination fails": {
-			action: policy.Drain, target: "pool/a", dead: []string{"b/x"}, title: "from pool b to pool c", want: spent{fallback: 5},
+			action: policy.Drain, target: "pool/a", dead: []string{"b/x"},
+			title: "from pool b to pool c", want: spent{fallback: 5},
 		},
 		"forced up while dead": {
 			action: policy.ForceUp, target: "pool/a", dead: servers[:2], title: "had errors", want: spent{degraded: 5},
@@ -58,9 +59,14 @@ func TestWhyBrazilGotEurope(t *testing.T) {
 		w.set(policy.Up, "sa/x")
 		w.pass(10)
 
-		w.wantIncidents(unfiltered, 1, "Region sa went down", "clients in Brazil and Argentina went from sa to eu", "changed pool sa in revision")
-		w.wantIncidents(api.ListIncidentsParams{Country: "AR", Since: began.Add(time.Second)}, 1, "clients in Argentina went")
-		for _, other := range []api.ListIncidentsParams{{Country: "DE"}, {Service: www}, {Since: time.Now()}, {Until: began.Add(-1)}} {
+		w.wantIncidents(unfiltered, 1, "Region sa went down", "clients in Brazil and Argentina went from sa to eu",
+			"changed pool sa in revision")
+		w.wantIncidents(api.ListIncidentsParams{Country: "AR", Since: began.Add(time.Second)}, 1,
+			"clients in Argentina went")
+		others := []api.ListIncidentsParams{
+			{Country: "DE"}, {Service: www}, {Since: time.Now()}, {Until: began.Add(-1)},
+		}
+		for _, other := range others {
 			w.wantIncidents(other, 0)
 		}
 	})
@@ -74,7 +80,8 @@ func TestServiceSeesOnlyItsPartOfAnIncident(t *testing.T) {
 		w.pass(5)
 
 		w.wantIncidents(unfiltered, 1, "was down: region sa and servers x", "z (192.0.2.12) went down between")
-		w.wantIncidents(api.ListIncidentsParams{Service: "geo.example.com"}, 1, "Region sa went down; clients of geo.example.com went to eu")
+		w.wantIncidents(api.ListIncidentsParams{Service: "geo.example.com"}, 1,
+			"Region sa went down; clients of geo.example.com went to eu")
 	})
 }
 
@@ -105,7 +112,8 @@ func TestFirstFailureOfAPoolIsNoRelapse(t *testing.T) {
 		w.set(policy.Down, "a/x", "a/z")
 		w.pass(20)
 
-		w.wantIncidents(unfiltered, 1, "Server x (192.0.2.11) went down", "Servers x (192.0.2.11) and z (192.0.2.12) went down")
+		w.wantIncidents(unfiltered, 1, "Server x (192.0.2.11) went down",
+			"Servers x (192.0.2.11) and z (192.0.2.12) went down")
 		for _, e := range w.newest().Timeline {
 			if e.Kind == "relapse" {
 				t.Errorf("the timeline says: %s", e.Text)
@@ -119,10 +127,14 @@ func TestSecondFailureOfAPoolIsOneRelapse(t *testing.T) {
 	last := span{From: 9 * minute, To: 10 * minute}
 	again := span{From: 11 * minute, To: 12 * minute}
 	failed := func(s span, whole bool, targets ...string) *period {
-		return &period{facts: facts{span: s, cause: cause{Since: s.From, Whole: whole, Recovered: true}}, Targets: targets}
+		return &period{
+			facts:   facts{span: s, cause: cause{Since: s.From, Whole: whole, Recovered: true}},
+			Targets: targets,
+		}
 	}
 
-	const x, z = "endpoint/a/x", "endpoint/a/z"
+	const x = "endpoint/a/x"
+	const z = "endpoint/a/z"
 	list := failuresIn([]*period{failed(first, false, x), failed(last, true, z), failed(again, true, x, z)})
 	if len(list) != 4 || !list[2].relapse || !list[3].relapse {
 		t.Error("the endpoints of a pool that fails again do not all relapse")
@@ -140,7 +152,9 @@ func TestIncidentEndsWhenClientsAreBack(t *testing.T) {
 }
 
 func TestControlThatLeavesNoAddressIsDowntime(t *testing.T) {
-	simulate(t, stateOf(t, document+"  - {name: one.example.com, steer: {pool: c}, lastResort: nodata}"), func(w *world) {
+	const service = "  - {name: one.example.com, steer: {pool: c}, lastResort: nodata}"
+
+	simulate(t, stateOf(t, document+service), func(w *world) {
 		w.control(policy.ForceDown, "pool/c")
 		w.pass(5)
 		w.wantSpent("one.example.com", spent{up: 10, down: 5})
@@ -196,7 +210,8 @@ func TestUnwatchedTimeIsNotUp(t *testing.T) {
 		w.pass(20)
 		w.wantIncidents(unfiltered, 1, "no node was up to date")
 
-		w.cutOff["ns1"], w.frozen = false, map[string]bool{"endpoint/a/x": true, "endpoint/eu/x": true}
+		w.cutOff["ns1"] = false
+		w.frozen = map[string]bool{"endpoint/a/x": true, "endpoint/eu/x": true}
 		w.edit(func(*policy.State) {})
 		w.pass(20)
 		w.wantIncidents(unfiltered, 1)
@@ -239,19 +254,25 @@ func TestRelapseJoinsItsIncidentAndTimeline(t *testing.T) {
 		w.pass(20)
 		w.wantIncidents(unfiltered, 1)
 
-		v, kinds := w.newest(), ""
+		v := w.newest()
+		kinds := ""
 		for _, e := range v.Timeline {
 			kinds += e.Kind + " "
 		}
 		w.wantText(kinds, "probe verdict effect answers caches recovery probe relapse effect answers recovery end")
-		if s := v.Servers[0]; v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" || v.Headline != "2 servers went down" {
+
+		s := v.Servers[0]
+		if v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" || v.Headline != "2 servers went down" {
 			w.Errorf("%q has the servers %+v", v.Headline, v.Servers)
 		}
 	})
 }
 
 func TestServerFailsWhileOtherClientsAreOnAFallback(t *testing.T) {
-	simulate(t, stateOf(t, document+"  - {name: two.example.com, steer: {geo: [{match: {countries: [BR]}, pool: c}], default: {pool: a}}}"), func(w *world) {
+	const service = "  - {name: two.example.com, " +
+		"steer: {geo: [{match: {countries: [BR]}, pool: c}], default: {pool: a}}}"
+
+	simulate(t, stateOf(t, document+service), func(w *world) {
 		w.edit(func(s *policy.State) { s.Services.Delete(www) })
 		w.set(policy.Down, "c/x")
 		w.pass(100)
@@ -262,7 +283,8 @@ func TestServerFailsWhileOtherClientsAreOnAFallback(t *testing.T) {
 }
 
 func TestServerThatHasYetToBootIsNoIncident(t *testing.T) {
-	grown := stateOf(t, document, strings.Replace(document, "192.0.2.12}", "192.0.2.12}, {name: new, address: 192.0.2.13}", 1))
+	text := strings.Replace(document, "192.0.2.12}", "192.0.2.12}, {name: new, address: 192.0.2.13}", 1)
+	grown := stateOf(t, document, text)
 	simulate(t, stateOf(t, document), func(w *world) {
 		w.edit(func(s *policy.State) {
 			s.Pools.Set("a", *grown.Pools.Ref("a"))
@@ -338,8 +360,10 @@ func TestRemovalOfTheLastWorkingServerIsNamed(t *testing.T) {
 		w.pass(20)
 
 		w.edit(func(s *policy.State) {
-			s.Pools, s.ConfigRevision = removed.Pools, removed.ConfigRevision
-			s.Audit, s.AuditHead = removed.Audit, removed.AuditHead
+			s.Pools = removed.Pools
+			s.ConfigRevision = removed.ConfigRevision
+			s.Audit = removed.Audit
+			s.AuditHead = removed.AuditHead
 		})
 		w.pass(5)
 		w.wantIncidents(unfiltered, 1, "changed pool a in revision")

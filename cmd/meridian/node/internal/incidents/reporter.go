@@ -21,7 +21,9 @@ type reporter struct {
 
 // report returns the report of the part of the incident that has none, and the index for its ID. If that is nil,
 // awaited reports whether there is such a part.
-func (a *reporter) report(s *policy.State, d *policy.Departures) (v *policy.EvacuationReport, index uint64, awaited bool) {
+func (a *reporter) report(
+	s *policy.State, d *policy.Departures,
+) (v *policy.EvacuationReport, index uint64, awaited bool) {
 	var failovers, outages int64 // up to when they have been reported
 	for _, old := range a.reportsIn(s) {
 		if old.Result != "promoted" {
@@ -52,7 +54,8 @@ func (a *reporter) report(s *policy.State, d *policy.Departures) (v *policy.Evac
 	case outageEnd == 0:
 		return nil, 0, false
 	case outageEnd != forever && !a.awaitsPromotion(outageEnd):
-		v, index = a.outageReport(outageEnd), s.Index
+		v = a.outageReport(outageEnd)
+		index = s.Index
 	}
 
 	if v == nil || (v.Result == "recovered" && (a.isOpen() || len(d.Missing) > 0) && a.now-v.At.Ended < endWait) {
@@ -75,7 +78,8 @@ func (a *reporter) partWith(causes []*failure) *account {
 
 // awaitsPromotion reports whether the report of a promotion may yet cover an outage that ended at a time.
 func (a *reporter) awaitsPromotion(end int64) bool {
-	return a.now-end < 2*minute && slices.ContainsFunc(a.unreported, func(p *period) bool { return p.Outage == assess.NoPrimary })
+	lacksPrimary := func(p *period) bool { return p.Outage == assess.NoPrimary }
+	return a.now-end < 2*minute && slices.ContainsFunc(a.unreported, lacksPrimary)
 }
 
 // outageReport returns the report of an outage without a failover: if nothing else works, failed endpoints stay in the
@@ -85,17 +89,21 @@ func (a *reporter) outageReport(end int64) *policy.EvacuationReport {
 	if len(v.Targets) == 0 {
 		v.Targets = []string{"service/" + a.unreported[0].Services[0]}
 	}
-	v.At.Restored, v.At.Ended = end, end
+	v.At.Restored = end
+	v.At.Ended = end
 
 	began := a.unreported[0].From
 	for _, f := range a.causes {
 		if f.Since <= began && began-f.Since <= gatherGap {
-			v.At.First, v.At.Decided = earliest(v.At.First, f.First), earliest(v.At.Decided, f.Since)
+			v.At.First = earliest(v.At.First, f.First)
+			v.At.Decided = earliest(v.At.Decided, f.Since)
 		}
 	}
 
-	if w := a.witnesses(); !a.story.current.contains(began) && !slices.ContainsFunc(a.causes, isConfirmed) && a.isMinority(w, began) {
-		v.Code, v.Title = drill.CodeOneView, "Seen only by "+join(w)+": "+a.title()
+	w := a.witnesses()
+	if !a.story.current.contains(began) && !slices.ContainsFunc(a.causes, isConfirmed) && a.isMinority(w, began) {
+		v.Code = drill.CodeOneView
+		v.Title = "Seen only by " + join(w) + ": " + a.title()
 		v.Problem = "most nodes did not see this failure, so the cause was probably the network of " + join(w)
 	}
 	return v
@@ -115,12 +123,20 @@ func (a *reporter) isMinority(witnesses []string, at int64) bool {
 }
 
 // failoverReport returns the report of some waves, with the timings of the first, or nil if it is not due.
-func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Departures) (_ *policy.EvacuationReport, index uint64) {
+func (a *reporter) failoverReport(
+	s *policy.State, waves []*wave, d *policy.Departures,
+) (_ *policy.EvacuationReport, index uint64) {
 	first := waves[0]
 	departures := first.departuresIn(a.story, d)
 	first.addDepartures(departures)
 
-	f := drill.Failover{Endpoints: map[string]bool{}, Absorbed: len(a.effects) == 0, Decided: first.From, Witnesses: first.seenBy}
+	f := drill.Failover{
+		Endpoints: map[string]bool{},
+		Absorbed:  len(a.effects) == 0,
+		Decided:   first.From,
+		Witnesses: first.seenBy,
+	}
+
 	var failures []*failure
 	for _, w := range waves {
 		if slices.ContainsFunc(w.failures, func(one *failure) bool { return f.Endpoints[one.target] }) {
@@ -136,7 +152,9 @@ func (a *reporter) failoverReport(s *policy.State, waves []*wave, d *policy.Depa
 	confirmed := false
 	for _, one := range a.causes {
 		if f.Endpoints[one.target] && !one.foreign && one.Since >= first.From {
-			f.Recovered, f.Rate, confirmed = max(f.Recovered, one.To), max(f.Rate, one.Rate), confirmed || one.confirmed
+			f.Recovered = max(f.Recovered, one.To)
+			f.Rate = max(f.Rate, one.Rate)
+			confirmed = confirmed || one.confirmed
 			f.Absorbed = f.Absorbed && !one.Whole
 			f.Removed = f.Removed || (!one.Recovered && one.To != forever && !one.last.Cut)
 		}
@@ -192,7 +210,8 @@ func (a *reporter) addNodes(f *drill.Failover, w *wave, d *policy.Departures) {
 		part.Reachable = complete || !slices.Contains(d.Missing, node)
 		for _, o := range d.Outside {
 			if o.Node == node && o.Cause == policy.DepartureVerdict && decided[o.Decided] {
-				part.Asked, part.Answered = part.Asked+o.Asked, part.Answered+o.Answered
+				part.Asked += o.Asked
+				part.Answered += o.Answered
 				part.LastSeen = max(part.LastSeen, nanos(o.Named))
 			}
 		}
@@ -209,11 +228,13 @@ func (a *reporter) explain(s *policy.State, v policy.EvacuationReport) policy.Ev
 	told := a.render()
 	add := drill.Account{Title: cmp.Or(a.later, a.account).title()}
 	if s.Feature >= feature.Incidents {
-		add.Incidents, add.Summary = []string{a.id}, told.Summary
+		add.Incidents = []string{a.id}
+		add.Summary = told.Summary
 	}
 
 	for _, p := range shorten(phasesOf(a.unreported, gatherGap, withoutDetails)) {
-		add.Outages = append(add.Outages, policy.DrillNote{At: p.From, Phase: drill.CodeOutage, Text: stateText(p.Services, p.State)})
+		note := policy.DrillNote{At: p.From, Phase: drill.CodeOutage, Text: stateText(p.Services, p.State)}
+		add.Outages = append(add.Outages, note)
 	}
 	return add.AddTo(v)
 }

@@ -43,7 +43,9 @@ func (r *Recorder) Reports(ctx context.Context) (due []policy.EvacuationReport, 
 
 // reports is like Reports, given what the nodes have just said.
 func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport, pending bool) {
-	s, st, now := r.State(), r.archive.story(), r.now()
+	s := r.State()
+	st := r.archive.story()
+	now := r.now()
 	if !st.current.contains(now) { // this node has yet to look
 		return nil, true
 	}
@@ -58,7 +60,8 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 		within = max(within, reportWithin+int64(p.TTL)*second)
 	}
 
-	horizon, taken := reportHorizon(s), map[string]bool{}
+	horizon := reportHorizon(s)
+	taken := map[string]bool{}
 	for i, in := range st.incidents {
 		if st.reported[i].Load() {
 			continue
@@ -72,7 +75,8 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 		a := &reporter{account: r.account(st, in), nodes: nodes}
 		v, index, awaited := a.report(s, d)
 		if v != nil && firstDue(v) <= horizon { // it may have been written and evicted
-			v, awaited = nil, false
+			v = nil
+			awaited = false
 		}
 		if v == nil {
 			pending = pending || awaited
@@ -130,23 +134,32 @@ func (in *incident) lastChange() (last int64) {
 // reportsIn returns the incident's reports. They may name it by an ID that it had when fewer periods were known, and
 // below feature.Incidents they name no incident, so only their times and targets identify them.
 func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
-	ids, places, verdicts := map[string]bool{a.id: true}, map[string]bool{}, map[int64]bool{}
+	ids := map[string]bool{a.id: true}
+	places := map[string]bool{}
+	verdicts := map[int64]bool{}
 	for _, p := range slices.Concat(a.failures, a.effects) {
-		ids[p.incidentID()], verdicts[p.Since], verdicts[p.From] = true, true, true
+		ids[p.incidentID()] = true
+		verdicts[p.Since] = true
+		verdicts[p.From] = true
 	}
+
 	for _, f := range a.causes {
 		places[poolOf(f.target)] = true
 	}
+
 	for _, service := range a.services(assess.StateDown) {
 		places["service/"+service] = true
 	}
 
 	for _, v := range s.Reports.Refs {
-		named := slices.ContainsFunc(v.Incidents, func(id string) bool { return ids[id] }) || (v.At.Decided != 0 && verdicts[v.At.Decided])
+		named := slices.ContainsFunc(v.Incidents, func(id string) bool { return ids[id] }) ||
+			(v.At.Decided != 0 && verdicts[v.At.Decided])
 		if at := cmp.Or(v.At.Decided, v.At.Ended); len(v.Incidents) == 0 {
 			named = named || a.widened(skew).overlaps(span{at, at + 1})
 		}
-		if v.Kind == "failover" && named && slices.ContainsFunc(v.Targets, func(target string) bool { return places[poolOf(target)] }) {
+
+		inPlace := func(target string) bool { return places[poolOf(target)] }
+		if v.Kind == "failover" && named && slices.ContainsFunc(v.Targets, inPlace) {
 			list = append(list, v)
 		}
 	}

@@ -20,7 +20,9 @@ func TestFailoverThatBecomesAnOutageKeepsItsTimings(t *testing.T) {
 			w.edit(func(s *policy.State) { s.Feature = level })
 			w.set(policy.Down, "a/x", "a/z")
 			w.pass(20)
-			w.wantIncidents(unfiltered, 1, "Servers x (192.0.2.11) and z (192.0.2.12) went down; clients of www.example.com went to pool b", "connection refused", "had not ended")
+			w.wantIncidents(unfiltered, 1,
+				"Servers x (192.0.2.11) and z (192.0.2.12) went down; clients of www.example.com went to pool b",
+				"connection refused", "had not ended")
 
 			w.set(policy.Down, "b/x", "c/x")
 			w.pass(30)
@@ -32,7 +34,9 @@ func TestFailoverThatBecomesAnOutageKeepsItsTimings(t *testing.T) {
 			v := w.wantReports(1)
 			w.wantReports(0)
 			w.wantText(drill.Markdown(v), "# www.example.com was down: servers x")
-			if total := drill.OutageOf(v).Total; v.Reached != 0 || total == nil || *total != (detection+11)*time.Second {
+
+			total := drill.OutageOf(v).Total
+			if v.Reached != 0 || total == nil || *total != (detection+11)*time.Second {
 				w.Errorf("level %d: want the timings of the failover, but no recovery time: %+v", level, v)
 			}
 
@@ -55,7 +59,8 @@ func TestOutageWithoutFailoverIsReportedOnce(t *testing.T) {
 		w.pass(7)
 		w.set(policy.Up, servers...)
 		w.pass(1)
-		w.wantText(drill.Markdown(w.wantReports(1)), "Servers x (192.0.2.21) and x (192.0.2.31) went down", "was down for 7s")
+		w.wantText(drill.Markdown(w.wantReports(1)),
+			"Servers x (192.0.2.21) and x (192.0.2.31) went down", "was down for 7s")
 		w.wantReports(0)
 
 		w.set(policy.Down, servers...)
@@ -107,7 +112,13 @@ func TestFailoverWaitsForSecondaries(t *testing.T) {
 		simulate(t, stateOf(t, document), func(w *world) {
 			w.set(policy.Down, "a/x", "a/z")
 			decided := time.Unix(0, w.snap.State.Clock)
-			w.departures = []policy.Departure{{Service: www, Endpoint: "endpoint/a/x", Cause: policy.DepartureVerdict, DecidedAt: decided, Secondaries: part(decided)}}
+			w.departures = []policy.Departure{{
+				Service:     www,
+				Endpoint:    "endpoint/a/x",
+				Cause:       policy.DepartureVerdict,
+				DecidedAt:   decided,
+				Secondaries: part(decided),
+			}}
 
 			w.pass(88)
 			w.set(policy.Up, servers...)
@@ -121,11 +132,15 @@ func TestFailoverWaitsForSecondaries(t *testing.T) {
 		return policy.SecondaryWindow{ClosesAt: decided.Add(time.Minute), Static: []string{"example.org"}}
 	})
 	if got := time.Duration(late.At.Closed - late.At.Decided); got != time.Minute || len(late.Missing) > 0 {
-		t.Errorf("with a late secondary, the window lasts %v and lacks %q; want one minute and nothing", got, late.Missing)
+		t.Errorf("with a late secondary, the window lasts %v and lacks %q; want one minute and nothing",
+			got, late.Missing)
 	}
 
-	behind := report(func(time.Time) policy.SecondaryWindow { return policy.SecondaryWindow{Behind: []string{"example.com"}} })
-	if text := drill.Markdown(behind); behind.Reached != 0 || !strings.Contains(text, "the secondaries of example.com") {
+	behind := report(func(time.Time) policy.SecondaryWindow {
+		return policy.SecondaryWindow{Behind: []string{"example.com"}}
+	})
+	text := drill.Markdown(behind)
+	if behind.Reached != 0 || !strings.Contains(text, "the secondaries of example.com") {
 		t.Errorf("with a secondary that is still behind, want no recovery time, and its zone named:\n%s", text)
 	}
 }
@@ -208,7 +223,9 @@ func TestLastingFailureWithALongTTLAndALaterFailure(t *testing.T) {
 		w.pass(120)
 		w.set(policy.Up, "b/x")
 		skip(7200)
-		if got, want := w.wantReports(1).Title, "Server x (192.0.2.21) went down; clients of www.example.com went to pool c"; got != want {
+
+		const want = "Server x (192.0.2.21) went down; clients of www.example.com went to pool c"
+		if got := w.wantReports(1).Title; got != want {
 			w.Errorf("got the title %q, want %q", got, want)
 		}
 	})

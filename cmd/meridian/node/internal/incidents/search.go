@@ -76,7 +76,8 @@ func (q *Query) narrow(a *account, s *policy.State) {
 		}
 		return list
 	}
-	a.effects, a.failures = narrowed(a.effects), narrowed(a.failures)
+	a.effects = narrowed(a.effects)
+	a.failures = narrowed(a.failures)
 
 	if own := causesOf(a.causes, s, q.Service); len(own) > 0 {
 		a.causes = own
@@ -134,7 +135,8 @@ func (st *story) withID(id string) []*incident {
 
 		own := slices.DeleteFunc(slices.Clone(st.recorded), func(other *period) bool { return other.node != p.node })
 		if found := withPeriod(group(gravest(own)), p); found != nil {
-			found[0].id, found[0].overruled = id, true
+			found[0].id = id
+			found[0].overruled = true
 			return found
 		}
 	}
@@ -144,7 +146,9 @@ func (st *story) withID(id string) []*incident {
 // withPeriod returns a list with the first incident that is about the same trouble as a period, or nil.
 func withPeriod(incidents []*incident, p *period) []*incident {
 	same := func(other *period) bool {
-		return p.overlaps(other.span) && (overlap(p.Targets, other.Targets) || (p.Kind == kindEffect && other.Kind == kindEffect && overlap(p.Services, other.Services)))
+		bothEffects := p.Kind == kindEffect && other.Kind == kindEffect
+		return p.overlaps(other.span) &&
+			(overlap(p.Targets, other.Targets) || (bothEffects && overlap(p.Services, other.Services)))
 	}
 
 	for i, in := range incidents {
@@ -166,7 +170,8 @@ func (r *Recorder) account(st *story, in *incident) *account {
 
 // Local serves Call. It returns the matching incidents that this node knows, newest first.
 func (r *Recorder) Local(_ string, q Query) []api.Incident {
-	s, st := r.State(), r.archive.story()
+	s := r.State()
+	st := r.archive.story()
 	candidates := st.incidents
 	if q.ID != "" {
 		candidates = st.withID(q.ID)
@@ -195,12 +200,15 @@ func (r *Recorder) Local(_ string, q Query) []api.Incident {
 // addDetails adds what only the page of an incident shows.
 func (a *account) addDetails(v *api.Incident, s *policy.State) {
 	servers := a.servers()
-	v.Servers, v.ServerCount = shorten(servers), len(servers)
+	v.Servers = shorten(servers)
+	v.ServerCount = len(servers)
 
 	machines := a.machines()
-	v.Machines, v.MachineCount = shorten(machines), len(machines)
+	v.Machines = shorten(machines)
+	v.MachineCount = len(machines)
 
-	v.Timeline, v.Moves = a.timeline(s), a.mainMoves()
+	v.Timeline = a.timeline(s)
+	v.Moves = a.mainMoves()
 }
 
 // List returns the matching incidents, newest first, without their details.
@@ -210,7 +218,8 @@ func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api
 
 	list := r.search(ctx, q)
 	if len(list.Items) > params.Limit {
-		list.Items, list.More = list.Items[:params.Limit], true
+		list.Items = list.Items[:params.Limit]
+		list.More = true
 	}
 	return list
 }

@@ -129,11 +129,13 @@ func (seg *segment) measure(data []byte) {
 	seg.data = data
 	for _, p := range seg.Periods {
 		seg.size += 100 + len(p.Moves)/4 + 8*(len(p.Services)+len(p.Targets)+len(p.Servers))
-		seg.end, seg.gravity = max(seg.end, p.To), max(seg.gravity, gravity(p.State))
+		seg.end = max(seg.end, p.To)
+		seg.gravity = max(seg.gravity, gravity(p.State))
 	}
 
 	seg.size = max(seg.size, len(data))
 	if seg.Head != nil {
-		seg.end, seg.gravity = seg.Head.Until, gravity(assess.StateDown)
+		seg.end = seg.Head.Until
+		seg.gravity = gravity(assess.StateDown)
 	}
 }

@@ -60,7 +60,9 @@ func TestSharedMachinesAreToldOnce(t *testing.T) {
 		if v.MachineCount != 2 || v.ServerCount != 4 || v.Machines[0].Failures != 1 {
 			w.Errorf("got %d endpoints on %+v, want 4 on two machines that failed once", v.ServerCount, v.Machines)
 		}
-		if m := v.Moves; len(m) != 2 || len(m[0].Countries) > 0 || join(m[0].Services) != "shop.example.com" || m[1].Share == 0 {
+
+		m := v.Moves
+		if len(m) != 2 || len(m[0].Countries) > 0 || join(m[0].Services) != "shop.example.com" || m[1].Share == 0 {
 			w.Errorf("got the moves %+v, want one for all of shop and one for Brazil", m)
 		}
 	})
@@ -88,7 +90,9 @@ func (w *world) failAndReplace(next *policy.State) {
 	w.set(policy.Down, "www/server-1", "shop/server-1")
 	w.pass(5)
 	w.edit(func(s *policy.State) {
-		s.Pools, s.Verdicts, s.ConfigRevision = next.Pools, next.Verdicts, next.ConfigRevision
+		s.Pools = next.Pools
+		s.Verdicts = next.Verdicts
+		s.ConfigRevision = next.ConfigRevision
 	})
 	w.pass(20)
 }
@@ -108,15 +112,21 @@ func TestDirectoryKnowsFormerServers(t *testing.T) {
 	s := stateOf(t, shared, strings.ReplaceAll(shared, "192.0.2.1}", "192.0.2.9}"))
 	edit, _ := auditEntry(s, s.Audit.Len()-1)
 
-	for at, want := range map[int64]string{edit.Clock - 1: "server 192.0.2.1", edit.Clock: "server 192.0.2.9 in pool www"} {
+	names := map[int64]string{edit.Clock - 1: "server 192.0.2.1", edit.Clock: "server 192.0.2.9 in pool www"}
+	for at, want := range names {
 		if got := newDirectory(s).name("endpoint/www/server-1", at); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 
-	f := &failure{target: "endpoint/www/server-1", span: span{edit.Clock - 1, edit.Clock + 1}, cause: cause{Recovered: true}}
+	f := &failure{
+		target: "endpoint/www/server-1",
+		span:   span{edit.Clock - 1, edit.Clock + 1},
+		cause:  cause{Recovered: true},
+	}
 	if f.lookUpServer(newDirectory(s)); f.server != "192.0.2.1" || f.Recovered {
-		t.Errorf("an old record has the server %q and recovered=%v, want 192.0.2.1 without a recovery", f.server, f.Recovered)
+		t.Errorf("an old record has the server %q and recovered=%v, want 192.0.2.1 without a recovery",
+			f.server, f.Recovered)
 	}
 }
 
@@ -147,8 +157,12 @@ func TestLostNodeIsInTheTimeline(t *testing.T) {
 func TestRollingUpgradeLeavesNoDoubt(t *testing.T) {
 	var segments []*segment
 	for node, s := range map[string]span{"ns1": {minute, 3 * minute}, "ns2": {2 * minute, 4 * minute}} {
-		p := &period{facts: facts{Kind: kindFailure, span: s, Incident: "i1", Partial: true}, Targets: []string{"pool/a"}}
-		segments = append(segments, &segment{Node: node, Periods: []*period{p}}, &segment{Node: node, Head: &head{Earlier: spans{s}}})
+		p := &period{
+			facts:   facts{Kind: kindFailure, span: s, Incident: "i1", Partial: true},
+			Targets: []string{"pool/a"},
+		}
+		segments = append(segments, &segment{Node: node, Periods: []*period{p}},
+			&segment{Node: node, Head: &head{Earlier: spans{s}}})
 	}
 
 	st := merge(segments, nil)
@@ -166,7 +180,8 @@ func TestReplacementFailsWithItsRegion(t *testing.T) {
 		w.set(policy.Down, "www/big", "shop/server-2")
 		w.pass(5)
 
-		if got := w.List(w.Context(), api.ListIncidentsParams{Limit: 9}).Items; len(got) != 2 || got[1].Duration != "5s" {
+		got := w.List(w.Context(), api.ListIncidentsParams{Limit: 9}).Items
+		if len(got) != 2 || got[1].Duration != "5s" {
 			w.Errorf("got %+v, want two incidents, of which the first ended with the replacement", got)
 		}
 	})

@@ -14,7 +14,9 @@ func subject(causes []*failure) string {
 // exactSubject is like subject for an event that may concern only part of a lost region, or some of a machine's pools.
 func (a *account) exactSubject(causes []*failure) string {
 	lost := lostRegions(causes)
-	maps.DeleteFunc(lost, func(region string, targets map[string]bool) bool { return len(targets) < len(a.lost[region]) })
+	maps.DeleteFunc(lost, func(region string, targets map[string]bool) bool {
+		return len(targets) < len(a.lost[region])
+	})
 	return subjectWith(causes, lost, true)
 }
 
@@ -57,13 +59,19 @@ func subjectWith(causes []*failure, lost regionTargets, exact bool) string {
 
 	whole = sortedSet(whole)
 	servers := serverNames(causes, exact)
-	rest := serverNames(slices.DeleteFunc(causes, func(f *failure) bool { return has(whole, poolName(f.target)) }), exact)
+
+	inWholePool := func(f *failure) bool { return has(whole, poolName(f.target)) }
+	rest := serverNames(slices.DeleteFunc(causes, inWholePool), exact)
 	if len(servers) > max(maxNamed+1, len(whole)+len(rest)) {
 		pools = append(pools, whole...)
 		servers = rest
 	}
 
-	parts := []string{joinKind("region", sortedSet(regions)), joinKind("pool", sortedSet(pools)), joinKind("server", servers)}
+	parts := []string{
+		joinKind("region", sortedSet(regions)),
+		joinKind("pool", sortedSet(pools)),
+		joinKind("server", servers),
+	}
 	return join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }))
 }
 

@@ -22,12 +22,21 @@ const (
 func (a *account) render() api.Incident {
 	services := a.services(severity...)
 	v := api.Incident{
-		Id: a.id, Nodes: a.witnesses(), Title: a.title(), Headline: a.headline(), State: string(a.state()), Notes: a.notes(),
-		Began: clockTime(a.From), Duration: seconds(a.elapsed(a.span).length()),
-		Services: shorten(services), ServiceCount: len(services), Targets: shorten(placesOf(a.causes)),
+		Id:           a.id,
+		Nodes:        a.witnesses(),
+		Title:        a.title(),
+		Headline:     a.headline(),
+		State:        string(a.state()),
+		Notes:        a.notes(),
+		Began:        clockTime(a.From),
+		Duration:     seconds(a.elapsed(a.span).length()),
+		Services:     shorten(services),
+		ServiceCount: len(services),
+		Targets:      shorten(placesOf(a.causes)),
 	}
 
-	v.Node, v.Partial = cmp.Or(v.Nodes...), len(v.Notes) > 0
+	v.Node = cmp.Or(v.Nodes...)
+	v.Partial = len(v.Notes) > 0
 	v.Summary = append(a.summary(&v), v.Notes...)
 	if !a.isOpen() {
 		v.Ended = clockTime(a.To)
@@ -39,14 +48,20 @@ func (a *account) render() api.Incident {
 func (a *account) renderEffects() (list []api.IncidentEffect) {
 	phases, _ := mainPhases(a.effects, second, withMoves, maxEvents)
 	if stayed := a.stayedUp(); len(stayed) > 0 {
-		phases = slices.Insert(phases, 0, &phase{period: period{facts: facts{span: a.span, effect: effect{State: assess.StateUp}}, Services: stayed}})
+		up := period{facts: facts{span: a.span, effect: effect{State: assess.StateUp}}, Services: stayed}
+		phases = slices.Insert(phases, 0, &phase{period: up})
 	}
 
 	for _, p := range phases {
 		s := a.elapsed(p.span)
 		list = append(list, api.IncidentEffect{
-			State: string(p.State), Began: clockTime(s.From), Until: clockTime(s.To), Duration: seconds(cmp.Or(p.Lasted, s.length())),
-			Services: shorten(p.Services), ServiceCount: len(p.Services), Moves: a.moved(&p.period),
+			State:        string(p.State),
+			Began:        clockTime(s.From),
+			Until:        clockTime(s.To),
+			Duration:     seconds(cmp.Or(p.Lasted, s.length())),
+			Services:     shorten(p.Services),
+			ServiceCount: len(p.Services),
+			Moves:        a.moved(&p.period),
 		})
 	}
 	return list
@@ -84,7 +99,8 @@ func (a *account) mainCauses() []*failure {
 
 // headline says in a few words what was worst: that clients had errors, or else what failed.
 func (a *account) headline() string {
-	state, causes := a.state(), a.mainCauses()
+	state := a.state()
+	causes := a.mainCauses()
 	if services := a.services(state); fails(state) || len(causes) == 0 {
 		text := stateText(services, state)
 		if len(text) > maxHeadline && len(services) > 1 {
@@ -102,7 +118,8 @@ func (a *account) headline() string {
 
 // title says in one line what failed, and the worst that it did to clients.
 func (a *account) title() string {
-	state, causes := a.state(), a.mainCauses()
+	state := a.state()
+	causes := a.mainCauses()
 	services := a.services(state)
 
 	outcome := stateText(services, state)
@@ -126,7 +143,8 @@ func (a *account) summary(v *api.Incident) (list []string) {
 		list = append(list, a.causeText(c, " "+a.whenText(c[0].Since, c[len(c)-1].Since)))
 	}
 	if more := len(verdicts) - maxSentences; more > 0 {
-		list = append(list, fmt.Sprintf("Later failures are left out (%d), the last at %s", more, a.timeText(verdicts[len(verdicts)-1][0].Since)))
+		last := verdicts[len(verdicts)-1][0].Since
+		list = append(list, fmt.Sprintf("Later failures are left out (%d), the last at %s", more, a.timeText(last)))
 	}
 
 	phases, omitted := mainPhases(a.toldEffects(), gatherGap, withMoves, maxSentences)
@@ -146,7 +164,8 @@ func (a *account) summary(v *api.Incident) (list []string) {
 
 	list = append(list, a.durationText(v.Partial))
 	if slices.ContainsFunc(a.causes, func(f *failure) bool { return f.Code == assess.Down }) {
-		list = append(list, "Clients may also have had errors before the failure was detected, and until their cached answers expired")
+		list = append(list,
+			"Clients may also have had errors before the failure was detected, and until their cached answers expired")
 	}
 
 	changes := a.changes()
@@ -166,7 +185,9 @@ func (a *account) summary(v *api.Incident) (list []string) {
 // notes returns sentences about what is uncertain.
 func (a *account) notes() (list []string) {
 	if a.overruled {
-		return []string{join(a.witnesses()) + " recorded this while cut off. The nodes that were up to date did not see it."}
+		return []string{
+			join(a.witnesses()) + " recorded this while cut off. The nodes that were up to date did not see it.",
+		}
 	}
 
 	if gaps := a.unconfirmed(); len(gaps) > 0 {
@@ -180,7 +201,8 @@ func (a *account) notes() (list []string) {
 		text := fmt.Sprintf("For %s of the time from %s, ", seconds(gaps.length()), a.timeText(gaps[0].From))
 		switch {
 		case len(running) > 0:
-			text += "no node was up to date. What is known of that time comes from " + join(sortedSet(running)) + ", cut off or without a leader."
+			text += "no node was up to date. What is known of that time comes from " + join(sortedSet(running)) +
+				", cut off or without a leader."
 		case slices.ContainsFunc(slices.Concat(a.failures, a.effects), func(p *period) bool { return p.Partial }):
 			text += "the record may be incomplete."
 		default:
@@ -216,7 +238,9 @@ func (a *account) stayedText(services []string) string {
 
 // durationText says when the incident began and how long it lasted.
 func (a *account) durationText(partial bool) string {
-	began, lasted := clockTime(a.From).Format(time.DateTime+" UTC"), seconds(a.elapsed(a.span).length())
+	began := clockTime(a.From).Format(time.DateTime + " UTC")
+	lasted := seconds(a.elapsed(a.span).length())
+
 	switch {
 	case a.isOpen():
 		return fmt.Sprintf("The incident began at %s, and had not ended %s later", began, lasted)

@@ -69,7 +69,9 @@ func (t *tracker) survey(o *observation) *survey {
 	}
 
 	t.booting = booting
-	o.impacts = slices.DeleteFunc(slices.Clone(o.impacts), func(x *assess.Impact) bool { return !v.addImpact(x, booting) })
+	o.impacts = slices.DeleteFunc(slices.Clone(o.impacts), func(x *assess.Impact) bool {
+		return !v.addImpact(x, booting)
+	})
 	return v
 }
 
@@ -98,7 +100,8 @@ func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Fail
 	if f.Code == assess.Unreliable {
 		pool := &o.snap.State.Pools.Ref(p.Name).Spec
 		if rate := o.snap.State.IncidentOf(pool, &pool.Endpoints[i]); rate.FailureVerdict != nil {
-			s.Since, s.Rate = rate.Since, rate.Rate
+			s.Since = rate.Since
+			s.Rate = rate.Rate
 		}
 	}
 
@@ -122,7 +125,9 @@ func (s *sighting) addRemovals(o *observation, removals []*window.Removal) {
 // addMissed adds member i of a pool if it went down and came up again between two observations.
 func (v *survey) addMissed(o *observation, p *steer.Pool, i int, removals []*window.Removal) {
 	m := &p.Members[i]
-	at := slices.IndexFunc(removals, func(r *window.Removal) bool { return r.Cause == policy.DepartureVerdict && r.Decided < m.Since })
+	at := slices.IndexFunc(removals, func(r *window.Removal) bool {
+		return r.Cause == policy.DepartureVerdict && r.Decided < m.Since
+	})
 	if at >= 0 && m.Measured == policy.Up && !m.Failures.Impaired {
 		v.addEndpoint(o, p, i, assess.Failure{Code: assess.Down, Since: removals[at].Decided}, removals)
 		v.failed[m.ID].over = m.Since
@@ -132,11 +137,14 @@ func (v *survey) addMissed(o *observation, p *steer.Pool, i int, removals []*win
 // addImpact adds what an impact says of its failures, and reports whether it has a cause other than booting endpoints.
 // It deletes those that clients get from booting.
 func (v *survey) addImpact(x *assess.Impact, booting map[string]bool) bool {
-	excused, caused := false, x.Outage != nil
+	excused := false
+	caused := x.Outage != nil
 	for _, f := range x.Failures {
 		targets := []string{f.Target}
 		if f.Site.Pool == "" || f.Code == assess.Overloaded { // probes did not find it
-			v.failed[f.Target] = cmp.Or(v.failed[f.Target], &sighting{cause: cause{Code: f.Code, Why: f.Why, Region: f.Site.Region, Since: f.Since}})
+			v.failed[f.Target] = cmp.Or(v.failed[f.Target], &sighting{
+				cause: cause{Code: f.Code, Why: f.Why, Region: f.Site.Region, Since: f.Since},
+			})
 		} else if !isEndpoint(f.Target) {
 			targets = v.inPool[f.Target]
 		}
@@ -159,10 +167,12 @@ func (v *survey) addImpact(x *assess.Impact, booting map[string]bool) bool {
 
 // add adds the target's part in an impact.
 func (s *sighting) add(x *assess.Impact, f assess.Failure) {
-	s.unplanned, s.absorbed = true, s.absorbed || f.Absorbed
+	s.unplanned = true
+	s.absorbed = s.absorbed || f.Absorbed
 	s.Regional = s.Regional || (f.Regional && s.Region != "")
 	if isCause(x, f) {
-		s.needed, s.state = true, severity[max(gravity(s.state), gravity(x.State))]
+		s.needed = true
+		s.state = severity[max(gravity(s.state), gravity(x.State))]
 	}
 	if isCause(x, f) || f.Absorbed {
 		s.services = append(s.services, x.Services)

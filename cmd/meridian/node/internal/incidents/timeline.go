@@ -15,7 +15,12 @@ const (
 )
 
 func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
-	return api.IncidentEvent{At: clockTime(at), Kind: kind, Text: sentence(text), Targets: targets[:min(len(targets), maxLinked)]}
+	return api.IncidentEvent{
+		At:      clockTime(at),
+		Kind:    kind,
+		Text:    sentence(text),
+		Targets: targets[:min(len(targets), maxLinked)],
+	}
 }
 
 // timeline returns the events of the incident in order. The state supplies what operators did.
@@ -27,8 +32,10 @@ func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 
 	slices.SortStableFunc(list, func(x, y api.IncidentEvent) int { return x.At.Compare(y.At) })
 	if len(list) > maxEvents {
-		from, to := maxEvents/2, len(list)-maxEvents/2+1
-		list = slices.Replace(list, from, to, event(nanos(list[from].At), "omitted", fmt.Sprintf("%d events are left out", to-from)))
+		from := maxEvents / 2
+		to := len(list) - maxEvents/2 + 1
+		omitted := event(nanos(list[from].At), "omitted", fmt.Sprintf("%d events are left out", to-from))
+		list = slices.Replace(list, from, to, omitted)
 	}
 	return list
 }
@@ -41,7 +48,8 @@ func (a *account) failureEvents() (list []api.IncidentEvent) {
 			first = earliest(first, f.First)
 		}
 		if first != 0 {
-			list = append(list, event(first, "probe", "The first probe of "+a.exactSubject(c)+" failed", placesOf(c)...))
+			text := "The first probe of " + a.exactSubject(c) + " failed"
+			list = append(list, event(first, "probe", text, placesOf(c)...))
 		}
 
 		e := event(c[0].Since, "verdict", a.causeText(c, ""), placesOf(c)...)
@@ -58,7 +66,8 @@ func (a *account) failureEvents() (list []api.IncidentEvent) {
 		}
 	}
 	for _, c := range clusters(recovered, func(f *failure) int64 { return f.To }) {
-		list = append(list, event(c[len(c)-1].To, "recovery", capitalize(a.exactSubject(c))+" recovered", placesOf(c)...))
+		text := capitalize(a.exactSubject(c)) + " recovered"
+		list = append(list, event(c[len(c)-1].To, "recovery", text, placesOf(c)...))
 	}
 	return list
 }
@@ -96,8 +105,10 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 		var services [][]string
 		for _, p := range w.removals {
 			if a.story.isPrompt(p) {
-				published, closes = max(published, p.Published), max(closes, p.Closes)
-				nodes, services = append(nodes, p.node), append(services, p.Services)
+				published = max(published, p.Published)
+				closes = max(closes, p.Closes)
+				nodes = append(nodes, p.node)
+				services = append(services, p.Services)
 			}
 		}
 		for _, f := range w.failures {
@@ -108,11 +119,13 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 			continue
 		}
 
-		what, targets := subject(w.failures), placesOf(w.failures)
+		what := subject(w.failures)
+		targets := placesOf(w.failures)
 		text := fmt.Sprintf("%s left the answers of %s", capitalize(what), join(sortedSet(nodes)))
 		list = append(list, event(published, "answers", text, targets...))
 		if closes <= min(a.now, recovered) {
-			list = append(list, event(closes, "caches", "The earlier answers with "+what+" expired from caches", targets...))
+			expired := "The earlier answers with " + what + " expired from caches"
+			list = append(list, event(closes, "caches", expired, targets...))
 		}
 	}
 	return list

@@ -64,8 +64,13 @@ func (t *tracker) isGap(now int64) bool { return t.suspended || now < t.until ||
 // advance extends the periods to the time of an observation. It cuts them, and reports that, after a gap and whenever
 // the node falls behind or catches up.
 func (t *tracker) advance(o *observation) (cut bool) {
-	gap, last := t.isGap(o.now), len(t.watches)-1
-	t.before, t.until, t.suspended = t.until, o.now, false
+	gap := t.isGap(o.now)
+	last := len(t.watches) - 1
+
+	t.before = t.until
+	t.until = o.now
+	t.suspended = false
+
 	if !gap && t.watches[last].Behind == o.behind {
 		t.watches[last].To = o.now
 		return false
@@ -80,15 +85,23 @@ func (t *tracker) advance(o *observation) (cut bool) {
 		part.Cut = true
 		t.end(&part, at)
 		e.Onset = e.Onset && part.length() <= skew // merge may drop so short a part
-		e.From, e.Behind = at, o.behind
+		e.From = at
+		e.Behind = o.behind
 	}
 
 	if gap {
 		for target := range t.failures {
 			t.interrupted[target] = true
 		}
-		t.effects, t.failures, t.served, t.cached = nil, map[string]*entry{}, nil, nil
-		at, t.before, t.started = o.now, o.now, o.now
+
+		t.effects = nil
+		t.failures = map[string]*entry{}
+		t.served = nil
+		t.cached = nil
+
+		at = o.now
+		t.before = o.now
+		t.started = o.now
 	} else {
 		t.watches[last].To = at
 	}
@@ -125,7 +138,9 @@ func (t *tracker) begin(o *observation, k kind, since, delay int64) facts {
 
 // updateEffects opens and closes periods so that they match the impacts.
 func (t *tracker) updateEffects(o *observation) {
-	next, detailed, searches := make(map[string]*entry, len(t.effects)), map[moves]bool{}, 0
+	next := make(map[string]*entry, len(t.effects))
+	detailed := map[moves]bool{}
+	searches := 0
 	for _, x := range o.impacts {
 		if x.State == assess.StateUp {
 			continue
@@ -207,7 +222,9 @@ func pack(entries []*entry) (list []*period) {
 			}
 		}
 
-		p.Services, p.Targets, p.Changes = union(services), sortedSet(p.Targets), sortedChanges(p.Changes)
+		p.Services = union(services)
+		p.Targets = sortedSet(p.Targets)
+		p.Changes = sortedChanges(p.Changes)
 		list = append(list, p)
 	}
 
@@ -217,6 +234,10 @@ func pack(entries []*entry) (list []*period) {
 
 // sortedChanges is like sortedSet for revisions.
 func sortedChanges(list []revision) []revision {
-	slices.SortFunc(list, func(a, b revision) int { return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Text, b.Text)) })
-	return slices.CompactFunc(list, func(a, b revision) bool { return a == b || (a.Number != 0 && a.Number == b.Number) })
+	slices.SortFunc(list, func(a, b revision) int {
+		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Text, b.Text))
+	})
+	return slices.CompactFunc(list, func(a, b revision) bool {
+		return a == b || (a.Number != 0 && a.Number == b.Number)
+	})
 }

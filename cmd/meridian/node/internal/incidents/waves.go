@@ -48,24 +48,31 @@ func (a *account) waves(failures []*failure) (list []*wave) {
 	}
 
 	views := a.story.viewsOf(failures)
-	ofTarget, ofPeriod := map[string]*wave{}, map[*period]*wave{}
+	ofTarget := map[string]*wave{}
+	ofPeriod := map[*period]*wave{}
 	w := &wave{}
 	for _, f := range failures {
-		if f.foreign || !slices.ContainsFunc(views[f], func(p *period) bool { return p.Kind == kindCached && a.story.isPrompt(p) }) {
+		promptRemoval := func(p *period) bool { return p.Kind == kindCached && a.story.isPrompt(p) }
+		if f.foreign || !slices.ContainsFunc(views[f], promptRemoval) {
 			continue
 		}
 
 		next, _ := slices.BinarySearch(outages, w.To+skew)
-		if len(list) == 0 || !admits(w.span, f.Since) || ofTarget[f.target] == w || (next < len(outages) && outages[next] <= f.Since+skew) {
+		if len(list) == 0 || !admits(w.span, f.Since) || ofTarget[f.target] == w ||
+			(next < len(outages) && outages[next] <= f.Since+skew) {
 			w = &wave{span: span{From: f.Since}, seenBy: map[string]bool{}}
 			list = append(list, w)
 		}
-		w.To, w.failures, ofTarget[f.target] = f.Since, append(w.failures, f), w
+
+		w.To = f.Since
+		w.failures = append(w.failures, f)
+		ofTarget[f.target] = w
 
 		for _, p := range views[f] {
 			w.seenBy[p.node] = true
 			if p.Kind == kindCached && ofPeriod[p] != w {
-				w.removals, ofPeriod[p] = append(w.removals, p), w
+				w.removals = append(w.removals, p)
+				ofPeriod[p] = w
 			}
 		}
 	}
@@ -75,7 +82,8 @@ func (a *account) waves(failures []*failure) (list []*wave) {
 // viewsOf returns each node's periods of some failures, and the removals that followed from those. It includes nodes
 // that are not believed, because their answers are facts.
 func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
-	all, byTarget := span{From: forever}, map[string][]*failure{}
+	all := span{From: forever}
+	byTarget := map[string][]*failure{}
 	for _, f := range failures {
 		all = span{min(all.From, f.From), max(all.To, f.To)}
 		byTarget[f.target] = append(byTarget[f.target], f)
@@ -85,7 +93,10 @@ func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
 		node, target string
 		since        int64
 	}
-	views, about, first := map[*failure][]*period{}, map[view]*failure{}, all.From
+
+	views := map[*failure][]*period{}
+	about := map[view]*failure{}
+	first := all.From
 	for _, p := range st.recorded {
 		if p.Kind != kindFailure || !p.overlaps(all) {
 			continue
@@ -93,9 +104,11 @@ func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
 
 		for _, target := range p.Targets {
 			list := byTarget[target]
-			if i := sort.Search(len(list), func(i int) bool { return list[i].To > p.From }); i < len(list) && list[i].overlaps(p.span) {
+			i := sort.Search(len(list), func(i int) bool { return list[i].To > p.From })
+			if i < len(list) && list[i].overlaps(p.span) {
 				views[list[i]] = append(views[list[i]], p)
-				about[view{p.node, target, p.Since}], first = list[i], min(first, p.Since)
+				about[view{p.node, target, p.Since}] = list[i]
+				first = min(first, p.Since)
 			}
 		}
 	}
@@ -133,7 +146,8 @@ func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Depa
 	}
 
 	for _, dep := range d.Items {
-		f, at := byTarget[dep.Endpoint], cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt))
+		f := byTarget[dep.Endpoint]
+		at := cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt))
 		if f != nil && isFailover(dep.Cause) && at >= earliest(f.First, f.Since) && at <= min(f.To, st.decidedBy(f)) {
 			list = append(list, dep)
 		}
@@ -147,12 +161,24 @@ func (w *wave) addDepartures(departures []policy.Departure) {
 	for _, dep := range departures {
 		for _, n := range dep.Nodes {
 			if !recorded[n.Node] {
-				p := &period{Services: []string{dep.Service}, Targets: []string{dep.Endpoint}, LastAnswer: nanos(n.LastAnswer), node: n.Node}
-				p.removal = removal{
-					Reason: dep.Cause, Index: n.Index, Decided: nanos(dep.DecidedAt), Published: nanos(n.PublishedAt), Closes: nanos(n.ClosesAt),
-					TTL: n.MaxTTL, Late: true, // so that no other node is expected to have made it
+				p := &period{
+					Services:   []string{dep.Service},
+					Targets:    []string{dep.Endpoint},
+					LastAnswer: nanos(n.LastAnswer),
+					node:       n.Node,
 				}
-				w.removals, w.seenBy[n.Node] = append(w.removals, p), true
+				p.removal = removal{
+					Reason:    dep.Cause,
+					Index:     n.Index,
+					Decided:   nanos(dep.DecidedAt),
+					Published: nanos(n.PublishedAt),
+					Closes:    nanos(n.ClosesAt),
+					TTL:       n.MaxTTL,
+					Late:      true, // so that no other node is expected to have made it
+				}
+
+				w.removals = append(w.removals, p)
+				w.seenBy[n.Node] = true
 			}
 		}
 	}
@@ -169,12 +195,16 @@ func (w *wave) partOf(st *story, node string) (part policy.EvacuationNode, compl
 			continue
 		}
 
-		part.Published, part.Closes = max(part.Published, p.Published), max(part.Closes, p.Closes)
-		part.MaxTTL, part.LastNamed = max(part.MaxTTL, p.TTL), max(part.LastNamed, p.LastAnswer)
+		part.Published = max(part.Published, p.Published)
+		part.Closes = max(part.Closes, p.Closes)
+		part.MaxTTL = max(part.MaxTTL, p.TTL)
+		part.LastNamed = max(part.LastNamed, p.LastAnswer)
+
 		if p.Reason == policy.DepartureIsland {
 			alone = append(alone, p.Services, p.Targets)
 		} else {
-			reached.Index, reached.Decided = max(reached.Index, p.Index), max(reached.Decided, p.Decided)
+			reached.Index = max(reached.Index, p.Index)
+			reached.Decided = max(reached.Decided, p.Decided)
 		}
 	}
 
@@ -182,6 +212,7 @@ func (w *wave) partOf(st *story, node string) (part policy.EvacuationNode, compl
 	kept := func(name string) bool { return !has(removed, name) }
 	return part, !slices.ContainsFunc(w.removals, func(p *period) bool {
 		followed := p.Index <= reached.Index || (p.Decided != 0 && p.Decided <= reached.Decided)
-		return !followed && st.isPrompt(p) && (slices.ContainsFunc(p.Targets, kept) || slices.ContainsFunc(p.Services, kept))
+		return !followed && st.isPrompt(p) &&
+			(slices.ContainsFunc(p.Targets, kept) || slices.ContainsFunc(p.Services, kept))
 	})
 }

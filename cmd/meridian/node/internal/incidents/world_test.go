@@ -62,7 +62,8 @@ func stateOf(t testing.TB, documents ...string) *policy.State {
 	node := webtest.New()
 	handler := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	put := func(path, contentType, body string) {
-		req, res := httptest.NewRequest("PUT", "/api/v1"+path, strings.NewReader(body)), httptest.NewRecorder()
+		req := httptest.NewRequest("PUT", "/api/v1"+path, strings.NewReader(body))
+		res := httptest.NewRecorder()
 		req.Header.Set("Authorization", "Bearer "+webtest.Token)
 		req.Header.Set("Content-Type", contentType)
 		if node.State().Services.Len() > 0 {
@@ -121,8 +122,14 @@ func (w *world) start(node, dir string) *Recorder {
 	}
 
 	r := New(Deps{
-		Node: node, Dir: dir, Log: slog.New(slog.NewTextHandler(errorLog{w}, &slog.HandlerOptions{Level: slog.LevelError})),
-		Peers:    &rpc.Client{Self: func() string { return node }, Silence: func(string) time.Duration { return 0 }, Call: call},
+		Node: node,
+		Dir:  dir,
+		Log:  slog.New(slog.NewTextHandler(errorLog{w}, &slog.HandlerOptions{Level: slog.LevelError})),
+		Peers: &rpc.Client{
+			Self:    func() string { return node },
+			Silence: func(string) time.Duration { return 0 },
+			Call:    call,
+		},
 		State:    func() *policy.State { return w.snap.State },
 		Snapshot: func() *snapshot.Snapshot { return w.snap },
 		Yield:    func(context.Context) {},
@@ -191,7 +198,8 @@ func (w *world) publish(s *policy.State) {
 
 func (w *world) edit(change func(*policy.State)) {
 	s := w.snap.State.Clone()
-	s.Index, s.Clock = s.Index+1, time.Now().Add(-w.clockAhead).UnixNano()
+	s.Index++
+	s.Clock = time.Now().Add(-w.clockAhead).UnixNano()
 	change(s)
 	w.publish(s)
 }
@@ -201,7 +209,9 @@ func (w *world) set(status policy.Status, endpoints ...string) {
 	w.edit(func(s *policy.State) {
 		for _, e := range endpoints {
 			ballots := []policy.Ballot{{Vantage: "ns1", Status: status, Error: "connection refused"}}
-			s.Verdicts.Set(e+"@m", policy.Verdict{Check: e + "@m", Status: status, Since: s.Clock, Ramp: 100, Ballots: ballots})
+			s.Verdicts.Set(e+"@m", policy.Verdict{
+				Check: e + "@m", Status: status, Since: s.Clock, Ramp: 100, Ballots: ballots,
+			})
 		}
 	})
 }
@@ -271,7 +281,8 @@ func (w *world) wantSpent(service string, want spent) {
 func (w *world) wantCost(pools, servers float64) {
 	w.Helper()
 	v, err := w.Availability(www, day)
-	if got := v.Total.Failovers; err != nil || got == nil || *got != (api.FailoverCost{Pools: pools, Servers: servers}) {
+	got := v.Total.Failovers
+	if err != nil || got == nil || *got != (api.FailoverCost{Pools: pools, Servers: servers}) {
 		w.Errorf("failovers cost %+v with error %v, want %v s for pools and %v s for servers", got, err, pools, servers)
 	}
 }
@@ -300,9 +311,12 @@ func (w *world) newest() api.Incident {
 func largeState(t testing.TB, count int) (_ *policy.State, endpoints []string) {
 	var pools, services strings.Builder
 	for i := range count {
-		fmt.Fprintf(&pools, "  - {name: p%d, region: sa, monitor: m, endpoints: [{name: x, address: 198.18.%d.%d}]}\n", i, i/256, i%256)
+		fmt.Fprintf(&pools, "  - {name: p%d, region: sa, monitor: m, endpoints: [{name: x, address: 198.18.%d.%d}]}\n",
+			i, i/256, i%256)
 		fmt.Fprintf(&services, "  - {name: s%d.example.com, steer: {failover: [{pool: p%[1]d}, {pool: eu}]}}\n", i)
 		endpoints = append(endpoints, fmt.Sprintf("p%d/x", i))
 	}
-	return stateOf(t, strings.Replace(document, "services:\n", pools.String()+"services:\n"+services.String(), 1)), endpoints
+
+	text := strings.Replace(document, "services:\n", pools.String()+"services:\n"+services.String(), 1)
+	return stateOf(t, text), endpoints
 }

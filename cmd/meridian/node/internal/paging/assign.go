@@ -27,7 +27,9 @@ func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice)
 	for _, all := range waiting {
 		all.filter(p.isExplained).moveTo(nil)
 		active := all.filter(func(t *tracked) bool { return t.isActive() && !p.isExplained(t) })
-		untold := all.filter(func(t *tracked) bool { return !t.fires() && !t.told && t.Severity == notification.Critical })
+		untold := all.filter(func(t *tracked) bool {
+			return !t.fires() && !t.told && t.Severity == notification.Critical
+		})
 
 		switch {
 		case len(active) > 0 && p.isDue(active, facts, now):
@@ -48,7 +50,8 @@ func (p *Pager) assign(facts Facts, now time.Time) (brief []notification.Notice)
 
 // byCause returns the batches, the most urgent first, and the pages that each group has.
 func (p *Pager) byCause() (waiting []batch, paged map[string][]*page) {
-	groups, paged := map[string]batch{}, map[string][]*page{}
+	groups := map[string]batch{}
+	paged = map[string][]*page{}
 	for _, t := range p.problems {
 		if t.page == nil {
 			groups[t.Group] = append(groups[t.Group], t)
@@ -65,7 +68,10 @@ func (p *Pager) byCause() (waiting []batch, paged map[string][]*page) {
 
 // byUrgency orders batches so that the worst news is the last to overflow.
 func byUrgency(a, b batch) int {
-	switch x, y := a[0], b[0]; {
+	x := a[0]
+	y := b[0]
+
+	switch {
 	case x.Severity != y.Severity, x.width.isUrgent() == y.width.isUrgent():
 		return byImportance(x, y)
 	case x.width.isUrgent():
@@ -124,7 +130,8 @@ func (p *Pager) pageFor(b batch, began time.Time, candidates []*page, limit int)
 
 // freeKey returns the key for a new page. A notice under a key that is open at the receiver would wake nobody.
 func (p *Pager) freeKey(topic, severity string) string {
-	for n, key := 2, topic; ; n++ {
+	key := topic
+	for n := 2; ; n++ {
 		switch pg := p.pages[key]; {
 		case pg == nil:
 			return key

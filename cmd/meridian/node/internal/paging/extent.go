@@ -11,7 +11,8 @@ type Extent struct {
 
 // Exceeds reports whether e has a higher severity than known, or a part or service that known lacks.
 func (e Extent) Exceeds(known Extent) bool {
-	return gravity(e.Severity) > gravity(known.Severity) || adds(e.Parts, known.Parts) || adds(e.Services, known.Services)
+	return gravity(e.Severity) > gravity(known.Severity) ||
+		adds(e.Parts, known.Parts) || adds(e.Services, known.Services)
 }
 
 // adds reports whether a list has a name that is not known.

@@ -26,7 +26,8 @@ func FuzzPageRecords(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, joined, key string) {
 		records := strings.Split(joined, "|")
-		p, now := New(DefaultTiming, records), time.Unix(1e9, 0)
+		p := New(DefaultTiming, records)
+		now := time.Unix(1e9, 0)
 		firing := []Problem{{Notice: notification.Notice{Key: key, Severity: notification.Critical}}}
 
 		var resolved []string

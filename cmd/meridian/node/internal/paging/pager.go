@@ -136,8 +136,11 @@ func (pg *page) compare(destination string, now time.Time) {
 	}
 	pg.Destination = destination
 
-	current := all.filter(func(t *tracked) bool { return t.isActive() || (pg.isKnown() && t.width == service && !t.Quiet) })
-	remains := widthOf(pg.key).isPlace() && !slices.ContainsFunc(all, func(t *tracked) bool { return t.width.isPlace() && t.fires() })
+	current := all.filter(func(t *tracked) bool {
+		return t.isActive() || (pg.isKnown() && t.width == service && !t.Quiet)
+	})
+	remains := widthOf(pg.key).isPlace() &&
+		!slices.ContainsFunc(all, func(t *tracked) bool { return t.width.isPlace() && t.fires() })
 
 	switch {
 	case !current.extent().Exceeds(pg.Accepted), remains && pg.isKnown():
@@ -159,10 +162,13 @@ func (pg *page) suits(b batch) bool {
 
 // hasEscalated reports whether one of a page's former problems has become graver. The page then ends with that problem.
 func (p *Pager) hasEscalated(pg *page) bool {
-	return pg.severity != notification.Critical && slices.ContainsFunc(append(pg.offered.Parts, pg.topic()), func(key string) bool {
+	isCritical := func(key string) bool {
 		t := p.problems[key]
-		return t != nil && (t.Severity == notification.Critical || (t.page != nil && t.page.severity == notification.Critical))
-	})
+		return t != nil &&
+			(t.Severity == notification.Critical || (t.page != nil && t.page.severity == notification.Critical))
+	}
+	return pg.severity != notification.Critical &&
+		slices.ContainsFunc(append(pg.offered.Parts, pg.topic()), isCritical)
 }
 
 // Sent records that a notice may have reached the receiver, and whether that has accepted it. An event that resolves a

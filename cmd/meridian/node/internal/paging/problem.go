@@ -62,7 +62,9 @@ const (
 	service
 )
 
-var widths = map[string]width{"member": member, "endpoint": endpoint, "pool": pool, "region": region, "service": service}
+var widths = map[string]width{
+	"member": member, "endpoint": endpoint, "pool": pool, "region": region, "service": service,
+}
 
 func widthOf(key string) width {
 	kind, _, _ := strings.Cut(key, "/")
@@ -116,7 +118,8 @@ func (t *tracked) update(v Problem, now time.Time) {
 		t.began = now
 	}
 
-	t.Problem, t.gone = v, time.Time{}
+	t.Problem = v
+	t.gone = time.Time{}
 }
 
 // moveTo takes a problem from its page, and adds it to another unless that is nil. Either way, it needs no mention.

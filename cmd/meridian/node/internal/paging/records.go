@@ -37,6 +37,7 @@ func New(timing Timing, records []string) *Pager {
 		if json.Unmarshal([]byte("{"+encoded), &pg.receipt) != nil {
 			pg.Accepted.Severity = pg.severity
 		}
+
 		pg.arrived = true
 		pg.offered = pg.Accepted
 		pg.subject, _, _ = strings.Cut(problems, "\n")

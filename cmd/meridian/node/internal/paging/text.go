@@ -47,10 +47,13 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 
 	pg.offered = all.extent()
 	pg.offered.Severity = pg.severity
-	pg.subject, pg.recovery = active[0].Key, ""
+	pg.subject = active[0].Key
+	pg.recovery = ""
 
 	v := active[0].Notice
-	v.Key, v.Severity, v.Services = pg.key, pg.severity, pg.offered.Services
+	v.Key = pg.key
+	v.Severity = pg.severity
+	v.Services = pg.offered.Services
 	v.Text = active.describe(v.Services, facts)
 	return withID(v, pg.differs, pg.offered)
 }
@@ -59,7 +62,9 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 func (pg *page) resolve(facts Facts, now time.Time) notification.Notice {
 	v := *pg.header()
 	v.Event, _, _ = strings.Cut(pg.key, "/")
-	v.What, v.Resolves, v.At = "up", true, now.UTC()
+	v.What = "up"
+	v.Resolves = true
+	v.At = now.UTC()
 	v.Text = cmp.Or(pg.recovery, "the trouble with "+facts.Name(pg.topic())+" is over")
 
 	if pg.topic() == overflowKey {
@@ -74,7 +79,10 @@ func (pg *page) resolve(facts Facts, now time.Time) notification.Notice {
 // mention returns a notice about a failure that was too short for a page. It neither fires nor resolves.
 func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 	v := b[0].Notice
-	v.What, v.Firing, v.Severity, v.Services = "was-down", false, notification.Warning, b.extent().Services
+	v.What = "was-down"
+	v.Firing = false
+	v.Severity = notification.Warning
+	v.Services = b.extent().Services
 	v.Text = facts.Name(v.Key) + " had a short failure, which is over"
 
 	if len(v.Services) > 0 {
