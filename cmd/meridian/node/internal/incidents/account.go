@@ -225,7 +225,7 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 	}
 
 	latest := map[key]int{}
-	places := map[string]int{}
+	lastCluster := map[string]int{}
 
 	byTime := func(f, g *failure) int { return cmp.Compare(timeOf(f), timeOf(g)) }
 	for _, f := range slices.SortedStableFunc(slices.Values(failures), byTime) {
@@ -240,14 +240,14 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 		}
 
 		i, ok := latest[k]
-		if !ok || timeOf(f)-timeOf(list[i][0]) > gatherGap || places[f.target] == i+1 {
+		if !ok || timeOf(f)-timeOf(list[i][0]) > gatherGap || lastCluster[f.target] == i+1 {
 			i = len(list)
 			list = append(list, nil)
 		}
 
 		list[i] = append(list[i], f)
 		latest[k] = i
-		places[f.target] = i + 1
+		lastCluster[f.target] = i + 1
 	}
 	return list
 }
@@ -274,9 +274,9 @@ func withoutDetails(e effect) effect {
 	return withoutMoves(e)
 }
 
-// toldEffects returns the effects without the momentary fallbacks just before or after a lasting effect. Those occur
+// notableEffects returns the effects without the momentary fallbacks just before or after a lasting effect. Those occur
 // while places fail or recover one after another.
-func (a *account) toldEffects() []*period {
+func (a *account) notableEffects() []*period {
 	lasting := map[string]spans{} // by service
 	for _, p := range a.effects {
 		if p.length() <= skew {

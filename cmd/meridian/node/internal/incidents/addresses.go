@@ -39,7 +39,7 @@ func (t *tracker) surveyAddresses(
 			v.recovered[target] = s.Since
 			continue
 		case a.Status == policy.Up && left != nil: // it came and went between two observations
-			s.over = s.Since
+			s.recoveredAt = s.Since
 			s.Since = left[0].Decided
 		case a.Status != policy.Down, v.failed[m.ID] != nil && !known:
 			continue
@@ -49,7 +49,7 @@ func (t *tracker) surveyAddresses(
 			s.needed = s.serving != nil
 		}
 
-		if s.over == 0 && s.Since != 0 && !isVoted(o.snap.State, pool, i, a) {
+		if s.recoveredAt == 0 && s.Since != 0 && !isVoted(o.snap.State, pool, i, a) {
 			s.Since = 0 // that is when it last came up
 		}
 		s.addRemovals(o, removals[target])

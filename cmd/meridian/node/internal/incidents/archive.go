@@ -14,8 +14,8 @@ import (
 const (
 	maxSegments = 10_000
 	maxBytes    = 16 << 20
-	// youth is for how long a segment neither counts against the limits nor is evicted, so that its report can be written.
-	youth = 5 * minute
+	// evictionGrace is for how long a segment neither counts against the limits nor is evicted, so that its report can be written.
+	evictionGrace = 5 * minute
 )
 
 // An archive holds the segments of all nodes. It is safe for concurrent use.
@@ -25,9 +25,9 @@ type archive struct {
 	merging sync.Mutex // admits one merge at a time
 
 	mu        sync.Mutex
-	own       string // the name of this node's head
+	ownName   string // the name of this node's head
 	segments  map[string]*segment
-	numbers   map[string]int // in order of arrival
+	arrivals  map[string]int // in order of arrival
 	latest    int
 	unsaved   map[string]bool
 	forgotten int64
@@ -49,9 +49,9 @@ func newArchive() *archive {
 	run := rand.Uint64()
 	return &archive{
 		run:      run,
-		own:      fmt.Sprintf("%x", run),
+		ownName:  fmt.Sprintf("%x", run),
 		segments: map[string]*segment{},
-		numbers:  map[string]int{},
+		arrivals: map[string]int{},
 		unsaved:  map[string]bool{},
 		until:    map[string]int64{},
 		peers:    map[string]peerState{},
@@ -62,7 +62,7 @@ func newArchive() *archive {
 func (a *archive) ownHead() *segment {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	return cmp.Or(a.segments[a.own], &segment{Name: a.own, Head: &head{}})
+	return cmp.Or(a.segments[a.ownName], &segment{Name: a.ownName, Head: &head{}})
 }
 
 func (a *archive) forgottenUpTo() int64 {
@@ -76,10 +76,10 @@ func (a *archive) observed(at int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 
-	if a.until[a.own] == 0 {
+	if a.until[a.ownName] == 0 {
 		a.changes++
 	}
-	a.until[a.own] = at
+	a.until[a.ownName] = at
 }
 
 // isLive reports whether the open periods of a head still last. The caller must hold a.mu.
@@ -89,7 +89,7 @@ func (a *archive) isLive(name string) bool {
 			return true
 		}
 	}
-	return name == a.own && a.until[name] != 0
+	return name == a.ownName && a.until[name] != 0
 }
 
 // add adds the segments that are new, or newer.
@@ -111,7 +111,7 @@ func (a *archive) add(segments ...*segment) {
 
 		a.latest++
 		a.segments[seg.Name] = seg
-		a.numbers[seg.Name] = a.latest
+		a.arrivals[seg.Name] = a.latest
 		a.unsaved[seg.Name] = true
 	}
 }
@@ -128,7 +128,7 @@ func (a *archive) evict(now int64) {
 	var count, size int
 	byWorth := func(x, y *segment) int { return cmp.Or(cmp.Compare(y.gravity, x.gravity), cmp.Compare(y.end, x.end)) }
 	for _, seg := range slices.SortedFunc(maps.Values(a.segments), byWorth) {
-		if seg.Name == a.own || max(now-seg.end, seg.end-now) < youth {
+		if seg.Name == a.ownName || max(now-seg.end, seg.end-now) < evictionGrace {
 			continue
 		}
 
@@ -142,7 +142,7 @@ func (a *archive) evict(now int64) {
 		}
 
 		delete(a.segments, seg.Name)
-		delete(a.numbers, seg.Name)
+		delete(a.arrivals, seg.Name)
 		a.unsaved[seg.Name] = true
 		a.changes++
 	}

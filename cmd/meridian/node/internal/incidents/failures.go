@@ -43,8 +43,8 @@ func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 		s := v.failed[target]
 		e.update(s, o.now)
 		t.addExposure(o, e, s, served)
-		if s.over != 0 {
-			v.recovered[target] = s.over
+		if s.recoveredAt != 0 {
+			v.recovered[target] = s.recoveredAt
 			delete(v.failed, target)
 		}
 	}

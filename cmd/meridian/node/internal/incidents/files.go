@@ -82,7 +82,7 @@ func (r *Recorder) resume(old *segment) {
 	}
 
 	r.archive.mu.Lock()
-	r.archive.own = old.Name
+	r.archive.ownName = old.Name
 	r.archive.contacts = slices.Clone(old.Head.Contacts)
 	r.archive.mu.Unlock()
 

@@ -79,12 +79,14 @@ const idLayout = "i20060102-150405"
 // incidentID returns the ID of an incident that begins with the period.
 func (p *period) incidentID() string { return cmp.Or(p.Incident, clockTime(p.From).Format(idLayout)) }
 
-// admits reports whether trouble that begins at a time belongs to a wave.
-func admits(wave span, at int64) bool { return at-wave.To <= gatherGap && at-wave.From <= gatherLimit }
+// joinsWave reports whether trouble that begins at a time belongs to a wave.
+func joinsWave(wave span, at int64) bool {
+	return at-wave.To <= gatherGap && at-wave.From <= gatherLimit
+}
 
 // gather returns the incident for new trouble: one that has just begun, or else a new one.
 func (g *grouping) gather(p *period) *incident {
-	if g.gathered == nil || !admits(g.wave, p.From) {
+	if g.gathered == nil || !joinsWave(g.wave, p.From) {
 		g.wave.From = p.From
 		g.gathered = &incident{id: p.incidentID(), span: span{From: p.From}}
 		g.incidents = append(g.incidents, g.gathered)
@@ -180,7 +182,7 @@ func (g *grouping) onlyRelapses(periods []*period) bool {
 	wave := span{periods[0].From, periods[0].From}
 	for _, p := range periods {
 		switch {
-		case !admits(wave, p.From):
+		case !joinsWave(wave, p.From):
 			return true
 		case p.Kind != kindFailure, g.continued(p) != nil:
 		case g.relapsed(p) == nil:
@@ -196,11 +198,11 @@ func (g *grouping) onlyRelapses(periods []*period) bool {
 // whole region belongs to the region's incident.
 func (g *grouping) addFailure(p *period, rest []*period) {
 	in := g.continued(p)
-	if in == nil && !admits(g.wave, p.From) && g.onlyRelapses(rest) {
+	if in == nil && !joinsWave(g.wave, p.From) && g.onlyRelapses(rest) {
 		g.wave = span{p.From, p.From}
 		g.gathered = nil
 	}
-	if in == nil && g.gathered == nil && admits(g.wave, p.From) {
+	if in == nil && g.gathered == nil && joinsWave(g.wave, p.From) {
 		in = g.relapsed(p)
 		g.wave.To = p.From
 	}

@@ -49,14 +49,14 @@ func (r *Recorder) Pages(_ string, req PagesRequest) segmentsReply {
 
 	reply := segmentsReply{
 		State:    peerState{Run: a.run, Number: a.latest},
-		Until:    a.until[a.own],
+		Until:    a.until[a.ownName],
 		Versions: map[string]int64{},
 	}
 	if now-reply.Until <= maxStep {
-		reply.State.Head = a.own
+		reply.State.Head = a.ownName
 	}
 
-	for name, number := range a.numbers {
+	for name, number := range a.arrivals {
 		if req.After.Run != a.run || number > req.After.Number {
 			reply.Versions[name] = a.segments[name].Version
 		}

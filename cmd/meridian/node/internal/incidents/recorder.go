@@ -233,7 +233,7 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 func (r *Recorder) store(assessed bool, maxAge int64) {
 	t := &r.tracker
 	old := r.archive.ownHead()
-	head := &segment{
+	next := &segment{
 		Name:    old.Name,
 		Node:    r.Node,
 		Version: max(old.Version+1, t.until),
@@ -245,29 +245,29 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 			Ahead:     r.ahead.Load(),
 		},
 	}
-	head.Head.Contacts = r.archive.lastContacts()
+	next.Head.Contacts = r.archive.lastContacts()
 
 	if assessed || len(t.closed) > 0 {
-		head.Periods = pack(t.open())
+		next.Periods = pack(t.open())
 	}
 
 	due := t.until-old.Head.Until >= min(maxAge, second+(old.Version-old.Head.Changed)/10)
 	same := func(a, b *period) bool { return a == b || comparePeriods(a, b) == 0 }
 	switch {
-	case !slices.EqualFunc(head.Periods, old.Periods, same), t.watches[len(t.watches)-1].From >= old.Head.Until,
-		!slices.Equal(head.Head.Contacts, old.Head.Contacts):
-		head.Head.Changed = head.Version
+	case !slices.EqualFunc(next.Periods, old.Periods, same), t.watches[len(t.watches)-1].From >= old.Head.Until,
+		!slices.Equal(next.Head.Contacts, old.Head.Contacts):
+		next.Head.Changed = next.Version
 	case len(t.closed) == 0 && len(t.booting) == len(old.Head.Booting) && !due:
 		r.archive.observed(t.until)
 		return
 	}
 
-	head.Head.Watches = slices.Clone(t.watches)
-	head.Head.Asked = maps.Clone(r.asked)
-	head.Head.Earlier = r.earlier
-	head.Head.Booting = slices.Sorted(maps.Keys(t.booting))
+	next.Head.Watches = slices.Clone(t.watches)
+	next.Head.Asked = maps.Clone(r.asked)
+	next.Head.Earlier = r.earlier
+	next.Head.Booting = slices.Sorted(maps.Keys(t.booting))
 
-	r.archive.add(append(closedSegments(head, pack(t.closed)), head.seal())...)
+	r.archive.add(append(closedSegments(next, pack(t.closed)), next.seal())...)
 	r.archive.observed(t.until)
 	t.closed = nil
 }

@@ -147,7 +147,7 @@ func (a *account) summary(v *api.Incident) (list []string) {
 		list = append(list, fmt.Sprintf("Later failures are left out (%d), the last at %s", more, a.timeText(last)))
 	}
 
-	phases, omitted := mainPhases(a.toldEffects(), gatherGap, withMoves, maxSentences)
+	phases, omitted := mainPhases(a.notableEffects(), gatherGap, withMoves, maxSentences)
 	for _, p := range phases {
 		when := "From " + a.timeText(p.From)
 		if p.lastBegan-p.From > second {

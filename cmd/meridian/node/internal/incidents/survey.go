@@ -20,11 +20,11 @@ type sighting struct {
 	serving  [][]string   // that answer with it
 	removals []*window.Removal
 
-	unplanned bool  // a service uses it, and no control keeps it out
-	needed    bool  // it is a cause of an impact
-	absorbed  bool  // the rest of its pool has its clients
-	removed   bool  // it has just left some answers because of its health
-	over      int64 // when it recovered, if it did before it was observed
+	unplanned   bool  // a service uses it, and no control keeps it out
+	needed      bool  // it is a cause of an impact
+	absorbed    bool  // the rest of its pool has its clients
+	removed     bool  // it has just left some answers because of its health
+	recoveredAt int64 // when it recovered, if it did before it was observed
 }
 
 // A survey holds the failures in an observation.
@@ -130,7 +130,7 @@ func (v *survey) addMissed(o *observation, p *steer.Pool, i int, removals []*win
 	})
 	if at >= 0 && m.Measured == policy.Up && !m.Failures.Impaired {
 		v.addEndpoint(o, p, i, assess.Failure{Code: assess.Down, Since: removals[at].Decided}, removals)
-		v.failed[m.ID].over = m.Since
+		v.failed[m.ID].recoveredAt = m.Since
 	}
 }
 

@@ -83,7 +83,7 @@ func (a *account) effectEvents() (list []api.IncidentEvent) {
 		list = append(list, e)
 	}
 
-	phases, _ := mainPhases(a.toldEffects(), gatherGap, withoutMoves, maxEvents/4)
+	phases, _ := mainPhases(a.notableEffects(), gatherGap, withoutMoves, maxEvents/4)
 	for _, p := range phases {
 		var moved []string
 		if places := destinations(a.moved(p.parts...)); len(places) > 0 {

@@ -86,7 +86,7 @@ func (p *Pager) isExplained(t *tracked) bool {
 	lacksPage := func(id string) bool {
 		outage := p.problems["service/"+id]
 		return outage == nil || outage.page == nil || outage.Severity != notification.Critical ||
-			(!outage.fires() && t.began.After(outage.gone))
+			(!outage.fires() && t.began.After(outage.stoppedAt))
 	}
 	return t.width.isPlace() && len(t.Services) > 0 && !slices.ContainsFunc(t.Services, lacksPage)
 }
@@ -108,8 +108,8 @@ func (p *Pager) isDue(b batch, facts Facts, now time.Time) bool {
 func (p *Pager) pageFor(b batch, began time.Time, candidates []*page, limit int) *page {
 	slices.SortFunc(candidates, func(x, y *page) int { return Compare(x.header(), y.header()) })
 	for _, pg := range candidates {
-		if p.takes(pg, b, began) {
-			pg.differs = cmp.Or(pg.differs, began) // it has waited for more already
+		if p.canJoin(pg, b, began) {
+			pg.staleSince = cmp.Or(pg.staleSince, began) // it has waited for more already
 			return pg
 		}
 	}
@@ -136,7 +136,7 @@ func (p *Pager) freeKey(topic, severity string) string {
 		case pg == nil:
 			return key
 		case gravity(severity) > gravity(pg.severity):
-			if !pg.arrived {
+			if !pg.mayHaveArrived {
 				return key
 			}
 		case topic == overflowKey, pg.isOver() && severity == pg.severity: // a resolution that is still due would now be false
@@ -159,8 +159,8 @@ func (p *Pager) open(key, severity string) *page {
 	return pg
 }
 
-// takes reports whether a batch is more of what a page already says, and not worse news.
-func (p *Pager) takes(pg *page, b batch, began time.Time) bool {
+// canJoin reports whether a batch is more of what a page already says, and not worse news.
+func (p *Pager) canJoin(pg *page, b batch, began time.Time) bool {
 	known := pg.sorted()
 	gap := began.Sub(slices.MaxFunc(known, byStart).began)
 

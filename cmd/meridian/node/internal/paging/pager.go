@@ -26,8 +26,8 @@ type page struct {
 	problems      map[string]*tracked // by key
 
 	receipt
-	arrived bool      // the receiver may have it
-	differs time.Time // since when the receiver lacks news of it; zero if it lacks none
+	mayHaveArrived bool      // the receiver may have it
+	staleSince     time.Time // since when the receiver lacks news of it; zero if it lacks none
 
 	offered  Extent // in its last notice
 	subject  string // the key of the problem that that notice was about
@@ -41,10 +41,10 @@ func (pg *page) topic() string {
 }
 
 // isOver reports whether a page only waits for the receiver to accept its resolution.
-func (pg *page) isOver() bool { return len(pg.problems) == 0 && !pg.differs.IsZero() }
+func (pg *page) isOver() bool { return len(pg.problems) == 0 && !pg.staleSince.IsZero() }
 
-// isKnown reports whether the receiver has accepted a page.
-func (pg *page) isKnown() bool { return pg.Accepted.Severity != "" }
+// isAccepted reports whether the receiver has accepted a page.
+func (pg *page) isAccepted() bool { return pg.Accepted.Severity != "" }
 
 // repeatMark separates a problem's key from the number of a further page about it.
 const repeatMark = "#"
@@ -64,17 +64,17 @@ func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string
 		switch {
 		case len(pg.problems) > 0:
 			pg.compare(p.Destination, now)
-		case !pg.arrived:
+		case !pg.mayHaveArrived:
 			delete(p.pages, key)
 			continue
 		case p.hasEscalated(pg):
-			pg.differs = time.Time{}
+			pg.staleSince = time.Time{}
 		default:
 			pg.Accepted = Extent{}
-			pg.differs = cmp.Or(pg.differs, now)
+			pg.staleSince = cmp.Or(pg.staleSince, now)
 		}
 
-		if !pg.differs.IsZero() && (!pg.isKnown() || now.Sub(pg.differs) >= p.timing.Update) {
+		if !pg.staleSince.IsZero() && (!pg.isAccepted() || now.Sub(pg.staleSince) >= p.timing.Update) {
 			due = append(due, key)
 		}
 	}
@@ -87,7 +87,7 @@ func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string
 func (p *Pager) track(firing []Problem, now time.Time) {
 	for _, t := range p.problems {
 		if t.fires() {
-			t.gone = now
+			t.stoppedAt = now
 		}
 	}
 
@@ -101,25 +101,25 @@ func (p *Pager) track(firing []Problem, now time.Time) {
 	}
 
 	for key, t := range p.problems {
-		if !t.fires() && now.Sub(t.gone) >= p.timing.Linger {
+		if !t.fires() && now.Sub(t.stoppedAt) >= p.timing.Linger {
 			t.moveTo(nil)
 			delete(p.problems, key)
 		}
 	}
 
 	for _, pg := range p.pages {
-		pg.releaseRemains()
+		pg.releaseLeftovers()
 	}
 }
 
-// releaseRemains takes from the page of a pool or region the members and endpoints that have not come back with it.
-func (pg *page) releaseRemains() {
+// releaseLeftovers takes from the page of a pool or region the members and endpoints that have not come back with it.
+func (pg *page) releaseLeftovers() {
 	if w := widthOf(pg.key); w != pool && w != region {
 		return
 	}
 
 	for _, t := range pg.problems {
-		if t.width >= pool && (t.isActive() || pg.isKnown()) {
+		if t.width >= pool && (t.isActive() || pg.isAccepted()) {
 			return
 		}
 	}
@@ -137,19 +137,19 @@ func (pg *page) compare(destination string, now time.Time) {
 	pg.Destination = destination
 
 	current := all.filter(func(t *tracked) bool {
-		return t.isActive() || (pg.isKnown() && t.width == service && !t.Quiet)
+		return t.isActive() || (pg.isAccepted() && t.width == service && !t.Quiet)
 	})
-	remains := widthOf(pg.key).isPlace() &&
+	placesRecovered := widthOf(pg.key).isPlace() &&
 		!slices.ContainsFunc(all, func(t *tracked) bool { return t.width.isPlace() && t.fires() })
 
 	switch {
-	case !current.extent().Exceeds(pg.Accepted), remains && pg.isKnown():
-		pg.differs = time.Time{}
+	case !current.extent().Exceeds(pg.Accepted), placesRecovered && pg.isAccepted():
+		pg.staleSince = time.Time{}
 	case !pg.suits(current):
 		current.moveTo(nil)
-		pg.differs = time.Time{}
-	case pg.differs.IsZero():
-		pg.differs = now
+		pg.staleSince = time.Time{}
+	case pg.staleSince.IsZero():
+		pg.staleSince = now
 	}
 }
 
@@ -157,7 +157,7 @@ func (pg *page) compare(destination string, now time.Time) {
 // critical on it, and needs its own. Its subject may have become a warning through a drain.
 func (pg *page) suits(b batch) bool {
 	fits := func(t *tracked) bool { return t.Severity == pg.severity || t.Key == pg.subject }
-	return !pg.arrived || pg.topic() == overflowKey || slices.ContainsFunc(b, fits)
+	return !pg.mayHaveArrived || pg.topic() == overflowKey || slices.ContainsFunc(b, fits)
 }
 
 // hasEscalated reports whether one of a page's former problems has become graver. The page then ends with that problem.
@@ -180,11 +180,11 @@ func (p *Pager) Sent(v notification.Notice, accepted bool) {
 		pg.sorted().moveTo(nil)
 		delete(p.pages, v.Key)
 	case v.Firing && accepted:
-		pg.arrived = true
+		pg.mayHaveArrived = true
 		pg.Accepted = pg.offered
-		pg.differs = time.Time{}
+		pg.staleSince = time.Time{}
 	case v.Firing:
-		pg.arrived = true
+		pg.mayHaveArrived = true
 	}
 }
 

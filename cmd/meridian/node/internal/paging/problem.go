@@ -95,13 +95,13 @@ type tracked struct {
 	Problem
 	width     width
 	began     time.Time // relapses keep it
-	gone      time.Time // zero while it fires
+	stoppedAt time.Time // zero while it fires
 	page      *page     // nil until it has one
 	told      bool      // it has had a page or a mention
 	inherited bool      // an earlier leader sent it, and did not record to what extent
 }
 
-func (t *tracked) fires() bool { return t.gone.IsZero() }
+func (t *tracked) fires() bool { return t.stoppedAt.IsZero() }
 
 // isActive reports whether a problem may open a page now.
 func (t *tracked) isActive() bool { return t.fires() && !t.Quiet }
@@ -119,7 +119,7 @@ func (t *tracked) update(v Problem, now time.Time) {
 	}
 
 	t.Problem = v
-	t.gone = time.Time{}
+	t.stoppedAt = time.Time{}
 }
 
 // moveTo takes a problem from its page, and adds it to another unless that is nil. Either way, it needs no mention.

@@ -38,7 +38,7 @@ func New(timing Timing, records []string) *Pager {
 			pg.Accepted.Severity = pg.severity
 		}
 
-		pg.arrived = true
+		pg.mayHaveArrived = true
 		pg.offered = pg.Accepted
 		pg.subject, _, _ = strings.Cut(problems, "\n")
 
@@ -61,13 +61,13 @@ func (p *Pager) restore(pg *page, key string) {
 	if p.problems[key] == nil {
 		p.problems[key] = &tracked{Problem: Problem{Notice: notification.Notice{Key: key}}, width: widthOf(key)}
 		p.problems[key].moveTo(pg)
-		p.problems[key].inherited = pg.isKnown() && pg.Accepted.Parts == nil
+		p.problems[key].inherited = pg.isAccepted() && pg.Accepted.Parts == nil
 	}
 }
 
 // inherit counts the inherited problems of a page as accepted, to the extent that they have when they first fire.
 func (pg *page) inherit(all batch) {
-	if b := all.filter(func(t *tracked) bool { return t.inherited && pg.isKnown() }); len(b) > 0 {
+	if b := all.filter(func(t *tracked) bool { return t.inherited && pg.isAccepted() }); len(b) > 0 {
 		e := b.extent()
 		pg.Accepted.Parts = Union(pg.Accepted.Parts, e.Parts)
 		pg.Accepted.Services = Union(pg.Accepted.Services, e.Services)
@@ -84,7 +84,7 @@ func (pg *page) inherit(all batch) {
 // together with any new failure, which would then only update the old page.
 func (p *Pager) ageOf(v Problem) time.Duration {
 	recent := 2 * p.timing.Together // doubled to allow for the election
-	if t := p.problems[v.Key]; t.began.IsZero() && t.page != nil && t.page.isKnown() && v.Age < recent {
+	if t := p.problems[v.Key]; t.began.IsZero() && t.page != nil && t.page.isAccepted() && v.Age < recent {
 		return v.Age + recent
 	}
 	return v.Age
@@ -117,7 +117,7 @@ func (p *Pager) completeRecords(firing []Problem) {
 // about to be sent.
 func (p *Pager) Records(sending []notification.Notice, level int) (records []string) {
 	for key, pg := range p.pages {
-		if pg.arrived || slices.ContainsFunc(sending, func(v notification.Notice) bool { return v.Key == key }) {
+		if pg.mayHaveArrived || slices.ContainsFunc(sending, func(v notification.Notice) bool { return v.Key == key }) {
 			records = append(records, pg.record(level, maxRecorded/len(p.pages)))
 		}
 	}
@@ -141,7 +141,7 @@ func (pg *page) record(level, limit int) string {
 	r := pg.receipt
 	if level < feature.Receipts || len(r.Accepted.Parts)+len(r.Accepted.Services) > limit {
 		r.Accepted = Extent{}
-		if pg.differs.IsZero() {
+		if pg.staleSince.IsZero() {
 			r.Accepted.Severity = pg.Accepted.Severity
 		}
 	}

@@ -40,7 +40,7 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 	switch {
 	case len(active) == 0:
 		active = all
-	case !pg.arrived: // the receiver need not hear of what has ended or eased
+	case !pg.mayHaveArrived: // the receiver need not hear of what has ended or eased
 		all = active
 		pg.severity = active[0].Severity
 	}
@@ -55,7 +55,7 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 	v.Severity = pg.severity
 	v.Services = pg.offered.Services
 	v.Text = active.describe(v.Services, facts)
-	return withID(v, pg.differs, pg.offered)
+	return withID(v, pg.staleSince, pg.offered)
 }
 
 // resolve returns the notice that closes a page.
@@ -73,7 +73,7 @@ func (pg *page) resolve(facts Facts, now time.Time) notification.Notice {
 	if len(pg.offered.Services) > 1 {
 		v.Text += ". That affected " + describeServices(pg.offered.Services)
 	}
-	return withID(v, pg.differs, Extent{})
+	return withID(v, pg.staleSince, Extent{})
 }
 
 // mention returns a notice about a failure that was too short for a page. It neither fires nor resolves.
