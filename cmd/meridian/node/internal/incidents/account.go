@@ -8,33 +8,37 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
-// An account is an incident with what is needed to describe it.
+// An account is a copy of an incident, with what is needed to describe it. The summary, the timeline and the report are
+// all made from an account.
 type account struct {
 	incident
 	story     *story
 	directory *directory
 	now       int64
-	shares    func() map[string]float64 // of countries
-	narrowed  bool                      // a query has left out some of its services
+	shares    func() map[string]float64 // returns each country's share of the clients
+	narrowed  bool                      // a query has left out some of the incident's services
 
-	causes []*failure    // oldest first, with those of other incidents that had a part in its effects
-	lost   regionTargets // of the causes
+	// causes holds the incident's failures, oldest first. It includes the failures of other incidents that had a part
+	// in this incident's effects, such as a standby that was already dead.
+	causes []*failure
+	lost   regionTargets // the regions that failed as a whole, with their targets
 }
 
-// A failure is the time from one target's verdict to its recovery, as all nodes saw it.
+// A failure is the time from one target's verdict to its recovery. It joins the periods in which all believed nodes
+// recorded that.
 type failure struct {
 	cause
 	span
 	target    string
-	server    string   // its name at the time
+	server    string   // the name that the target's server had at the time
 	machine   *machine // nil unless the target is an endpoint or an address
-	last      *period
-	relapse   bool
-	confirmed bool // by a node that was up to date
-	foreign   bool // it belongs to another incident
+	last      *period  // the period that ends last
+	relapse   bool     // the target has failed before in this incident
+	confirmed bool     // a node that was up to date saw the failure
+	foreign   bool     // the failure belongs to another incident
 }
 
-// account returns the account of an incident at a time.
+// account returns the account of an incident as of the time now.
 func (st *story) account(in *incident, now int64, d *directory) *account {
 	a := &account{incident: *in, story: st, directory: d, now: now, causes: failuresIn(in.failures)}
 
@@ -45,6 +49,7 @@ func (st *story) account(in *incident, now int64, d *directory) *account {
 		own[p] = true
 	}
 
+	// Find the failures of other incidents that were among the causes of this incident's effects.
 	var others []*period
 	for _, p := range st.believed {
 		if !p.Needed.overlaps(in.span) || own[p] {
@@ -70,7 +75,8 @@ func (st *story) account(in *incident, now int64, d *directory) *account {
 	return a
 }
 
-// failuresIn joins the sorted periods that are about the same failure of a target.
+// failuresIn turns sorted periods into failures. It joins the periods that are about the same failure of a target,
+// whether they are its successive parts or several nodes' views.
 func failuresIn(periods []*period) (list []*failure) {
 	latest := map[string]*failure{}
 	for _, p := range periods {
@@ -78,7 +84,7 @@ func failuresIn(periods []*period) (list []*failure) {
 			f := latest[target]
 			name := p.Servers[target]
 			if f != nil && f.server != "" && name != "" && name != f.server && p.Since != f.Since {
-				f = nil // the endpoint has another server now
+				f = nil // the endpoint has another server, so this is no relapse
 			}
 			if f == nil || !f.last.isContinuedBy(p) {
 				f = &failure{cause: p.cause, span: p.span, target: target, last: p, relapse: f != nil}
@@ -90,7 +96,7 @@ func failuresIn(periods []*period) (list []*failure) {
 	}
 
 	// A pool that fails as a whole for the first time has not relapsed, even if one of its endpoints has.
-	firstEnd := map[string]int64{} // by pool
+	firstEnd := map[string]int64{} // by pool, when its first failure as a whole ended
 	for _, f := range list {
 		if f.Whole {
 			pool := poolOf(f.target)
@@ -102,7 +108,8 @@ func failuresIn(periods []*period) (list []*failure) {
 	return list
 }
 
-// include adds another period of the failure.
+// include adds another period to the failure. The failure keeps the earliest failed probe and the latest end, and
+// counts as unreliable if any period does.
 func (f *failure) include(p *period) {
 	if p.Code == assess.Unreliable && f.Code != p.Code {
 		f.Code = p.Code
@@ -137,7 +144,8 @@ func (in *incident) state() assess.State {
 	return severity[worst]
 }
 
-// services returns the services that were in one of the states, sorted. StateUp selects all that the failures concerned.
+// services returns the services that were in one of the states, sorted. StateUp stands for all services that the
+// failures concerned, whether or not they stayed up.
 func (in *incident) services(states ...assess.State) []string {
 	var lists [][]string
 	for _, p := range slices.Concat(in.effects, in.failures) {
@@ -149,7 +157,7 @@ func (in *incident) services(states ...assess.State) []string {
 	return union(lists)
 }
 
-// changes returns the first revisions that came just before the incident's trouble.
+// changes returns the revisions that may have caused the incident: the oldest, up to maxNamed.
 func (in *incident) changes() (list []revision) {
 	for _, p := range slices.Concat(in.effects, in.failures) {
 		list = append(list, p.Changes...)
@@ -159,7 +167,8 @@ func (in *incident) changes() (list []revision) {
 	return list[:min(len(list), maxNamed)]
 }
 
-// placesOf returns what has failed, sorted, with whole pools in place of their endpoints.
+// placesOf returns the sorted targets of some failures. A pool that failed as a whole stands for its endpoints, and an
+// endpoint for its addresses.
 func placesOf(failures []*failure) (list []string) {
 	for _, f := range failures {
 		list = append(list, withoutAddress(f.place(f.target)))
@@ -173,7 +182,8 @@ func (in *incident) isOpen() bool { return in.To == forever }
 // elapsed returns the part of a span that has passed.
 func (a *account) elapsed(s span) span { return span{s.From, max(s.From, min(s.To, a.now))} }
 
-// witnesses returns the nodes that recorded the incident, sorted.
+// witnesses returns the nodes that recorded the incident's failures, sorted. If it has no failures, they are the nodes
+// that recorded anything about its services at the time.
 func (a *account) witnesses() (nodes []string) {
 	for _, p := range a.failures {
 		nodes = append(nodes, p.node)
@@ -201,7 +211,8 @@ func (a *account) unconfirmed() spans {
 	return unite(known).gapsIn(a.elapsed(a.span))
 }
 
-// isCut reports whether the incident may have begun before its record does, or lasted beyond it.
+// isCut reports whether the incident may have begun before its record does, or lasted beyond it, because no node was
+// recording just before or after.
 func (a *account) isCut() bool {
 	watched := func(at int64) bool {
 		return slices.ContainsFunc(slices.Collect(maps.Values(a.story.running)), func(set spans) bool {
@@ -215,8 +226,10 @@ func (a *account) isCut() bool {
 	})
 }
 
-// clusters groups the failures that are alike and whose times are within gatherGap. It leaves out those whose time is 0,
-// and tells errors and regions apart only in the first groups.
+// clusters groups failures so that each group can be told in one sentence. The failures of a group are of different
+// targets, have the same code, error and region, and are all relapses or all not. Their times, as timeOf gives them,
+// are within gatherGap of the first. Failures whose time is 0 are left out. Once there are maxSentences/2 kinds of
+// group, further errors and regions are not told apart.
 func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failure) {
 	type key struct {
 		code        assess.Code
@@ -224,6 +237,8 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 		relapse     bool
 	}
 
+	// latest holds the index of the newest group of each kind. lastCluster holds, by target, the index of its last
+	// group plus one.
 	latest := map[key]int{}
 	lastCluster := map[string]int{}
 
@@ -252,30 +267,33 @@ func clusters(failures []*failure, timeOf func(*failure) int64) (list [][]*failu
 	return list
 }
 
-// A phase gathers like effects that began and ended at about the same times.
+// A phase gathers like effects that began and ended at about the same times, so that one sentence can tell them. Its
+// period has all their services, and reaches from the first start to the last end.
 type phase struct {
 	period
-	parts     []*period
-	lastBegan int64
-	uneven    bool // it was shorter for some of the services
+	parts     []*period // the effects
+	lastBegan int64     // when the last of them began
+	uneven    bool      // some of them were shorter than the phase
 }
 
-// These functions reduce an effect to what the services of a phase must have in common.
-
+// withMoves keeps the whole effect. It is one of three functions that reduce an effect to what the effects in a phase
+// must have in common. Each ignores more than the one before, and so gives fewer phases.
 func withMoves(e effect) effect { return e }
 
+// withoutMoves ignores where the clients went.
 func withoutMoves(e effect) effect {
 	e.Moves = ""
 	return e
 }
 
+// withoutDetails also ignores the target that a control kept out.
 func withoutDetails(e effect) effect {
 	e.Held = ""
 	return withoutMoves(e)
 }
 
 // notableEffects returns the effects without the momentary fallbacks just before or after a lasting effect. Those occur
-// while places fail or recover one after another.
+// while places fail or recover one after another, and would only clutter the text.
 func (a *account) notableEffects() []*period {
 	lasting := map[string]spans{} // by service
 	for _, p := range a.effects {
@@ -293,7 +311,9 @@ func (a *account) notableEffects() []*period {
 	})
 }
 
-// mainPhases is like phasesOf, but returns up to limit phases, and how many milder or shorter ones it left out.
+// mainPhases is like phasesOf, but returns at most limit phases. If there are more, it first gathers the effects more
+// coarsely. If that is not enough, it keeps the first phase and the gravest and longest of the others, and returns how
+// many it has omitted.
 func mainPhases(
 	effects []*period, tolerance int64, common func(effect) effect, limit int,
 ) (list []*phase, omitted int) {
@@ -315,7 +335,8 @@ func mainPhases(
 	return list[:limit], len(list) - limit
 }
 
-// phasesOf gathers the effects that overlap, and whose times differ by no more than tolerance.
+// phasesOf gathers sorted effects into phases. Effects share a phase if they overlap, if their starts and their ends
+// differ by no more than tolerance, and if common reduces them to the same value.
 func phasesOf(effects []*period, tolerance int64, common func(effect) effect) (list []*phase) {
 	recent := map[effect][]*phase{}
 	for _, p := range effects {

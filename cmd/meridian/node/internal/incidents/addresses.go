@@ -11,15 +11,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// Each address of an endpoint that has several is a server of its own. Its target is like "endpoint/web/a#192.0.2.1".
+// If an endpoint has several addresses, each counts as a server. The target of an address has the form
+// "endpoint/web/a#192.0.2.1".
 
-// withoutAddress returns the endpoint of such a target, and any other target unchanged.
+// withoutAddress returns the endpoint of an address's target. It returns any other target unchanged.
 func withoutAddress(target string) string {
 	endpoint, _ := policy.SplitCheckID(target)
 	return endpoint
 }
 
-// surveyAddresses adds the dead addresses of member i of a pool. If that has failed, it stands for those that failed with it.
+// surveyAddresses adds sightings for the dead addresses of member i of a pool, and notes the recoveries of its
+// addresses. If the whole endpoint has failed, its own sighting stands for the addresses that failed with it.
 func (t *tracker) surveyAddresses(
 	v *survey, o *observation, p *steer.Pool, i int, removals map[string][]*window.Removal,
 ) {
@@ -38,7 +40,7 @@ func (t *tracker) surveyAddresses(
 		case a.Status != policy.Down && known:
 			v.recovered[target] = s.Since
 			continue
-		case a.Status == policy.Up && left != nil: // it came and went between two observations
+		case a.Status == policy.Up && left != nil: // the address failed and recovered between two observations
 			s.recoveredAt = s.Since
 			s.Since = left[0].Decided
 		case a.Status != policy.Down, v.failed[m.ID] != nil && !known:
@@ -50,7 +52,7 @@ func (t *tracker) surveyAddresses(
 		}
 
 		if s.recoveredAt == 0 && s.Since != 0 && !isVoted(o.snap.State, pool, i, a) {
-			s.Since = 0 // that is when it last came up
+			s.Since = 0 // the state has no verdict of down, so its time is that of the last recovery
 		}
 		s.addRemovals(o, removals[target])
 		v.failed[target] = s
@@ -64,7 +66,8 @@ func isVoted(s *policy.State, pool *policy.Pool, i int, a policy.AddressStatus) 
 	})
 }
 
-// servicesGiving returns one list with the services that answer with an endpoint's address, or nil if none does.
+// servicesGiving returns the services that answer with an address of an endpoint, or nil if none does. It wraps the
+// list in another, as sighting.serving needs it.
 func servicesGiving(snap *snapshot.Snapshot, endpoint, address string) [][]string {
 	var names []string
 	gives := map[*atomic.Value]bool{} // identically steered services share the result

@@ -24,7 +24,7 @@ func simulateAddresses(t *testing.T, test func(*world)) {
 	})
 }
 
-// judge gives a verdict to a check that has passed before.
+// judge gives one check a verdict, and marks it as having passed before over IPv4 and IPv6.
 func (w *world) judge(status policy.Status, check string) {
 	w.edit(func(s *policy.State) {
 		s.Verdicts.Set(check, policy.Verdict{
@@ -40,7 +40,7 @@ func TestDeadAddressIsAFailedServer(t *testing.T) {
 		cost               float64
 	}{
 		{"a/x", "192.0.2.13", 1, 1, detection + 11},
-		{"a/x", "2001:db8::1", 1, 0, detection + 45}, // it stays in the answers
+		{"a/x", "2001:db8::1", 1, 0, detection + 45}, // the only IPv6 address stays in the answers
 		{"b/x", "192.0.2.22", 0, 0, 0},
 	} {
 		simulateAddresses(t, func(w *world) {
@@ -99,7 +99,7 @@ func TestReportOfFlappingAddressWaits(t *testing.T) {
 	})
 }
 
-// failInTurn lets each check fail and recover, within relapseWindow of the one before.
+// failInTurn lets each check fail and recover. Each failure begins within relapseWindow of the previous recovery.
 func (w *world) failInTurn(checks ...string) {
 	for _, check := range checks {
 		w.judge(policy.Down, check)

@@ -12,39 +12,43 @@ import (
 )
 
 const (
+	// maxSegments and maxBytes limit the archive.
 	maxSegments = 10_000
 	maxBytes    = 16 << 20
-	// evictionGrace is for how long a segment neither counts against the limits nor is evicted, so that its report can be written.
+	// evictionGrace is how long after its end a segment is neither evicted nor counted against the limits. That leaves
+	// time to write the report of its incident.
 	evictionGrace = 5 * minute
 )
 
 // An archive holds the segments of all nodes. It is safe for concurrent use.
 type archive struct {
-	run uint64 // tells this process's numbers from those of earlier ones
+	run uint64 // random; tells peers that the arrival numbers have started again after a restart
 
-	merging sync.Mutex // admits one merge at a time
+	merging sync.Mutex // admits one merge at a time, and guards merged
 
 	mu        sync.Mutex
-	ownName   string // the name of this node's head
-	segments  map[string]*segment
-	arrivals  map[string]int // in order of arrival
-	latest    int
-	unsaved   map[string]bool
-	forgotten int64
-	until     map[string]int64     // by head, the latest observation that is known to have changed nothing
-	peers     map[string]peerState // by member
-	contacts  []contact
-	changes   int // counts what affects the story
-	merged    *story
+	ownName   string               // the name of this node's head segment
+	segments  map[string]*segment  // by name
+	arrivals  map[string]int       // by name, a number that grows with each segment added
+	latest    int                  // the highest number in arrivals
+	unsaved   map[string]bool      // the names of the segments that must be written or removed
+	forgotten int64                // the time up to which periods may have been evicted, on any node
+	until     map[string]int64     // by head, its node's last observation, up to which the head still held
+	peers     map[string]peerState // by member ID
+	contacts  []contact            // the peers that this node has lost, oldest first
+	changes   int                  // how many changes since the last merge affect the story
+	merged    *story               // the result of the last merge
 }
 
 // A peerState says how far a peer's segments have been copied.
 type peerState struct {
-	Run    uint64 `json:"run,omitempty"`
-	Number int    `json:"number,omitempty"`
-	Head   string `json:"head,omitempty"` // its name, while the peer answers and records
+	Run    uint64 `json:"run,omitempty"`    // the peer's archive.run
+	Number int    `json:"number,omitempty"` // the peer's archive.latest
+	Head   string `json:"head,omitempty"`   // the name of its head; "" unless it answers and is recording
 }
 
+// newArchive returns an empty archive. The name of the head is random, so that a node that replaces another does not
+// overwrite its history. Recorder.resume restores the name of an earlier run.
 func newArchive() *archive {
 	run := rand.Uint64()
 	return &archive{
@@ -58,20 +62,21 @@ func newArchive() *archive {
 	}
 }
 
-// ownHead returns this node's head, which is empty at first.
+// ownHead returns this node's head segment, or an empty one before the first is stored.
 func (a *archive) ownHead() *segment {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return cmp.Or(a.segments[a.ownName], &segment{Name: a.ownName, Head: &head{}})
 }
 
+// forgottenUpTo returns the time up to which periods may have been evicted.
 func (a *archive) forgottenUpTo() int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.forgotten
 }
 
-// observed records that this node's head still held at a time.
+// observed records that this node's head was still accurate at an observation. The first call makes the head live.
 func (a *archive) observed(at int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -82,7 +87,8 @@ func (a *archive) observed(at int64) {
 	a.until[a.ownName] = at
 }
 
-// isLive reports whether the open periods of a head still last. The caller must hold a.mu.
+// isLive reports whether the node of the named head is known to be recording, so that its open periods still last. The
+// caller must hold a.mu.
 func (a *archive) isLive(name string) bool {
 	for _, peer := range a.peers {
 		if peer.Head == name {
@@ -92,7 +98,7 @@ func (a *archive) isLive(name string) bool {
 	return name == a.ownName && a.until[name] != 0
 }
 
-// add adds the segments that are new, or newer.
+// add adds segments, except those that the archive already has in the same or a newer version.
 func (a *archive) add(segments ...*segment) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -102,6 +108,7 @@ func (a *archive) add(segments ...*segment) {
 		if old != nil && old.Version >= seg.Version {
 			continue
 		}
+		// A live head that only extends its periods does not change the story, in which they last forever anyway.
 		if old == nil || seg.Head == nil || seg.Head.Changed > old.Version || !a.isLive(seg.Name) {
 			a.changes++
 		}
@@ -116,7 +123,9 @@ func (a *archive) add(segments ...*segment) {
 	}
 }
 
-// evict drops the segments that are too old. If the rest exceed the limits, it drops the mildest, oldest first.
+// evict drops the segments that are older than history.Retention. If the rest exceed the limits, it drops the mildest,
+// and among equally mild ones the oldest. It keeps this node's head, and does nothing unless a segment has changed
+// since the last save.
 func (a *archive) evict(now int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -148,7 +157,8 @@ func (a *archive) evict(now int64) {
 	}
 }
 
-// takeUnsaved returns the segments that have changed since the last call, by name. Evicted ones are nil.
+// takeUnsaved returns, by name, the segments that have changed since the last call. An evicted segment has the value
+// nil.
 func (a *archive) takeUnsaved() map[string]*segment {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -161,7 +171,7 @@ func (a *archive) takeUnsaved() map[string]*segment {
 	return changed
 }
 
-// markUnsaved gives back segments from takeUnsaved that could not be written.
+// markUnsaved makes takeUnsaved return some segments again, after they could not be written.
 func (a *archive) markUnsaved(segments map[string]*segment) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -171,7 +181,8 @@ func (a *archive) markUnsaved(segments map[string]*segment) {
 	}
 }
 
-// story returns the merged history. The caller must not modify it.
+// story returns the merged history, and merges again only if the archive has changed. The caller must not modify the
+// result.
 func (a *archive) story() *story {
 	a.merging.Lock()
 	defer a.merging.Unlock()
@@ -197,7 +208,8 @@ func (a *archive) story() *story {
 	return a.merged
 }
 
-// lacks returns the names of the segments that the archive does not have in the given versions.
+// lacks returns the names of the segments that the archive does not have, or has only in older versions than the given
+// ones.
 func (a *archive) lacks(versions map[string]int64) (names []string) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -210,20 +222,22 @@ func (a *archive) lacks(versions map[string]int64) (names []string) {
 	return names
 }
 
+// peer returns how far the segments of a member have been copied.
 func (a *archive) peer(id string) peerState {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.peers[id]
 }
 
-// observedBy returns the last observation of a peer that answers and records, or 0.
+// observedBy returns the time of a member's last observation, or 0 unless the member answers and is recording.
 func (a *archive) observedBy(id string) int64 {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return a.until[a.peers[id].Head]
 }
 
-// setPeer records that the archive has all of a peer's segments, up to its observation at until.
+// setPeer records that the archive has all of a peer's segments, and that the peer last observed at until. If the peer
+// has restarted or stopped recording, setPeer also notes a contact.
 func (a *archive) setPeer(id string, state peerState, until int64) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
@@ -240,7 +254,8 @@ func (a *archive) setPeer(id string, state peerState, until int64) {
 	a.peers[id] = state
 }
 
-// addContact notes the last observation of a peer that has stopped or fallen silent. The caller must hold a.mu.
+// addContact notes the last observation of the peer with the named head, which has stopped or fallen silent. The caller
+// must hold a.mu.
 func (a *archive) addContact(head string) {
 	if seg := a.segments[head]; seg != nil {
 		a.contacts = append(a.contacts, contact{seg.Node, a.until[head]})
@@ -248,13 +263,15 @@ func (a *archive) addContact(head string) {
 	}
 }
 
+// lastContacts returns a copy of the contacts, for this node's head.
 func (a *archive) lastContacts() []contact {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	return slices.Clone(a.contacts)
 }
 
-// keepLive ends the open periods of the peers that were not reached, until they answer again.
+// keepLive keeps only the heads of the reached peers live. The open periods of any other peer end at its last known
+// observation, until it answers again.
 func (a *archive) keepLive(reached map[string]bool) {
 	a.mu.Lock()
 	defer a.mu.Unlock()

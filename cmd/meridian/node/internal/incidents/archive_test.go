@@ -64,7 +64,7 @@ func TestRecordsOfRelease050Open(t *testing.T) {
 		for _, node := range []string{"ns2", "ns3"} {
 			dir := filepath.Join(w.TempDir(), "incidents")
 			text := fmt.Appendf(nil, stored, time.Now().Add(-day).Format(time.DateOnly))
-			if node == "ns3" { // it saw only the end of the outage
+			if node == "ns3" { // ns3 saw only the end of the outage
 				text = []byte(strings.NewReplacer("03:00:10", "03:00:30", ":31000", ":11000").Replace(string(text)))
 			}
 			path := filepath.Join(dir, "i1.json")

@@ -19,7 +19,8 @@ const day = 24 * time.Hour
 // stateSpans holds the times that a service spent in each state.
 type stateSpans map[assess.State]spans
 
-// statesOf returns this node's record of a service in a span, apart by whether its recorder was up to date.
+// statesOf returns the states of a service within a span, from this node's log. current holds those that a node
+// recorded while it was up to date, and behind holds the others.
 func (r *Recorder) statesOf(service string, within span) (current, behind stateSpans, err error) {
 	found := map[bool]stateSpans{false: {}, true: {}}
 	err = r.states.All(service, func(state string, behind bool, p policy.Period) {
@@ -37,18 +38,20 @@ func (r *Recorder) statesOf(service string, within span) (current, behind stateS
 	return found[false], found[true], err
 }
 
-// A tally holds the merged times of one service.
+// A tally holds the times that make up one service's availability, merged from all nodes.
 type tally struct {
-	states      stateSpans // these never overlap
-	known       spans
-	unconfirmed spans
+	states      stateSpans // the states never overlap
+	known       spans      // when the state is known: the union of states
+	unconfirmed spans      // the part of known in which no node was up to date
 
-	pools, servers spans // when clients were sent to failed ones
-	undated        spans // the moments before or after which those went on for an unknown time
-	unmeasured     spans
+	pools, servers spans // when clients were sent to a failed pool, or else to a failed server
+	undated        spans // moments before or after which that went on for an unknown time
+	unmeasured     spans // the part of known for which there are no periods to give that cost
 }
 
-// tallyStates merges the nodes' records of a service's states as merge does, and adds the outages of its incidents.
+// tallyStates merges the nodes' logs of a service's states by the rules of merge: nodes that were behind count only
+// where none was up to date, and the worst state wins. It adds the times in which the story has the service down or
+// with errors, so that availability agrees with the incidents.
 func (st *story) tallyStates(service string, records []statesReply) *tally {
 	all := stateSpans{}
 	confirmed := slices.Clone(st.current)
@@ -87,8 +90,9 @@ func (st *story) tallyStates(service string, records []statesReply) *tally {
 	return t
 }
 
-// addCost adds the times in which some clients of a service were sent to failed servers. Periods before forgotten may
-// have been evicted.
+// addCost adds the cost of failovers: the times in which some clients of a service were sent to failed servers, from
+// the first failed probe until cached answers expired. Periods before forgotten may have been evicted, so the cost of
+// that time counts as not measured.
 func (t *tally) addCost(st *story, service string, forgotten int64) {
 	var dated, cuts []span
 	for _, p := range st.believed {
@@ -126,7 +130,8 @@ func (t *tally) addCost(st *story, service string, forgotten int64) {
 	t.unmeasured = t.known.without(st.measured.within(span{forgotten, forever}))
 }
 
-// render returns the tally of a span in its API form. Whatever it does not account for is unknown.
+// render returns the part of the tally that lies in a span, in its API form. Time without a known state counts as
+// unknown.
 func (t *tally) render(s span) api.AvailabilityPeriod {
 	in := func(set spans) float64 { return time.Duration(set.within(s).length()).Seconds() }
 	p := api.AvailabilityPeriod{
@@ -156,14 +161,15 @@ func (t *tally) render(s span) api.AvailabilityPeriod {
 	return p
 }
 
-// Availability returns the record of a service over a period that ends now.
+// Availability returns the availability of a service over a period that ends now.
 func (r *Recorder) Availability(service string, period time.Duration) (api.Availability, error) {
 	to := clockTime(r.now()).Truncate(time.Millisecond)
 	return r.AvailabilityBetween(context.Background(), service, to.Add(-period), to)
 }
 
-// AvailabilityBetween returns the record of a service between two times, up to now, in total and by day in UTC. It has
-// no days if none is within the time that is kept. The service may have been deleted since.
+// AvailabilityBetween returns the availability of a service between two times, in total and by day in UTC. It asks all
+// nodes for their logs, and leaves out the time that is yet to come. The result has no days if the whole period is in
+// the future, or older than history.Retention. The service may have been deleted since.
 func (r *Recorder) AvailabilityBetween(
 	ctx context.Context, service string, from, to time.Time,
 ) (api.Availability, error) {

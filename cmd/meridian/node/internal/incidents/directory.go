@@ -12,21 +12,23 @@ import (
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
-// A directory finds the server that was behind an endpoint at some time, as far back as the audit log goes. It serves
-// the actions of operators, and the failures that older releases recorded without names. It is safe for concurrent use.
+// A directory finds the server that was behind an endpoint at some time, as far back as the audit log goes. It names
+// the servers in operators' actions, and in failures that older releases recorded without names. It is safe for
+// concurrent use.
 type directory struct {
-	state   *policy.State
+	state   *policy.State // has only the pools and the audit log
 	current wording.Servers
-	former  func() map[string][]version // by pool or endpoint, oldest first
+	former  func() map[string][]version // by pool or endpoint, oldest first; computed on first use
 }
 
 // A version holds the servers that a pool or endpoint had until it was edited.
 type version struct {
-	until   int64
-	servers func() wording.Servers
+	until   int64                  // the time of the edit
+	servers func() wording.Servers // computed on first use
 }
 
-// newDirectory returns the directory of a state. It keeps only the pools and the audit log, so the rest can be freed.
+// newDirectory returns the directory of a state. It keeps only the pools and the audit log, so that the rest of the
+// state can be freed.
 func newDirectory(whole *policy.State) *directory {
 	s := &policy.State{Pools: whole.Pools, Audit: whole.Audit}
 	s.AuditHead = whole.AuditHead
@@ -35,7 +37,8 @@ func newDirectory(whole *policy.State) *directory {
 	return &directory{state: s, current: wording.ServersOf(s), former: former}
 }
 
-// formerVersions reads the versions in the newest entries of the audit log, up to maxAuditRead.
+// formerVersions returns the versions that pools and endpoints had before each edit in the audit log. It reads the
+// newest entries, up to maxAuditRead bytes.
 func formerVersions(s *policy.State) map[string][]version {
 	versions := map[string][]version{}
 	total := 0
@@ -67,13 +70,14 @@ func serversBefore(edit auditlog.Edit) wording.Servers {
 	}
 
 	s := policy.NewState()
-	if json.Unmarshal(edit.Before, old) == nil { // otherwise the edit created it
+	if json.Unmarshal(edit.Before, old) == nil { // this fails if the edit created the object
 		s.Pools.Set(poolName(edit.Object), policy.Object[policy.Pool]{Spec: pool})
 	}
 	return wording.ServersOf(s)
 }
 
-// at returns servers that describe an endpoint as it was just after a time.
+// at returns a set of servers in which an endpoint has the server that it had just after a time. Only that endpoint
+// should be looked up in the set.
 func (d *directory) at(endpoint string, clock int64) wording.Servers {
 	found := version{forever, func() wording.Servers { return d.current }}
 	for _, object := range []string{endpoint, poolOf(endpoint)} {
@@ -85,7 +89,7 @@ func (d *directory) at(endpoint string, clock int64) wording.Servers {
 	}
 
 	if found.servers().Of(endpoint).Address == d.current.Of(endpoint).Address {
-		return d.current // which knows the server's other pools
+		return d.current // unlike a former version, this knows the server's other pools
 	}
 	return found.servers()
 }

@@ -13,23 +13,26 @@ import (
 )
 
 const (
-	// The first failed probes of up to maxExact failures of an observation are looked up one by one. Further ones share
-	// the time of another in their region and second, and those are limited to maxLookups.
+	// These limit the lookups of first failed probes in one observation, because each asks the vantages. The first
+	// maxExact new failures get a lookup each. Further failures share one with those of the same region and second, up
+	// to maxLookups in all.
 	maxExact   = 16
 	maxLookups = 64
 )
 
-// A servedKey identifies an endpoint in the answers of some identically steered services.
+// A servedKey identifies an entry of kindServed: a failed endpoint in the answers of some identically steered services.
+// The first name and the count stand for the list of services, which could not be a key.
 type servedKey struct {
-	endpoint, service string // the first
-	count             int
-	whole             bool
+	endpoint, service string // service is the first in the list
+	count             int    // the length of the list
+	whole             bool   // the endpoint's whole pool has failed
 }
 
-// An onsetFunc returns the first failed probe before a verdict on an endpoint, or 0, and the probes' latest error.
+// An onsetFunc is like Deps.Onset, without the context.
 type onsetFunc func(endpoint string, decided int64) (first int64, why string)
 
-// updateFailures opens and closes the periods of failed targets.
+// updateFailures opens, updates and closes the entries of kindFailure, kindServed and kindCached, so that they match an
+// observation.
 func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 	v := t.survey(o)
 	t.endFailures(o, v)
@@ -57,7 +60,8 @@ func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 	t.served = served
 
 	for _, e := range t.cached {
-		if f := t.failures[e.target]; f != nil && o.now-e.Published <= gatherGap { // a pool loses its servers one by one
+		// A pool loses its servers one by one, so a recent removal may turn out to be part of the whole pool's failure.
+		if f := t.failures[e.target]; f != nil && o.now-e.Published <= gatherGap {
 			e.Whole = e.Whole || f.Whole
 			e.State = f.State
 		}
@@ -65,7 +69,7 @@ func (t *tracker) updateFailures(o *observation, onset onsetFunc) {
 	t.endFailures(o, v)
 }
 
-// updatePartly notes the servers that have now failed in all their pools.
+// updatePartly clears Partly in the entries of servers that have now failed in all their pools.
 func (t *tracker) updatePartly(v *survey) {
 	works := map[*wording.Server]bool{}
 	for _, e := range t.failures {
@@ -82,7 +86,8 @@ func (t *tracker) updatePartly(v *survey) {
 	}
 }
 
-// endFailures closes the periods of the targets that no longer fail as they did.
+// endFailures closes the entries of the targets that have recovered, have another server, or now fail in another way. A
+// recovery also closes the target's entries of kindCached, because cached answers with a working endpoint do no harm.
 func (t *tracker) endFailures(o *observation, v *survey) {
 	recovered := map[string]int64{}
 	for target, e := range t.failures {
@@ -92,6 +97,7 @@ func (t *tracker) endFailures(o *observation, v *survey) {
 			continue
 		}
 
+		// Use the time of the recovery only if it is plausible, and otherwise the time of the observation.
 		at, known := v.recovered[target]
 		if at <= max(e.From, t.before-lateAfter) || at > o.now {
 			at = o.now
@@ -115,17 +121,21 @@ func (t *tracker) endFailures(o *observation, v *survey) {
 	})
 }
 
-// beginFailures opens periods for the failures that have come to matter, and returns those whose verdicts are new.
+// beginFailures opens entries for the failures that have come to matter: they cause an impact, have changed the
+// answers, have just been absorbed by their pools, or had an entry that was interrupted. It returns the entries of the
+// new failures, as opposed to old ones that matter only now.
 func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 	reasons := map[string]bool{}
 	for _, target := range slices.Sorted(maps.Keys(v.failed)) {
-		// An endpoint that failed long ago has no clients to lose when its pool comes into use.
+		// An absorbed failure counts only if it is new. An endpoint that failed long ago has no clients to lose when
+		// its pool comes into use.
 		s := v.failed[target]
 		isNew := s.Since >= t.before-lateAfter
 		if t.failures[target] != nil || !(s.needed || s.removed || (s.absorbed && isNew) || t.interrupted[target]) {
 			continue
 		}
 
+		// A removal proves that the failure is new to this node, so the entry may be backdated further.
 		delay := lateAfter
 		if s.removed {
 			delay = maxStep
@@ -160,7 +170,7 @@ func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 	return fresh
 }
 
-// place returns the pool of a failed endpoint if all of that has failed, and otherwise the target itself.
+// place returns the pool of a failed endpoint if the whole pool has failed, and otherwise the target itself.
 func (c *cause) place(target string) string {
 	if c.Whole {
 		return poolOf(target)
@@ -168,8 +178,8 @@ func (c *cause) place(target string) string {
 	return target
 }
 
-// dateFailures adds their first failed probes to new failures, and the errors that only the probes know because the
-// cluster has no verdict.
+// dateFailures asks the vantages when the first probe of each new failure failed, and sets First. For an endpoint that
+// is down only by this node's own verdict, it also sets Why, because the state has no verdict to take the error from.
 func dateFailures(o *observation, fresh []*entry, onset onsetFunc) {
 	type key struct {
 		region string
@@ -204,7 +214,9 @@ func dateFailures(o *observation, fresh []*entry, onset onsetFunc) {
 	lookups.Wait()
 }
 
-// update adds a sighting to the period of a failure.
+// update adds what a sighting shows to the open entry of a failure. The entry keeps its worst state, and all services
+// that it has ever concerned. Whole and Regional are set only within gatherLimit of its start, because a later failure
+// of the rest of the pool is a separate event.
 func (e *entry) update(s *sighting, now int64) {
 	e.State = severity[max(gravity(e.State), gravity(s.state))]
 	e.Rate = max(e.Rate, s.Rate)
@@ -213,7 +225,8 @@ func (e *entry) update(s *sighting, now int64) {
 		e.Regional = e.Regional || s.Regional
 	}
 
-	// Thousands of endpoints may share long lists, which are therefore told apart by their ends.
+	// Drop repeated lists of services. Thousands of endpoints may share long lists, so two lists count as equal if they
+	// have the same length, and the same first and last names.
 	type ends struct {
 		first, last string
 		count       int
@@ -239,7 +252,9 @@ func (e *entry) update(s *sighting, now int64) {
 	}
 }
 
-// addExposure opens the periods in which clients get a failed endpoint: from caches, and in served, from answers.
+// addExposure opens the entries for the times in which clients still get a failed endpoint. For services that still
+// answer with the endpoint, it puts a new or continued entry of kindServed into served. For each removal from the
+// answers, it adds an entry of kindCached to t.cached.
 func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, served map[servedKey]*entry) {
 	if !isEndpoint(failure.target) {
 		return
@@ -271,10 +286,13 @@ func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, serve
 
 	for _, r := range s.removals {
 		decided := r.Decided
-		if decided == 0 && s.Onset { // a returning node may learn of the verdict while still in island mode
+		// A node that returns may learn of the verdict while still in island mode. Its removal then has no time of
+		// decision, so use that of the verdict.
+		if decided == 0 && s.Onset {
 			decided = failure.Since
 		}
-		if decided != 0 && decided < t.started-lateAfter && r.LastAnswer.IsZero() { // it only left the state that was on disk
+		// Skip an old decision that the node applied while starting, if it never answered with the endpoint.
+		if decided != 0 && decided < t.started-lateAfter && r.LastAnswer.IsZero() {
 			continue
 		}
 
@@ -289,7 +307,8 @@ func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, serve
 	}
 }
 
-// isLate reports whether the node followed a decision at some time only because it was catching up.
+// isLate reports whether a node that followed a decision at time at did so only when it caught up. That is so if it
+// took longer than lateAfter, and the node is behind or began its current watch after the decision.
 func (t *tracker) isLate(o *observation, decided, at int64) bool {
 	return decided != 0 && at-decided > lateAfter && (o.behind || decided < t.watches[len(t.watches)-1].From)
 }

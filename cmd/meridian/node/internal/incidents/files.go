@@ -12,20 +12,23 @@ import (
 )
 
 const (
-	// saveInterval is how often a node renews its head while only its time changes.
+	// saveInterval is the longest time for which a node keeps its head segment unrenewed while nothing changes.
 	saveInterval = minute
-	headFile     = "head"
+	// headFile is the file of this node's own head segment.
+	headFile = "head"
 )
 
 // path returns the path of a file in the directory of the segments.
 func (r *Recorder) path(name string) string { return filepath.Join(r.Dir, "periods", name) }
 
-// fileName returns the file of a segment other than the node's own head. Names come from other nodes, so it is a hash.
+// fileName returns the name of the file for a segment other than this node's head. It is a hash, because the names of
+// segments come from other nodes and are not safe in a path.
 func fileName(segment string) string {
 	return fmt.Sprintf("%.12x.json.gz", sha256.Sum256([]byte(segment)))
 }
 
-// load reads the segments of earlier runs. It removes files that a crash has left incomplete.
+// load reads the segments of earlier runs, and the records of release 0.5.0. It removes damaged files, such as those
+// that a crash has left incomplete.
 func (r *Recorder) load() {
 	r.logFailure(os.MkdirAll(r.path(""), 0o700))
 	files, err := os.ReadDir(r.path(""))
@@ -51,6 +54,7 @@ func (r *Recorder) load() {
 		}
 	}
 
+	// What has just been read need not be written again.
 	r.archive.takeUnsaved()
 	if own != nil {
 		r.resume(own)
@@ -60,7 +64,8 @@ func (r *Recorder) load() {
 	r.loadRecords()
 }
 
-// resume continues from the head of the previous run, whose open periods end where they were last seen.
+// resume continues from the head segment of the previous run. The periods that were open then are closed at that run's
+// last stored observation and marked as cut, because the node cannot know how long they lasted.
 func (r *Recorder) resume(old *segment) {
 	t := &r.tracker
 	t.watches = slices.Clone(old.Head.Watches)
@@ -90,10 +95,11 @@ func (r *Recorder) resume(old *segment) {
 	r.archive.add(append(closedSegments(next, old.Periods), next.seal())...)
 }
 
-// save writes the segments that have changed, and removes those that exceed the limits.
+// save evicts segments, and brings the files in line with the archive. After a failed write, the next call tries again.
+// Only this node's own segments are synced to disk, because the others can be copied again.
 func (r *Recorder) save() {
 	own := r.archive.ownHead()
-	if r.Current() { // otherwise the clock may be wrong
+	if r.Current() { // the clock of a node that is behind may be wrong
 		r.archive.evict(r.now())
 	}
 
@@ -113,7 +119,9 @@ func (r *Recorder) save() {
 			delete(changed, name)
 		}
 	}
-	if seg := changed[own.Name]; seg != nil && err == nil { // last, because it lacks the periods that the others have closed
+	// Write the head last. It no longer has the periods that were just closed, so a crash would lose those unless their
+	// segments are already on disk.
+	if seg := changed[own.Name]; seg != nil && err == nil {
 		err = write(headFile, seg)
 	}
 

@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// checkSegment checks that a segment survives being stored, and that its incidents can be told.
+// checkSegment checks that a segment is unchanged after being encoded and decoded, and that its incidents can be
+// rendered.
 func checkSegment(t *testing.T, seg *segment) {
 	stored := &segment{Name: seg.Name, Node: seg.Node, Version: seg.Version, Periods: seg.Periods, Head: seg.Head}
 	stored.seal()
@@ -30,7 +31,7 @@ func checkSegment(t *testing.T, seg *segment) {
 	}
 }
 
-// The input is a segment's JSON, because no mutation of its compressed form would pass the checksum.
+// FuzzSegment takes a segment's JSON as its input, because no mutation of the compressed form would pass the checksum.
 func FuzzSegment(f *testing.F) {
 	f.Add([]byte(`{"name":"a","node":"ns1","version":3,"head":{"watches":[{"from":1000000000,"to":90000000000}],"until":90000000000,"changed":2},"periods":[
 {"kind":"failure","from":9000000000,"to":50000000000,"code":"down","why":"timeout","first":5000000000,"since":9000000000,"whole":true,"targets":["endpoint/a/x"],"services":["www.example.com"]},
@@ -44,7 +45,7 @@ func FuzzSegment(f *testing.F) {
 	f.Fuzz(func(t *testing.T, text []byte) {
 		var data bytes.Buffer
 		w.Reset(&data)
-		_, _ = w.Write(text) // a buffer takes everything
+		_, _ = w.Write(text) // writing to a buffer cannot fail
 		_ = w.Close()
 
 		seg, err := decodeSegment(data.Bytes())
@@ -62,6 +63,7 @@ func FuzzSegment(f *testing.F) {
 	})
 }
 
+// FuzzLegacyRecord checks that any record of release 0.5.0 converts to a valid segment.
 func FuzzLegacyRecord(f *testing.F) {
 	f.Add([]byte(`{"id":"i1","began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z","changes":["alice changed pool a"],
 "causes":[{"code":"down","why":"timeout","targets":["pool/a"],"began":"2026-12-01T03:00:00Z"}],"effects":[

@@ -19,7 +19,7 @@ import (
 func TestUpgradedPeerOverrulesACutOffNode(t *testing.T) {
 	simulate(t, stateOf(t, document), func(w *world) {
 		dir := w.TempDir()
-		old := history.OpenStateLog(dir) // of a node that runs 0.5.0, and is up to date
+		old := history.OpenStateLog(dir) // the log of an up-to-date node that runs release 0.5.0
 		began := old.Record(time.Now(), false, map[string]string{www: "up"})
 
 		w.cutOff["ns1"] = true
@@ -184,7 +184,7 @@ func TestSuspendedNodeDoesNotProlongAnOutage(t *testing.T) {
 		for range 5 {
 			paused.suspension.tick(w.Context())
 			w.pass(1)
-			w.edit(func(*policy.State) {}) // from which it learns of the recovery
+			w.edit(func(*policy.State) {}) // the next state tells the paused node of the recovery
 		}
 		w.wantSpent(www, spent{up: 35, down: 10})
 	})

@@ -9,44 +9,49 @@ import (
 )
 
 const (
-	// Failures are one incident if each follows the last within gatherGap, for up to gatherLimit.
+	// New failures are one incident if each begins within gatherGap of the previous one, and within gatherLimit of the
+	// first.
 	gatherGap   = 10 * second
 	gatherLimit = minute
-	// relapseWindow is how soon after a recovery new trouble continues the same incident. Unreliable endpoints take longer
-	// to be found out again.
+	// relapseWindow is how soon after a recovery new trouble continues the same incident. unreliableWindow takes its
+	// place for unreliable endpoints, because probes take longer to find such an endpoint failing again.
 	relapseWindow    = minute
 	unreliableWindow = 5 * minute
 )
 
-// An incident is the failures that belong together, and their effects.
+// An incident is the failures that belong together, and their effects. It is computed from the believed periods, and
+// never stored. Its To is forever while it lasts.
 type incident struct {
 	id string
 	span
-	failures []*period
-	effects  []*period
+	failures []*period // of kindFailure, from every believed node
+	effects  []*period // of kindEffect
 
-	overruled bool // only nodes that were cut off saw it, so it is not listed
+	// overruled is set if only nodes that were cut off saw the incident, while others were up to date. Such an incident
+	// is not listed, but story.withID still finds it.
+	overruled bool
 }
 
-// A link ties a service or target to an incident by one of its periods.
+// A link remembers the latest period of a service or target, and the incident to which that period went.
 type link struct {
 	to *incident
 	*period
 }
 
-// A grouping sorts periods into incidents, in order of time. It is the only place that decides what belongs together.
+// A grouping sorts periods into incidents, in order of time. It alone decides which periods form an incident. Waves,
+// clusters and phases only subdivide an incident, to describe it.
 type grouping struct {
 	incidents []*incident
-	targets   map[string]link      // by their latest failures
-	services  map[string]link      // by their latest effects
-	causes    map[string]link      // services, by the latest failures that concerned them
-	labelled  map[string]*incident // by the IDs from release 0.5.0
+	targets   map[string]link      // by target, its latest failure
+	services  map[string]link      // by service, its latest effect
+	causes    map[string]link      // by service, the latest failure that concerned it
+	labelled  map[string]*incident // by the IDs that release 0.5.0 gave them
 
-	wave     span      // the first and the last onset of the latest failures that came together
-	gathered *incident // theirs; nil if they all continue earlier incidents
+	wave     span      // from the first to the last start of the latest failures that began together
+	gathered *incident // the incident of those failures; nil if they are all relapses of earlier incidents
 }
 
-// group returns the incidents of sorted periods, oldest first.
+// group returns the incidents of sorted periods, oldest first. Incidents that would have the same ID get a suffix.
 func group(periods []*period) []*incident {
 	g := &grouping{
 		targets:  map[string]link{},
@@ -74,17 +79,20 @@ func group(periods []*period) []*incident {
 	return g.incidents
 }
 
+// idLayout formats the start of an incident as its ID.
 const idLayout = "i20060102-150405"
 
 // incidentID returns the ID of an incident that begins with the period.
 func (p *period) incidentID() string { return cmp.Or(p.Incident, clockTime(p.From).Format(idLayout)) }
 
-// joinsWave reports whether trouble that begins at a time belongs to a wave.
+// joinsWave reports whether trouble that begins at a time is close enough to a wave of failures to be part of it. wave
+// reaches from the start of the first failure to the start of the last.
 func joinsWave(wave span, at int64) bool {
 	return at-wave.To <= gatherGap && at-wave.From <= gatherLimit
 }
 
-// gather returns the incident for new trouble: one that has just begun, or else a new one.
+// gather returns the incident for a period that continues no earlier trouble. That is the incident of the current wave
+// if the period joins the wave, and otherwise a new incident.
 func (g *grouping) gather(p *period) *incident {
 	if g.gathered == nil || !joinsWave(g.wave, p.From) {
 		g.wave.From = p.From
@@ -96,8 +104,9 @@ func (g *grouping) gather(p *period) *incident {
 	return g.gathered
 }
 
-// continued returns the incident that has an earlier part or another node's view of a failure, or in which all its
-// services still are. It returns nil if there is none.
+// continued returns the incident that a failure continues, or nil. That is the incident with an earlier part or another
+// node's view of the same failure. Failing that, it is the incident whose effects on all the failure's services still
+// last.
 func (g *grouping) continued(p *period) *incident {
 	if in := g.labelled[p.Incident]; in != nil {
 		return in
@@ -105,7 +114,8 @@ func (g *grouping) continued(p *period) *incident {
 
 	for _, target := range p.Targets {
 		l := g.targets[target]
-		if l.to == nil || (p.Incident != "" && l.node == p.node) { // release 0.5.0 repeats old failures in later incidents
+		// Release 0.5.0 repeats old failures in its later incidents, which must stay separate.
+		if l.to == nil || (p.Incident != "" && l.node == p.node) {
 			continue
 		}
 		if p.Incident != "" && p.From-l.From > gatherGap && !p.Partial && !l.Partial {
@@ -118,13 +128,15 @@ func (g *grouping) continued(p *period) *incident {
 	return g.ofServices(p, 0)
 }
 
-// isContinuedBy reports whether a later period of the same target is about the same failure.
+// isContinuedBy reports whether a later period of the same target is about the same failure. That is so if they
+// overlap, if they have the same verdict, or if p ended without a recovery or replacement shortly before.
 func (p *period) isContinuedBy(later *period) bool {
 	return later.From < p.To || later.Since == p.Since ||
 		(!p.Recovered && !p.Replaced && later.From-p.To <= relapseWindow)
 }
 
-// ofServices returns the latest incident of a failure's services, if they all had an effect within some time before it.
+// ofServices returns the latest incident that affected a failure's services. It returns nil unless each of them has an
+// effect that still lasts, or that ended no more than within before the failure began.
 func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 	for _, service := range p.Services {
 		l := g.services[service]
@@ -138,7 +150,8 @@ func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 	return latest
 }
 
-// relapsed returns the incident from which all of a failure's services or targets have just recovered, or nil.
+// relapsed returns the incident of which a failure is a relapse, or nil. It is a relapse if it soon affects clients and
+// all its services have only just recovered, or else if all its targets have only just recovered.
 func (g *grouping) relapsed(p *period) (in *incident) {
 	recent := g.ofServices(p, relapseWindow)
 	if recent != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
@@ -146,7 +159,9 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 	}
 
 	for _, target := range p.Targets {
-		if recent != nil && policy.IsAddressCheck(target) { // if the pool goes on to fail, only its endpoints count as needed
+		// The failure of an address may lack Needed although it brings its pool down, because only the pool's endpoints
+		// then count as causes. So the services' recent incident suffices.
+		if recent != nil && policy.IsAddressCheck(target) {
 			in = recent
 			continue
 		}
@@ -168,7 +183,8 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 	return in
 }
 
-// lastFailure returns the link of a target's latest failure. An address has also failed whenever its endpoint has.
+// lastFailure returns the link of a target's latest failure. For an address, a failure of its whole endpoint counts
+// too.
 func (g *grouping) lastFailure(target string) link {
 	own := g.targets[target]
 	if whole := g.targets[withoutAddress(target)]; whole.to != nil && (own.to == nil || whole.To > own.To) {
@@ -177,7 +193,8 @@ func (g *grouping) lastFailure(target string) link {
 	return own
 }
 
-// onlyRelapses reports whether the wave that begins with the first of the periods has no new failure.
+// onlyRelapses looks ahead over the wave that would begin with the first of the periods. It reports whether each
+// failure in that wave continues an incident or is a relapse.
 func (g *grouping) onlyRelapses(periods []*period) bool {
 	wave := span{periods[0].From, periods[0].From}
 	for _, p := range periods {
@@ -194,8 +211,10 @@ func (g *grouping) onlyRelapses(periods []*period) bool {
 	return true
 }
 
-// addFailure adds a failure, which is the first of rest. A server that has just recovered and then fails with its
-// whole region belongs to the region's incident.
+// addFailure adds a failure to its incident. rest holds the periods that have yet to be grouped, beginning with p.
+//
+// A relapse returns to its old incident only if its whole wave consists of relapses. So a server that has just
+// recovered, and then fails with its whole region, belongs to the region's new incident.
 func (g *grouping) addFailure(p *period, rest []*period) {
 	in := g.continued(p)
 	if in == nil && !joinsWave(g.wave, p.From) && g.onlyRelapses(rest) {
@@ -224,7 +243,8 @@ func (g *grouping) addFailure(p *period, rest []*period) {
 	}
 }
 
-// addEffect adds an effect to the incident of each of its services.
+// addEffect adds an effect to the incident of each of its services. It splits the period if the services belong to
+// different incidents.
 func (g *grouping) addEffect(p *period) {
 	parts := map[*incident]*period{}
 	for _, service := range p.Services {
@@ -242,7 +262,9 @@ func (g *grouping) addEffect(p *period) {
 	}
 }
 
-// ofEffect returns the incident of an effect on a service.
+// ofEffect returns the incident for an effect on one service. It prefers the incident of an effect that this one
+// directly follows, then that of a failure that has just begun, and then that of an effect that ended within
+// relapseWindow. Otherwise the effect is new trouble.
 func (g *grouping) ofEffect(p *period, service string) *incident {
 	last := g.services[service]
 	failure := g.causes[service]
@@ -260,15 +282,16 @@ func (g *grouping) ofEffect(p *period, service string) *incident {
 	return g.gather(p)
 }
 
-// label keeps the periods of an incident from release 0.5.0 together.
+// label remembers the incident of a period from release 0.5.0, so that the other periods with its ID go there too.
 func (g *grouping) label(p *period, in *incident) {
 	if p.Incident != "" {
 		g.labelled[p.Incident] = in
 	}
 }
 
-// setEnd sets the end of an incident. If clients left their pool, it ends when they are back, because a single server can
-// stay dead for weeks.
+// setEnd sets the end of an incident. If it had effects, it ends with the last of them, even if some servers are still
+// down, because a single server can stay dead for weeks. A failure with no effect after its verdict prolongs the
+// incident until the target recovers, or is drained, unused or removed.
 func (in *incident) setEnd() {
 	var back int64
 	for _, p := range in.effects {

@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// Call is the call in which release 0.5.0 asks for a node's incidents, and answers with its own.
+// Call is the call in which a node of release 0.5.0 asks for a peer's incidents. Such a node also answers it, with the
+// incidents that it has recorded.
 const Call = "incidents"
 
 // A record is an incident as release 0.5.0 stored it.
@@ -37,10 +38,11 @@ type record struct {
 	}
 }
 
-// loadRecords adds the incidents that release 0.5.0 stored. Their files stay until they expire, for a downgrade.
+// loadRecords adds to the archive the incidents that release 0.5.0 stored. Their files stay until they expire, so that
+// a downgrade still finds them.
 func (r *Recorder) loadRecords() {
 	dir := filepath.Join(r.Dir, "incidents")
-	files, _ := os.ReadDir(dir) // most nodes have none
+	files, _ := os.ReadDir(dir) // most nodes have no such directory
 	for _, file := range files {
 		path := filepath.Join(dir, file.Name())
 		data, err := os.ReadFile(path)
@@ -57,17 +59,19 @@ func (r *Recorder) loadRecords() {
 	}
 }
 
-// maxEarlier limits head.Earlier, which matters only for the time in which the cluster had nodes of both releases.
+// maxEarlier limits the spans in head.Earlier. A few suffice, because they matter only for the time in which the
+// cluster had nodes of both releases.
 const maxEarlier = 20
 
-// loadEarlier finds out when the node was up to date under release 0.5.0, which recorded states only then.
+// loadEarlier finds out when the node was up to date under release 0.5.0. That release logged states only while it was
+// up to date, so its log gives those times.
 func (r *Recorder) loadEarlier() {
 	known, err := r.knownStates()
 	r.logFailure(err)
 	r.earlier = known[max(0, len(known)-maxEarlier):]
 }
 
-// segment converts a record to periods.
+// segment converts a record that a node stored to a sealed segment of periods. It leaves out malformed periods.
 func (old *record) segment(node string) *segment {
 	all := &segment{Name: node + "-" + old.ID, Node: node, Version: nanos(old.Until)}
 	add := func(k kind, from, to int64) *period {
@@ -111,8 +115,8 @@ func (old *record) segment(node string) *segment {
 	return all.seal()
 }
 
-// withoutRepeats drops the effects from release 0.5.0 that are part of another node's. They may be sums of several
-// periods, and so cannot be merged moment by moment.
+// withoutRepeats drops each effect from release 0.5.0 that lies within an equal effect that another node recorded. Such
+// effects may be sums of several periods with breaks, so they cannot be merged moment by moment.
 func withoutRepeats(effects []*period) (kept []*period) {
 	slices.SortStableFunc(effects, func(a, b *period) int { return cmp.Compare(b.Lasted, a.Lasted) })
 	for _, p := range effects {
@@ -128,8 +132,11 @@ func withoutRepeats(effects []*period) (kept []*period) {
 	return kept
 }
 
-// addRendered adds to list the incidents of peers that run release 0.5.0, where they tell more than the periods. Such
-// peers send only sentences, so their history is merged by time once they are upgraded.
+// addRendered merges others, the incidents of peers that run release 0.5.0, into list, and returns the result newest
+// first. Such peers send only finished sentences, so their history cannot be merged by time until they are upgraded.
+//
+// A peer's incident is ignored if the story has an up-to-date node for all of its time. Otherwise it is added if the
+// list has nothing like it, and replaces its counterpart if it is graver, or as grave and longer.
 func (st *story) addRendered(list, others []api.Incident) []api.Incident {
 	spanOf := func(v api.Incident) span { return span{nanos(v.Began), cmp.Or(nanos(v.Ended), forever)} }
 	slices.SortStableFunc(others, func(a, b api.Incident) int {

@@ -7,28 +7,32 @@ import (
 	"time"
 )
 
-// A story is the history that the periods of all nodes add up to. Its lists are sorted by time.
+// A story is the history that the periods of all nodes add up to. Its lists of periods and incidents are sorted by
+// time.
 type story struct {
-	running  map[string]spans   // by node
-	behind   map[string][]span  // by node, in any order
-	contacts map[string][]int64 // likewise
+	running  map[string]spans   // by node, when it was recording
+	behind   map[string][]span  // by node, when it was recording but behind, in any order
+	contacts map[string][]int64 // by node, its last observation before each loss, in any order
 	current  spans              // when some node was up to date
-	earlier  spans              // when one was under release 0.5.0
-	measured spans              // when some node was recording periods
+	earlier  spans              // when some node was up to date under release 0.5.0
+	measured spans              // when some node was recording periods, so that the cost of failovers is known
 
-	recorded  []*period // all, as their nodes saw them
-	believed  []*period
-	incidents []*incident
+	recorded  []*period   // all periods, as their nodes saw them
+	believed  []*period   // the periods that count, with one effect on each service at each moment
+	incidents []*incident // the believed periods, grouped
 
-	reported []atomic.Bool // for each incident, whether it is known to need no further report
+	// reported says for each incident whether it is known to need no further report. It saves Reports the work of
+	// looking again, and is the only field that changes after the merge.
+	reported []atomic.Bool
 }
 
-// merge merges segments by time. For each moment it believes the nodes that were up to date, or if none was, those that were
-// running. until says, by head, how long its open periods are known to have lasted.
+// merge makes one story of the segments of all nodes. For each moment it believes the nodes that were up to date, or if
+// none was, all nodes that were running. until says, by the name of a head, up to when its open periods are known to
+// have lasted. The result does not depend on the order of the segments.
 func merge(segments []*segment, until map[string]int64) *story {
 	st := &story{running: map[string]spans{}, behind: map[string][]span{}, contacts: map[string][]int64{}}
 	var complete []span // the incidents that release 0.5.0 saw while it was up to date
-	var earlier []span  // when it was up to date
+	var earlier []span  // when a node of that release was up to date
 	for _, seg := range segments {
 		end := forever
 		if seg.Head != nil {
@@ -55,6 +59,8 @@ func merge(segments []*segment, until map[string]int64) *story {
 	st.measured = unite(st.measured)
 	slices.SortFunc(st.recorded, comparePeriods)
 
+	// Decide what to believe. A period of a node that was behind counts only where no node was up to date. A period
+	// from release 0.5.0, which has an Incident, gives way to up-to-date nodes of later releases.
 	confirmed := unite(append(complete, st.current...))
 	st.earlier = unite(earlier)
 	watched := unite(append(earlier, confirmed...))
@@ -64,7 +70,8 @@ func merge(segments []*segment, until map[string]int64) *story {
 			st.believed = append(st.believed, p.outside(watched)...)
 		case p.Behind:
 			st.believed = append(st.believed, p.outside(confirmed)...)
-		case p.Incident != "" && (p.Lasted == 0 || p.Lasted >= p.length()-skew): // it has no breaks, so it can be cut
+		// The period has no breaks, so it can be cut to the times that no other node covers.
+		case p.Incident != "" && (p.Lasted == 0 || p.Lasted >= p.length()-skew):
 			st.believed = append(st.believed, p.outside(st.current)...)
 		case p.Incident == "", len(st.current.gapsIn(p.span)) > 0:
 			st.believed = append(st.believed, p)
@@ -77,7 +84,7 @@ func merge(segments []*segment, until map[string]int64) *story {
 	return st
 }
 
-// addWatches adds the watches in a head, the last of which lasted until end, and its contacts.
+// addWatches adds the watches and contacts of a head segment to the story. The last watch lasted until end.
 func (st *story) addWatches(seg *segment, end int64) {
 	for i, w := range seg.Head.Watches {
 		if i == len(seg.Head.Watches)-1 {
@@ -90,7 +97,8 @@ func (st *story) addWatches(seg *segment, end int64) {
 		}
 
 		st.running[seg.Node] = append(st.running[seg.Node], w.span)
-		st.measured = append(st.measured, span{w.From - int64(time.Millisecond), w.To + saveInterval}) // states are saved at other times
+		// The log of states is saved at other moments than the head, so it may reach a little beyond the watch.
+		st.measured = append(st.measured, span{w.From - int64(time.Millisecond), w.To + saveInterval})
 	}
 	st.running[seg.Node] = unite(st.running[seg.Node])
 
@@ -99,7 +107,8 @@ func (st *story) addWatches(seg *segment, end int64) {
 	}
 }
 
-// outside returns the parts of a period that are not in a set.
+// outside returns copies of the period for the parts of its time that are not in a set. Only a part with the period's
+// own start keeps Onset, and only a part with its end keeps Recovered.
 func (p *period) outside(set spans) (parts []*period) {
 	for _, s := range set.gapsIn(p.span) {
 		part := *p
@@ -112,10 +121,12 @@ func (p *period) outside(set spans) (parts []*period) {
 	return parts
 }
 
-// gravest returns the periods in order, with only the gravest effect on each service at each moment.
+// gravest returns the periods sorted, with the nodes' overlapping effects reduced to the gravest effect on each service
+// at each moment. Periods of other kinds are kept as they are. It reorders its argument.
 func gravest(periods []*period) (list []*period) {
 	slices.SortFunc(periods, comparePeriods)
 
+	// summed holds the effects from release 0.5.0, which cannot be compared moment by moment.
 	var summed []*period
 	byService := map[string][]*period{}
 	for _, p := range periods {
@@ -131,6 +142,7 @@ func gravest(periods []*period) (list []*period) {
 		}
 	}
 
+	// Services with the same stretch share one period again.
 	alike := map[stretch]*period{}
 	for _, service := range slices.Sorted(maps.Keys(byService)) {
 		for _, s := range stretchesOf(byService[service]) {
@@ -153,11 +165,12 @@ func gravest(periods []*period) (list []*period) {
 // A stretch is an unbroken time in which a service had one effect.
 type stretch struct {
 	span
-	first *period
-	cut   bool
+	first *period // the period with which the stretch began, which supplies the effect
+	cut   bool    // see facts.Cut
 }
 
-// stretchesOf returns the gravest of one service's sorted effects at each moment. Among equals, the newest wins.
+// stretchesOf takes the sorted effects on one service, which may overlap, and returns stretches that do not. At each
+// moment the gravest effect wins, and among equally grave ones, the one that began last.
 func stretchesOf(effects []*period) (list []stretch) {
 	var active []*period
 	for at := int64(0); len(effects)+len(active) > 0; {

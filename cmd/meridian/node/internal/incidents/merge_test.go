@@ -20,11 +20,13 @@ const (
 	slotLength = 10 * second
 )
 
+// slotStates holds the state of each of three services in each slot.
 type slotStates [3][slots]assess.State
 
+// slotTime returns when a slot begins.
 func slotTime(slot int) int64 { return webtest.Start.UnixNano() + int64(slot)*slotLength }
 
-// drawRuns returns random values, most of which repeat the one before.
+// drawRuns returns a random value for each slot. Most repeat the one before, so that they form runs.
 func drawRuns[T any](r *rand.Rand, values ...T) (list [slots]T) {
 	for i := range list {
 		list[i] = values[r.IntN(len(values))]
@@ -35,6 +37,7 @@ func drawRuns[T any](r *rand.Rand, values ...T) (list [slots]T) {
 	return list
 }
 
+// drawStates returns a random timeline in which services are up about half of the time.
 func drawStates(r *rand.Rand) (all slotStates) {
 	for service := range all {
 		all[service] = drawRuns(r, append([]assess.State{assess.StateUp, assess.StateUp}, severity...)...)
@@ -42,21 +45,22 @@ func drawStates(r *rand.Rand) (all slotStates) {
 	return all
 }
 
-// What a node does in a slot, by rising credibility.
+// These are the modes of a node in a slot, from the least credible to the most.
 const (
 	stopped = iota
 	behind
 	upToDate
 )
 
-// A view is what one node made of a timeline.
+// A view is what one node recorded of a timeline.
 type view struct {
 	modes  [slots]int
 	states slotStates
-	offset int64 // of its clock
+	offset int64 // the error of the node's clock
 }
 
-// drawView returns a view that has the truth while the node is up to date, and for half of the nodes also while it is not.
+// drawView returns a random view of a timeline. The view is right while its node is up to date. For half of the nodes
+// it is also right while they are behind.
 func drawView(r *rand.Rand, truth *slotStates) view {
 	v := view{modes: drawRuns(r, stopped, behind, upToDate), states: drawStates(r), offset: r.Int64N(3) * second}
 	right := r.IntN(2) == 0
@@ -70,6 +74,7 @@ func drawView(r *rand.Rand, truth *slotStates) view {
 	return v
 }
 
+// segments returns the segments that a node with this view would have stored.
 func (v *view) segments(node string) []*segment {
 	h := &head{}
 	list := []*segment{{Name: node, Node: node, Head: h}}
@@ -100,7 +105,7 @@ func (v *view) segments(node string) []*segment {
 	return list
 }
 
-// told returns the incidents of a story, without the names of nodes.
+// told returns the incidents of a story in their API form, without the parts that name nodes.
 func told(st *story) (list []api.Incident) {
 	for _, in := range st.incidents {
 		a := st.account(in, slotTime(slots+1), newDirectory(policy.NewState()))
@@ -116,6 +121,8 @@ func told(st *story) (list []api.Incident) {
 	return list
 }
 
+// TestMergeOfRandomParts merges three random views of one timeline. The result must not depend on the nodes' names or
+// order, must follow the most credible nodes, and must still find the IDs that one node gave out by itself.
 func TestMergeOfRandomParts(t *testing.T) {
 	for seed := range uint64(200) {
 		r := rand.New(rand.NewPCG(seed, 0))
@@ -168,7 +175,8 @@ func toldStates(incidents []api.Incident, service, slot int) (list []string) {
 	return list
 }
 
-// believedStates returns what toldStates should: the gravest state among the most credible nodes.
+// believedStates returns what toldStates should return: the gravest state that the most credible nodes saw, unless that
+// is up.
 func believedStates(views []view, service, slot int) []string {
 	best := slices.MaxFunc(views, func(a, b view) int {
 		return cmp.Or(

@@ -8,16 +8,16 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A route identifies a group of clients that moved.
+// A route identifies a group of clients that moved from one pool or region to another.
 type route struct {
 	from, to string
-	anywhere bool // their country played no part
+	anywhere bool // the move did not depend on the clients' countries
 }
 
 func routeOf(m api.IncidentMove) route { return route{m.From, m.To, len(m.Countries) == 0} }
 
-// mainMoves returns the moves of the incident with their services. Unless there are no others, it leaves out those of
-// the moments in which places fail or recover one after another.
+// mainMoves returns the incident's moves, each with its services. It leaves out the momentary moves that occur while
+// places fail or recover one after another, unless there are no others.
 func (a *account) mainMoves() []api.IncidentMove {
 	effects := slices.DeleteFunc(slices.Clone(a.effects), func(p *period) bool {
 		return p.length() <= skew || p.Moves == ""
@@ -47,7 +47,8 @@ func (a *account) mainMoves() []api.IncidentMove {
 	return list
 }
 
-// moved returns one move for each route in the effects, with the largest group first.
+// moved returns one move for each route in the effects, with the countries of all of them. Moves and countries are
+// sorted by their share of the clients, largest first.
 func (a *account) moved(effects ...*period) (list []api.IncidentMove) {
 	read := map[moves]bool{}
 	countries := map[route][][]string{}
@@ -73,7 +74,7 @@ func (a *account) moved(effects ...*period) (list []api.IncidentMove) {
 
 	size := func(m api.IncidentMove) float64 {
 		if routeOf(m).anywhere {
-			return 2 // more than any share
+			return 2 // more than any share, so that a move of all clients comes first
 		}
 		return m.Share
 	}
@@ -95,7 +96,7 @@ func destinations(list []api.IncidentMove) (places []string) {
 	return places
 }
 
-// moveTexts says who went where in the first moves.
+// moveTexts returns a clause for each of the first maxNamed moves, which says who went where, and one for all the rest.
 func moveTexts(list []api.IncidentMove) (texts []string) {
 	for _, m := range list[:min(len(list), maxNamed)] {
 		clients := "clients"

@@ -7,7 +7,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A contact is the last observation of a node before it fell silent. The head that it left may be a minute older.
+// A contact is the time of a peer's last observation before it stopped or fell silent. It dates the loss of a node
+// better than that node's last head, which may be a minute older.
 type contact struct {
 	Node string `json:"node"`
 	At   int64  `json:"at"`
@@ -16,8 +17,8 @@ type contact struct {
 // maxContacts limits the contacts that a node keeps.
 const maxContacts = 200
 
-// absences returns when a node, after its first start, was not recording or was behind another. It leaves out the few
-// seconds of a restart or an election.
+// absences returns the times after a node's first start in which it was not recording, or was behind while another node
+// was up to date. It leaves out absences of up to gatherGap, such as a restart or an election.
 func (st *story) absences(node string) spans {
 	running := st.running[node]
 	if len(running) == 0 {
@@ -39,7 +40,8 @@ func (st *story) absences(node string) spans {
 	return slices.DeleteFunc(unite(away), func(s span) bool { return s.length() <= gatherGap })
 }
 
-// nodeEvents returns the losses of nodes during the incident or just before it, and their returns.
+// nodeEvents returns the timeline's events for the nodes that were lost during the incident or just before it, and for
+// their returns.
 func (a *account) nodeEvents() []api.IncidentEvent {
 	during := span{a.From - gatherLimit, a.To}
 
@@ -61,7 +63,8 @@ func (a *account) nodeEvents() []api.IncidentEvent {
 	return append(contactEvents(lost, "stopped or lost contact"), contactEvents(returned, "returned")...)
 }
 
-// contactEvents returns one event for all the nodes that did something within lateAfter.
+// contactEvents returns events such as "Nodes ns2 and ns3 returned". Contacts within lateAfter of each other share one
+// event.
 func contactEvents(contacts []contact, verb string) (list []api.IncidentEvent) {
 	slices.SortFunc(contacts, func(x, y contact) int { return cmp.Compare(x.At, y.At) })
 	for len(contacts) > 0 {

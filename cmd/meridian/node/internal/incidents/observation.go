@@ -11,26 +11,27 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// An observation is one look at what the node serves.
+// An observation is one look at what the node serves. It is the input of the tracker.
 type observation struct {
 	snap     *snapshot.Snapshot
-	previous *snapshot.Snapshot // nil at first
-	removals []window.Removal   // between the two
-	now      int64
-	ahead    time.Duration // how far the wall clock is ahead of the state's
-	behind   bool
+	previous *snapshot.Snapshot // the snapshot of the last observation; nil if there is none
+	removals []window.Removal   // what left the answers between previous and snap
+	now      int64              // on the state's clock
+	ahead    time.Duration      // how far the wall clock is ahead of the state's
+	behind   bool               // the node is not up to date, or uses its own verdicts
 
-	// These are set if the assessment may have changed.
+	// Recorder.assess sets these fields. It runs only if the assessment may have changed.
 	assessment *assess.Assessment
 	impacts    []*assess.Impact
 	servers    wording.Servers
 
+	// These fields cache the work of countriesOf, servicesOf and changeBefore.
 	countries map[snapshot.Clients][]string
 	names     map[*snapshot.ServiceRef][]string
 	suspects  *assess.Suspects
 }
 
-// clock converts a time of the wall clock, and returns 0 for the zero time.
+// clock converts a time of the wall clock to the state's clock. It returns 0 for the zero time.
 func (o *observation) clock(t time.Time) int64 {
 	if t.IsZero() {
 		return 0
@@ -38,7 +39,7 @@ func (o *observation) clock(t time.Time) int64 {
 	return t.Add(-o.ahead).UnixNano()
 }
 
-// servicesOf returns the names of a removal's services.
+// servicesOf returns the names of a removal's services. Removals that share a list of services also share the result.
 func (o *observation) servicesOf(r *window.Removal) []string {
 	if o.names == nil {
 		o.names = map[*snapshot.ServiceRef][]string{}
@@ -53,7 +54,8 @@ func (o *observation) servicesOf(r *window.Removal) []string {
 	return o.names[key]
 }
 
-// changeBefore returns the revision that came just before the trouble of a target. Its text is "" if there is none.
+// changeBefore returns the revision that may have caused the trouble of a target, or of the services if target is "".
+// The result's Text is "" if no revision is suspect.
 func (o *observation) changeBefore(began int64, target string, services []string) (r revision) {
 	if o.suspects == nil {
 		o.suspects = assess.SuspectsIn(o.snap.State)
@@ -62,8 +64,9 @@ func (o *observation) changeBefore(began int64, target string, services []string
 	return r
 }
 
-// changeBehind is like changeBefore for an impact. A failover has only the suspects of the pools that clients left. Their
-// failures may be older than the revision, and then do not name it.
+// changeBehind is like changeBefore for an impact. For a mere failover, it suspects only revisions that concern the
+// pools that clients left. It searches those pools again, because a pool's failure may be older than the revision that
+// made it matter, and then the failure's own period does not name that revision.
 func (o *observation) changeBehind(x *assess.Impact, began int64, services []string) (r revision) {
 	if x.Outage != nil || fails(x.State) {
 		return o.changeBefore(began, "", services)
@@ -79,7 +82,8 @@ func (o *observation) changeBehind(x *assess.Impact, began int64, services []str
 	return r
 }
 
-// effectOf returns what an impact means for clients.
+// effectOf returns what an impact means for clients. A move is named by its regions if the clients changed region, and
+// otherwise by its pools. A service that is down gets no moves.
 func (o *observation) effectOf(x *assess.Impact) effect {
 	e := effect{State: x.State}
 	if out := x.Outage; out != nil {
@@ -113,7 +117,7 @@ func (o *observation) effectOf(x *assess.Impact) effect {
 	return e
 }
 
-// countriesOf is like Snapshot.Countries, but does the work once for all services.
+// countriesOf is like Snapshot.Countries, but caches the result, because many services have the same groups of clients.
 func (o *observation) countriesOf(clients snapshot.Clients) []string {
 	if o.countries == nil {
 		o.countries = map[snapshot.Clients][]string{}
@@ -127,7 +131,7 @@ func (o *observation) countriesOf(clients snapshot.Clients) []string {
 	return list
 }
 
-// clientsOf names the clients that have an outage, or returns "" for all.
+// clientsOf names the clients that have an outage, or returns "" if all clients have it.
 func clientsOf(o *assess.Outage) string {
 	switch d := o.Detail; {
 	case d.Inside:

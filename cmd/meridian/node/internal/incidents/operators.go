@@ -17,13 +17,16 @@ import (
 const (
 	// changeWindow is how long before an incident the audit log is searched for the revisions that it names.
 	changeWindow = 11 * minute
-	maxAuditRead = 16 << 20 // bytes, for one timeline
+	// maxAuditRead limits the bytes of the audit log that are decoded for one timeline or directory.
+	maxAuditRead = 16 << 20
 )
 
-// defaultReason matches the reasons that the server commands supply, which only repeat the action.
+// defaultReason matches the reasons that the `server` commands supply by default. They only repeat the action, so the
+// timeline leaves them out.
 var defaultReason = regexp.MustCompile(`^(Add|Remove|Replace) server [^\s,]+((,| and| with| to) [^\s,]+( more)?)*$`)
 
-// operatorEvents returns the changes before the incident, and what operators did to its services while it lasted.
+// operatorEvents returns the events for the revisions that may have caused the incident, and for what operators did to
+// its services from the first failed probe until its end.
 func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 	entries := auditEntries(s, a.From-changeWindow)
 	changes := a.changes()
@@ -71,14 +74,14 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 	return list
 }
 
-// auditEntry returns entry i of the audit log, and its size.
+// auditEntry returns entry i of the audit log, counted from the oldest that is kept, and its size in bytes.
 func auditEntry(s *policy.State, i int) (auditlog.Entry, int) {
 	stored, _ := s.Audit.Get(auditlog.Key(s.AuditHead.First + uint64(i)))
-	e, _ := stored.Decode() // an unreadable entry concerns nothing
+	e, _ := stored.Decode() // an unreadable entry stays empty, and so matches no incident
 	return e, len(stored.Entry)
 }
 
-// auditEntries returns the entries of the audit log from a time on, up to maxAuditRead.
+// auditEntries returns the entries of the audit log from a time on, up to maxAuditRead bytes.
 func auditEntries(s *policy.State, from int64) (list []auditlog.Entry) {
 	i := sort.Search(s.Audit.Len(), func(i int) bool {
 		e, _ := auditEntry(s, i)
@@ -92,7 +95,8 @@ func auditEntries(s *policy.State, from int64) (list []auditlog.Entry) {
 	return list
 }
 
-// controlsIn returns the controls in a state, and those that the entries have ended, by object.
+// controlsIn returns the controls in a state, and the earlier controls that the entries changed or ended. The keys are
+// as in the audit log, such as "control/c1".
 func controlsIn(s *policy.State, entries []auditlog.Entry) map[string]policy.Control {
 	controls := map[string]policy.Control{}
 	for id, c := range s.Controls.All {
@@ -110,7 +114,8 @@ func controlsIn(s *policy.State, entries []auditlog.Entry) map[string]policy.Con
 	return controls
 }
 
-// actionOf returns what an entry did, and to which objects.
+// actionOf returns a verb for what an entry of the audit log did, such as "put a drain on", and the sorted objects of
+// that verb. For a control, the object is the control's target.
 func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb string, objects []string) {
 	var control policy.Control
 	for _, edit := range e.Edits {
@@ -138,7 +143,8 @@ func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb strin
 	return "changed", sortedSet(objects)
 }
 
-// actionText says what an entry did to some sorted objects. It speaks of servers if the entry added or removed some.
+// actionText says what an entry of the audit log did to some sorted objects. If the entry added, removed or replaced
+// servers, the text names those servers instead of using verb.
 func (a *account) actionText(e *auditlog.Entry, verb string, objects []string) string {
 	var removed, added []string
 	for _, edit := range e.Edits {
@@ -172,7 +178,9 @@ func (a *account) actionText(e *auditlog.Entry, verb string, objects []string) s
 	return verb + " " + join(sortedSet(names))
 }
 
-// scope returns a function that reports whether an object or target has to do with the incident's services.
+// scope returns a function that reports whether an object or target has to do with the incident. That is so for the
+// failed pools and addresses, for the incident's services with their templates, pools and monitors, for any target that
+// has an endpoint in those pools, and for every switch.
 func (a *account) scope(s *policy.State) func(id string) bool {
 	known := map[string]bool{}
 	for _, f := range a.causes {

@@ -13,7 +13,8 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// The calls in which nodes copy each other's history. Release 0.5.0 knows neither.
+// These are the calls in which nodes copy each other's history. Release 0.5.0 knows neither. The protocol calls a
+// segment a page.
 const (
 	CallPages  = "history-pages"
 	CallStates = "history-states"
@@ -22,24 +23,27 @@ const (
 const (
 	copyInterval = 5 * time.Second
 	copyTimeout  = 30 * time.Second
-	maxReply     = 1 << 20 // bytes of segments, after which a reply gets no more
-	maxExport    = 8 << 20 // bytes of states in a reply
+	maxReply     = 1 << 20 // the bytes of segments after which a reply takes no more
+	maxExport    = 8 << 20 // the most bytes of states in a reply
 )
 
-// A PagesRequest asks which segments have changed since an earlier reply, and for the data of some.
+// A PagesRequest asks a peer which segments it has added since an earlier reply, and for the data of the segments named
+// in Want.
 type PagesRequest struct {
 	After peerState `json:"after"`
 	Want  []string  `json:"want,omitempty"`
 }
 
+// A segmentsReply answers a PagesRequest.
 type segmentsReply struct {
-	State    peerState        `json:"state"`
-	Until    int64            `json:"until"` // the node's last observation
-	Versions map[string]int64 `json:"versions,omitempty"`
-	Segments [][]byte         `json:"pages,omitempty"`
+	State    peerState        `json:"state"`              // the next request's After
+	Until    int64            `json:"until"`              // the time of the peer's last observation
+	Versions map[string]int64 `json:"versions,omitempty"` // by name, of the segments added since After
+	Segments [][]byte         `json:"pages,omitempty"`    // the data of wanted segments, up to maxReply
 }
 
-// Pages serves CallPages.
+// Pages serves CallPages. It offers the segments of all nodes, and not only this node's, so that a new node also gets
+// the history of nodes that are gone.
 func (r *Recorder) Pages(_ string, req PagesRequest) segmentsReply {
 	a := r.archive
 	now := r.now()
@@ -72,7 +76,8 @@ func (r *Recorder) Pages(_ string, req PagesRequest) segmentsReply {
 	return reply
 }
 
-// copySegments copies the segments that this node lacks, and returns the nodes from which it could not.
+// copySegments copies from all peers the segments that this node lacks. It returns the peers that were silent, or whose
+// calls failed.
 func (r *Recorder) copySegments(ctx context.Context, timeout time.Duration) (missing []policy.Member) {
 	limited, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -107,7 +112,9 @@ func (r *Recorder) otherNodes() []policy.Member {
 	return nil
 }
 
-// copySegmentsOf copies the segments of one peer. Heads are added last, because they lack the periods that have been closed.
+// copySegmentsOf copies from one peer the segments that this node lacks, in as many calls as that takes. It adds head
+// segments last. A new head no longer has the periods that were closed, so until their segments have arrived, those
+// periods would be missing from the story.
 func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 	req := PagesRequest{After: r.archive.peer(m.ID)}
 	own := r.archive.ownHead().Name
@@ -120,7 +127,8 @@ func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 			return err
 		}
 
-		stuck := len(req.Want) > 0 // the segments that are left cannot be had
+		// Give up if a reply has none of the wanted segments in readable form.
+		stuck := len(req.Want) > 0
 		for _, data := range reply.Segments {
 			seg, err := decodeSegment(data)
 			switch {
@@ -150,18 +158,20 @@ func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 	}
 }
 
-// A StatesRequest asks for the states of one service in the first span, or without a service, for an export.
+// A StatesRequest asks a peer for part of its log of states. With a Service, it asks for that service's states in the
+// first span. Without one, it asks for an export of all services' states in all the spans.
 type StatesRequest struct {
 	Service string `json:"service,omitempty"`
 	Spans   []span `json:"spans"`
 }
 
+// A statesReply answers a StatesRequest.
 type statesReply struct {
-	Current  stateSpans `json:"current,omitempty"`
-	Behind   stateSpans `json:"behind,omitempty"`
-	Export   []byte     `json:"export,omitempty"`
-	TooLarge bool       `json:"tooLarge,omitempty"`
-	Problem  string     `json:"problem,omitempty"`
+	Current  stateSpans `json:"current,omitempty"`  // the service's states, as up-to-date nodes saw them
+	Behind   stateSpans `json:"behind,omitempty"`   // its states, as nodes that were behind saw them
+	Export   []byte     `json:"export,omitempty"`   // for history.StateLog.Import
+	TooLarge bool       `json:"tooLarge,omitempty"` // the export would exceed maxExport
+	Problem  string     `json:"problem,omitempty"`  // why the log could not be read
 }
 
 // States serves CallStates.
@@ -186,7 +196,9 @@ func (r *Recorder) States(_ string, req StatesRequest) (reply statesReply) {
 	return reply
 }
 
-// copyStates asks each peer once for the states of the time in which this node was away or behind.
+// copyStates fills the gaps in this node's log of states from its peers. Each time that the node is up to date again
+// after having been away or behind, it asks each peer once. It waits until the peer has observed since that return, so
+// that the peer's log covers the gap.
 func (r *Recorder) copyStates(ctx context.Context) {
 	defer r.survive()
 
@@ -197,7 +209,8 @@ func (r *Recorder) copyStates(ctx context.Context) {
 
 	back := h.Watches[len(h.Watches)-1]
 	for _, m := range r.otherNodes() {
-		from := max(r.asked[m.ID], back.From-int64(history.Retention)) // only this task changes r.asked
+		// Only this task changes r.asked, so it may read the map without the lock.
+		from := max(r.asked[m.ID], back.From-int64(history.Retention))
 		if back.Behind || from >= back.From || r.archive.observedBy(m.ID) <= back.From {
 			continue
 		}
@@ -205,7 +218,8 @@ func (r *Recorder) copyStates(ctx context.Context) {
 		r.Yield(ctx)
 		known, err := r.knownStates()
 
-		// Each copy stores the names of all services twice, which is too much for an election or another leaderless view.
+		// Do not ask for times in which this node was running and no node was up to date, as in an election. Peers know
+		// no better, and each copy stores the names of all services twice.
 		st := r.archive.story()
 		known = unite(append(known, st.running[r.Node].without(st.current)...))
 		if err == nil && r.copyStatesOf(ctx, m, known.gapsIn(span{from, back.From})) {
@@ -216,14 +230,15 @@ func (r *Recorder) copyStates(ctx context.Context) {
 	}
 }
 
-// knownStates returns the times for which this node has the states from a node that was up to date.
+// knownStates returns the times for which this node's log has states from a node that was up to date.
 func (r *Recorder) knownStates() (spans, error) {
 	var known []span
 	err := r.states.Known(func(p policy.Period) { known = append(known, span{nanos(p.From), nanos(p.To)}) })
 	return unite(known), err
 }
 
-// copyStatesOf copies a peer's states in some gaps, and reports whether that is done.
+// copyStatesOf copies a peer's states for some gaps, and reports whether the peer need not be asked again. It halves a
+// request whose reply would be too large, and gives up on a part that is still too large at under a minute.
 func (r *Recorder) copyStatesOf(ctx context.Context, m policy.Member, gaps spans) bool {
 	if gaps.length() < second {
 		return true

@@ -12,120 +12,133 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A kind says what was so during a period.
+// A kind says what was true during a period.
 type kind string
 
 const (
 	kindEffect  kind = "effect"  // failures kept the services in a state other than up
-	kindFailure kind = "failure" // the targets had failed, which concerned the services
-	kindServed  kind = "served"  // the failed targets were in the services' answers
-	kindCached  kind = "cached"  // they had left those, but the TTL window was open
+	kindFailure kind = "failure" // the targets had failed, and that mattered to the services
+	kindServed  kind = "served"  // the failed targets were still in the services' answers
+	kindCached  kind = "cached"  // the failed targets had left the answers, but could still be cached
 )
 
 // severity lists the states of an incident, mildest first.
 var severity = []assess.State{assess.StateUp, assess.StateFallback, assess.StateDegraded, assess.StateDown}
 
-// gravity returns the position of a state in severity, or 0.
+// gravity returns the position of a state in severity, so that states can be compared. It returns 0 for a state that is
+// not listed, such as "unknown".
 func gravity(s assess.State) int { return max(0, slices.Index(severity, s)) }
 
 // fails reports whether clients get errors in a state.
 func fails(s assess.State) bool { return s == assess.StateDown || s == assess.StateDegraded }
 
-// A period is what one node saw of some services or targets for a time. Its lists are sorted, and never modified.
+// A period is what one node saw of some services or targets for a time. It is the only thing that is recorded about an
+// incident. A target is what failed, such as "endpoint/web/a" or "pool/web". A period's lists are sorted, and never
+// modified.
 type period struct {
 	facts
 	Services   []string   `json:"services,omitempty"`
 	Targets    []string   `json:"targets,omitempty"`
-	LastAnswer int64      `json:"lastAnswer,omitempty"` // with the targets, for kindCached
-	Changes    []revision `json:"changes,omitempty"`    // that came just before
+	LastAnswer int64      `json:"lastAnswer,omitempty"` // when the targets were last answered, for kindCached
+	Changes    []revision `json:"changes,omitempty"`    // the revisions that may have caused the trouble
 
-	// Servers holds the names of the targets that are servers, for kindFailure. Older releases did not record them.
+	// Servers holds, by target, the name of the server behind an endpoint or address, for kindFailure. Older releases
+	// did not record the names.
 	Servers map[string]string `json:"servers,omitempty"`
 
-	node string
+	node string // the node that recorded the period, which merge takes from the segment
 }
 
-// facts is what the services and targets of a period have in common.
+// facts is what the services and targets of a period have in common. It is comparable, so that pack can use it as a
+// key.
 type facts struct {
 	Kind kind `json:"kind"`
 	span
 	Behind bool `json:"behind,omitempty"` // the node was not up to date
-	Cut    bool `json:"cut,omitempty"`    // the record ends here, but the trouble may have lasted
+	Cut    bool `json:"cut,omitempty"`    // the record ends at To, but the trouble may have lasted longer
 
-	effect
-	cause
-	removal
+	effect  // for kindEffect
+	cause   // for kindFailure, and in part for kindServed and kindCached
+	removal // for kindCached
 
-	// Release 0.5.0 recorded whole incidents, and only the sum of an effect's periods.
-	Incident string `json:"incident,omitempty"`
-	Lasted   int64  `json:"lasted,omitempty"`
-	Partial  bool   `json:"partial,omitempty"`
+	// These fields are set only in periods that come from release 0.5.0. It recorded whole incidents, and for an effect
+	// that came and went, only the total time.
+	Incident string `json:"incident,omitempty"` // the ID that 0.5.0 gave the incident
+	Lasted   int64  `json:"lasted,omitempty"`   // the effect's total time, without its breaks
+	Partial  bool   `json:"partial,omitempty"`  // 0.5.0 did not see the whole incident
 }
 
-// An effect says how clients fared. The other kinds of period have only the worst State that their targets caused.
+// An effect says how the clients of a service fared. Periods of other kinds than kindEffect use only State, for the
+// worst state that their targets caused.
 type effect struct {
 	State   assess.State `json:"state,omitempty"`
-	Outage  assess.Code  `json:"outage,omitempty"`
-	Clients string       `json:"clients,omitempty"` // who had the outage, if not everybody
+	Outage  assess.Code  `json:"outage,omitempty"`  // the kind of outage, if there was one
+	Clients string       `json:"clients,omitempty"` // which clients had the outage; "" for all
 	Held    string       `json:"held,omitempty"`    // a target that worked, but that a control kept out
-	Moves   moves        `json:"moves,omitempty"`
+	Moves   moves        `json:"moves,omitempty"`   // where clients went
 }
 
 // A cause says how targets failed.
 type cause struct {
-	Code     assess.Code `json:"code,omitempty"`
-	Why      string      `json:"why,omitempty"`
-	Rate     int         `json:"rate,omitempty"` // of failed probes, in percent, if they were unreliable
+	Code     assess.Code `json:"code,omitempty"` // such as assess.Down or assess.Unreliable
+	Why      string      `json:"why,omitempty"`  // such as the probes' error
+	Rate     int         `json:"rate,omitempty"` // the percentage of failed probes, if unreliable
 	Region   string      `json:"region,omitempty"`
-	Whole    bool        `json:"whole,omitempty"`    // the rest of their pools had failed too
-	Regional bool        `json:"regional,omitempty"` // and so had their region
-	Partly   bool        `json:"partly,omitempty"`   // their servers worked in other pools
+	Whole    bool        `json:"whole,omitempty"`    // the rest of the targets' pools had failed too
+	Regional bool        `json:"regional,omitempty"` // the targets' whole region had failed
+	Partly   bool        `json:"partly,omitempty"`   // the targets' servers still worked in other pools
 
-	First     int64 `json:"first,omitempty"`     // the first failed probe; 0 if unknown
-	Since     int64 `json:"since,omitempty"`     // the verdict
-	Needed    span  `json:"needed,omitzero"`     // when it was among the causes of an effect
-	Excused   int64 `json:"excused,omitempty"`   // since when they have been drained or unused
-	Recovered bool  `json:"recovered,omitempty"` // at the end of the period
-	Replaced  bool  `json:"replaced,omitempty"`  // or removed, likewise
-	// Onset marks the period in the answers or caches that followed the verdict. Clients got the targets before it too.
+	First     int64 `json:"first,omitempty"`     // when the first probe failed; 0 if unknown
+	Since     int64 `json:"since,omitempty"`     // when the verdict was reached
+	Needed    span  `json:"needed,omitzero"`     // when the failure was among the causes of an effect
+	Excused   int64 `json:"excused,omitempty"`   // since when the targets have been drained or unused; else 0
+	Recovered bool  `json:"recovered,omitempty"` // the period ended because the targets recovered
+	Replaced  bool  `json:"replaced,omitempty"`  // it ended because their servers were replaced or removed
+	// Onset marks the period of kindServed or kindCached that directly follows the verdict. Clients were already
+	// getting the failed targets before such a period, so its cost counts from First.
 	Onset bool `json:"onset,omitempty"`
 }
 
-// A removal is the total of one decision's departures on one node.
+// A removal says when one decision took endpoints out of one node's answers, and when the earlier answers expired. It
+// is the total of that decision's departures, however many services those concern.
 type removal struct {
-	Reason    string `json:"reason,omitempty"` // as in policy.Departure.Cause
-	Index     uint64 `json:"index,omitempty"`
-	Decided   int64  `json:"decided,omitempty"`
-	Committed int64  `json:"committed,omitempty"`
-	Published int64  `json:"published,omitempty"`
-	Closes    int64  `json:"closes,omitempty"`
-	TTL       uint32 `json:"ttl,omitempty"`
-	Late      bool   `json:"late,omitempty"` // the node was catching up
+	Reason    string `json:"reason,omitempty"`    // as in policy.Departure.Cause
+	Index     uint64 `json:"index,omitempty"`     // of the decision in the Raft log
+	Decided   int64  `json:"decided,omitempty"`   // when the decision was made; 0 if unknown
+	Committed int64  `json:"committed,omitempty"` // when the node applied it; 0 if unknown
+	Published int64  `json:"published,omitempty"` // when the node began to serve it
+	Closes    int64  `json:"closes,omitempty"`    // when the TTL window closes
+	TTL       uint32 `json:"ttl,omitempty"`       // the longest TTL of the earlier answers, in seconds
+	Late      bool   `json:"late,omitempty"`      // the node followed the decision only when it caught up
 }
 
-// isFailover reports whether the reason of a departure is the endpoint's health.
+// isFailover reports whether an endpoint left the answers because of its health, as opposed to a control or an edit.
 func isFailover(reason string) bool {
 	return reason == policy.DepartureVerdict || reason == policy.DepartureIsland
 }
 
-// A revision is a change that may have caused trouble.
+// A revision is a change of the configuration that may have caused trouble. Text is the sentence that says so. Number
+// is 0 in records of release 0.5.0.
 type revision struct {
 	Number uint64 `json:"number,omitempty"`
 	Text   string `json:"text"`
 }
 
-// A watch is a time in which a node was recording.
+// A watch is a time in which a node was recording without a gap, and was either up to date or behind throughout.
 type watch struct {
 	span
 	Behind bool `json:"behind,omitempty"`
 }
 
-// moves is a comparable list of moves. Each is a line with the places and countries between tabs.
+// moves is a list of moves, encoded as a string so that an effect is comparable. Each move is one line, with the
+// origin, the destination and the countries separated by tabs.
 type moves string
 
 // maxMoves limits the moves of one effect.
 const maxMoves = 32
 
+// encodeMoves returns the first maxMoves moves in sorted order, without repeats, so that equal sets have equal
+// encodings.
 func encodeMoves(list []api.IncidentMove) moves {
 	var lines []string
 	for _, m := range list {
@@ -136,6 +149,7 @@ func encodeMoves(list []api.IncidentMove) moves {
 	return moves(strings.Join(lines[:min(len(lines), maxMoves)], "\n"))
 }
 
+// decode returns the moves as a list. It skips malformed lines.
 func (m moves) decode() (list []api.IncidentMove) {
 	for line := range strings.SplitSeq(string(m), "\n") {
 		if fields := strings.Split(line, "\t"); len(fields) >= 2 {
@@ -145,7 +159,8 @@ func (m moves) decode() (list []api.IncidentMove) {
 	return list
 }
 
-// comparePeriods orders periods by time, with causes before their effects. It ignores who recorded them.
+// comparePeriods orders periods by their start, with failures before the effects that begin at the same time. It breaks
+// ties by content and not by node, so that the story does not depend on the nodes' names.
 func comparePeriods(a, b *period) int {
 	order := cmp.Or(
 		cmp.Compare(a.From, b.From),
@@ -170,7 +185,8 @@ func sortedSet(list []string) []string {
 	return slices.Compact(list)
 }
 
-// union returns the names in any of the lists, sorted. It reads a list that is given many times only once.
+// union returns the names in any of the lists, sorted. Thousands of entries may share one long list, so it recognizes a
+// list by its address and reads it only once.
 func union(lists [][]string) []string {
 	read := map[*string]int{}
 	names := map[string]bool{}

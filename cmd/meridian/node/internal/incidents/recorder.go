@@ -21,67 +21,76 @@ import (
 )
 
 const (
-	interval = time.Second
-	// maxStep is the longest time between two observations that still counts as observed.
+	interval = time.Second // between two observations, and between two saves
+	// maxStep is the longest time between two observations that still counts as observed. A longer one is a gap in the
+	// record.
 	maxStep = 30 * second
 
-	// After an observation the recorder rests for restFactor times as long, up to maxRest. That bounds its share of a core.
+	// After an observation, the recorder rests for restFactor times as long as the assessment took, up to maxRest. That
+	// bounds the recorder's share of a core.
 	restFactor = 20
 	maxRest    = 10 * time.Second
 
-	maxRemovals = 200_000 // that wait for the next observation
+	// maxRemovals limits the removals that wait for the next observation. Further ones are dropped.
+	maxRemovals = 200_000
 )
 
 // Deps holds the dependencies of a [Recorder].
 type Deps struct {
-	Node string
-	Dir  string // of the node's history
+	Node string // this node's name
+	Dir  string // the directory of this node's history
 	Log  *slog.Logger
 
 	Peers    *rpc.Client
 	State    func() *policy.State
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
-	Logs     func() assess.Logs        // may be nil
-	Yield    func(context.Context)     // waits until a failover has been published
+	Logs     func() assess.Logs        // returns what the access logs say about endpoints; may be nil
+	Yield    func(context.Context)     // waits until a burst of verdicts has been published
 
-	// Onset returns the first failed probe before a verdict, or 0, and the probes' latest error.
-	Onset      func(ctx context.Context, endpoint string, decided int64) (first int64, why string)
-	Departures func(context.Context) policy.Departures // of all nodes, on the state's clock
-	ClockAhead func() time.Duration                    // returns how far the wall clock is ahead of the state's, or 0
+	// Onset returns the time of the first failed probe that led to a verdict, or 0 if no vantage saw the failure begin.
+	// It also returns the probes' latest error.
+	Onset func(ctx context.Context, endpoint string, decided int64) (first int64, why string)
+	// Departures asks all nodes which endpoints have left their answers. The times are on the state's clock.
+	Departures func(context.Context) policy.Departures
+	// ClockAhead returns how far the wall clock is ahead of the state's clock, or 0 if that is unknown.
+	ClockAhead func() time.Duration
 
 	Current func() bool // reports whether the node serves what the cluster has committed
-	CutOff  func() bool // reports whether it has not for more than a few seconds
+	CutOff  func() bool // reports whether the node has been behind the cluster for more than a few seconds
 }
 
-// A Recorder records periods, and answers questions about them.
+// A Recorder records the periods of one node, and copies those of the other nodes. From them it answers questions about
+// incidents and availability, and makes failover reports.
 type Recorder struct {
 	Deps
 	// Tracer can be shared with the API, so that each service is traced once.
 	Tracer assess.Tracer
 
 	archive    *archive
-	states     *history.StateLog
+	states     *history.StateLog // every service's state over time, for availability
 	suspension suspension
-	ahead      atomic.Int64 // the last known result of ClockAhead
-	directory  atomic.Pointer[directory]
-	loggedAt   atomic.Int64
+	ahead      atomic.Int64              // the last known result of ClockAhead
+	directory  atomic.Pointer[directory] // the cache of directoryOf
+	loggedAt   atomic.Int64              // when logFailure last logged
 	reportAt   atomic.Pointer[time.Time] // until when Reports rests
 
-	swapping   sync.Mutex // held only for moments, because the publisher takes it
-	published  *snapshot.Snapshot
-	beforeLift *snapshot.Snapshot // the last one before a control ended
-	removals   []window.Removal
+	// swapping guards the next three fields. It must be held only for moments, because the publisher takes it.
+	swapping   sync.Mutex
+	published  *snapshot.Snapshot // the snapshot that is being served
+	beforeLift *snapshot.Snapshot // the last snapshot before a control ended; see Recorder.next
+	removals   []window.Removal   // what has left the answers since the last observation
 
-	recording sync.Mutex // guards the rest, and writes to states
+	// recording guards the remaining fields, and writes to states.
+	recording sync.Mutex
 	tracker   tracker
-	assessed  *snapshot.Snapshot
-	detected  []string // see assess.Assessment.DetectedKeys
-	failing   []string // the endpoints that failed most of their requests
-	impacts   []*assess.Impact
-	watching  bool             // the last attempt to observe succeeded
-	behind    bool             // at the last observation
-	earlier   spans            // see head.Earlier
-	asked     map[string]int64 // by member, up to when its states have been copied
+	assessed  *snapshot.Snapshot // the snapshot of the last observation
+	detected  []string           // the last assessment's DetectedKeys
+	failing   []string           // the endpoints that were failing most of their requests at the last assessment
+	impacts   []*assess.Impact   // the result of the last assessment
+	watching  bool               // whether the last attempt to observe succeeded
+	behind    bool               // whether the node was behind the cluster at the last observation
+	earlier   spans              // see head.Earlier
+	asked     map[string]int64   // by member ID, the time up to which copyStates has copied that member's states
 }
 
 // New returns a recorder. It reads no files until it runs.
@@ -95,7 +104,7 @@ func New(deps Deps) *Recorder {
 	}
 }
 
-// Run records until ctx is done.
+// Run loads the stored history, and then records until ctx is done. It saves the history once more before it returns.
 func (r *Recorder) Run(ctx context.Context) error {
 	r.load()
 	save := timing.Step{Interval: interval, Do: func(context.Context) { r.save() }}
@@ -110,7 +119,8 @@ func (r *Recorder) Run(ctx context.Context) error {
 	return nil
 }
 
-// Steps returns the periodic tasks of Run that need no disk.
+// Steps returns the periodic tasks that observe and that copy segments. Run includes them. A simulation runs them
+// without Run, so that no segments are written to disk.
 func (r *Recorder) Steps() []timing.Step {
 	observe := func(ctx context.Context) {
 		r.Yield(ctx)
@@ -123,7 +133,8 @@ func (r *Recorder) Steps() []timing.Step {
 	return []timing.Step{{Interval: interval, Do: observe}, {Interval: copyInterval, Do: copySegments}}
 }
 
-// now returns the time on the state's clock. A node that starts without a leader relies on the difference that it last knew.
+// now returns the time on the state's clock. A node that starts without a leader does not know how far that clock is
+// from its wall clock, and uses the difference that it last stored.
 func (r *Recorder) now() int64 {
 	if ahead := r.ClockAhead(); ahead != 0 || r.Current() {
 		r.ahead.Store(int64(ahead.Round(time.Millisecond)))
@@ -131,7 +142,8 @@ func (r *Recorder) now() int64 {
 	return time.Now().UnixNano() - r.ahead.Load()
 }
 
-// NoteSwap tells the recorder of each snapshot that is served, and of what left the answers with it. It never blocks.
+// NoteSwap tells the recorder that a snapshot is being served, and which endpoints left the answers with it. It does
+// not wait for an observation, so it cannot delay the publisher.
 func (r *Recorder) NoteSwap(snap *snapshot.Snapshot, removals []window.Removal) {
 	r.swapping.Lock()
 	defer r.swapping.Unlock()
@@ -145,8 +157,12 @@ func (r *Recorder) NoteSwap(snap *snapshot.Snapshot, removals []window.Removal) 
 	}
 }
 
-// next returns the snapshot to observe. That is the served one, unless a verdict has been missed: when the place that has
-// a drill's clients fails, the drill ends at once, and the failure then looks like that of an unused spare.
+// next returns the snapshot to observe, and the removals that led up to it.
+//
+// That is normally the served snapshot. However, if a control has ended since the last observation, and the verdicts
+// changed before that, next first returns the snapshot from just before the control ended. The reason is that a drill
+// ends at once when the place that has its clients fails. In the served snapshot, that failure would look like the
+// failure of an unused standby, which is no incident.
 func (r *Recorder) next() (*snapshot.Snapshot, []window.Removal) {
 	r.swapping.Lock()
 	defer r.swapping.Unlock()
@@ -167,12 +183,14 @@ func (r *Recorder) next() (*snapshot.Snapshot, []window.Removal) {
 	return r.published, removals
 }
 
-// observe records what clients get now. It returns how long the assessment took.
+// observe records what clients get now. It returns how long the assessment took, or 0 if none was needed.
 func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 	r.recording.Lock()
 	defer r.recording.Unlock()
 	defer func() {
-		if v := recover(); v != nil { // the publisher meets a fault in an evaluation too, and serves an older state
+		// A panic in an evaluation must not stop the node. The publisher meets the same panic, and serves an older
+		// state.
+		if v := recover(); v != nil {
 			r.assessed = nil
 			r.logFailure(v)
 		}
@@ -186,7 +204,7 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 		r.tracker.suspended = true
 		return 0
 	}
-	if !current && !r.CutOff() { // it is starting, or an election is under way
+	if !current && !r.CutOff() { // the node is starting, or an election is under way
 		return 0
 	}
 
@@ -195,7 +213,7 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 		return 0
 	}
 
-	// A node that has a leader again keeps its own verdicts for a moment.
+	// A node that has a leader again keeps its own verdicts for a moment, and counts as behind until it drops them.
 	o := &observation{
 		snap:     snap,
 		previous: r.assessed,
@@ -204,6 +222,7 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 		behind:   !current || len(snap.LocallyDown()) > 0,
 	}
 	o.ahead = time.Duration(r.ahead.Load())
+	// The states that were last logged have held until now, unless the recorder has missed some time.
 	held := watched && !r.tracker.isGap(o.now)
 
 	var states map[string]string
@@ -227,9 +246,12 @@ func (r *Recorder) observe(ctx context.Context) (took time.Duration) {
 	return took
 }
 
-// store puts the closed periods into the archive. It renews the node's head if the open ones have changed, or after
-// maxAge. It does so sooner after a change, because an outage may take the node with it: a crash then loses about a
-// tenth of the time since that change.
+// store moves the tracker's closed periods into the archive, and renews this node's head segment if necessary. assessed
+// says whether the open periods may have changed.
+//
+// A head whose periods have not changed is still renewed from time to time, because after a crash its periods end at
+// the time in the head. That happens at least every maxAge, and more often after a change, because an outage may take
+// the node with it. A crash then loses about a tenth of the time since that change.
 func (r *Recorder) store(assessed bool, maxAge int64) {
 	t := &r.tracker
 	old := r.archive.ownHead()
@@ -272,9 +294,10 @@ func (r *Recorder) store(assessed bool, maxAge int64) {
 	t.closed = nil
 }
 
-// outdatedBy reports whether the assessment of snap may differ from the last one. Most snapshots differ only in their
-// clock or their loads.
+// outdatedBy reports whether the assessment of snap may differ from the last assessment. That saves most assessments,
+// because most snapshots differ only in their clock or their loads.
 func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
+	// A missing primary becomes an outage through the passing of time alone, without a new snapshot.
 	awaitsPrimary := func(x *assess.Impact) bool {
 		return x.Outage != nil && x.Outage.Code == assess.NoPrimary && !x.Outage.Down()
 	}
@@ -295,7 +318,8 @@ func (r *Recorder) outdatedBy(snap *snapshot.Snapshot) bool {
 	return !slices.Equal(r.detected, assess.WithLogs(snap, r.now(), r.Logs()).DetectedKeys())
 }
 
-// assess completes an observation, and returns the state of each service for its availability.
+// assess sets the assessment, impacts and servers of an observation. It returns, by service, the state that counts for
+// availability.
 func (r *Recorder) assess(o *observation) map[string]string {
 	logs := r.Logs()
 	a := assess.WithLogs(o.snap, o.now, logs)
@@ -312,7 +336,8 @@ func (r *Recorder) assess(o *observation) map[string]string {
 	states := make(map[string]string, len(found))
 	for i, svc := range a.Services() {
 		switch out := svc.Outage; {
-		case out != nil && out.Code == assess.NoAnswer && len(out.Detail.Holding) > 0: // controls leave clients no address
+		// Controls have left the clients without an address.
+		case out != nil && out.Code == assess.NoAnswer && len(out.Detail.Holding) > 0:
 			states[svc.ID] = string(assess.StateDown)
 		case svc.ServesUnknown(), fails(found[i]):
 			states[svc.ID] = string(assess.StateUnknown)
@@ -321,7 +346,8 @@ func (r *Recorder) assess(o *observation) map[string]string {
 		}
 	}
 
-	// Otherwise only a real failure is downtime. A server that is forced down may still work for its clients.
+	// Apart from that, only a real failure is downtime, and only the impacts tell which failures are real. A server
+	// that is forced down may still work for its clients.
 	for _, x := range impacts {
 		if fails(x.State) {
 			for _, service := range x.Services {
@@ -332,7 +358,7 @@ func (r *Recorder) assess(o *observation) map[string]string {
 	return states
 }
 
-// directoryOf returns the directory of a state. States with the same pools share one.
+// directoryOf returns the directory of a state. It reuses the last directory while the pools are unchanged.
 func (r *Recorder) directoryOf(s *policy.State) *directory {
 	d := r.directory.Load()
 	if d == nil || d.state.Pools.Sum() != s.Pools.Sum() {
@@ -342,10 +368,11 @@ func (r *Recorder) directoryOf(s *policy.State) *directory {
 	return d
 }
 
-// survive logs a panic, so that no content of a segment stops a node. It must be deferred.
+// survive recovers from a panic and logs it, so that a damaged segment cannot stop a node. It must be deferred.
 func (r *Recorder) survive() { r.logFailure(recover()) }
 
-// logFailure logs a failure, unless it is nil or another was logged in the last hour.
+// logFailure logs an error or the value of a panic. It does nothing if failure is nil, or if it has logged within the
+// last hour.
 func (r *Recorder) logFailure(failure any) {
 	if failure != nil && time.Since(clockTime(r.loggedAt.Load())) > time.Hour {
 		r.loggedAt.Store(time.Now().UnixNano())

@@ -13,7 +13,7 @@ import (
 
 var (
 	unfiltered api.ListIncidentsParams
-	servers    = []string{"a/x", "a/z", "b/x", "c/x"} // of www
+	servers    = []string{"a/x", "a/z", "b/x", "c/x"} // all endpoints of www
 )
 
 func TestOnlyRealFailuresCount(t *testing.T) {
@@ -312,11 +312,11 @@ func TestCostOfFailovers(t *testing.T) {
 			w.pass(20)
 		}
 
-		fail(30, "c/x") // it is in no answer
+		fail(30, "c/x") // a standby is in no answer, so its failure costs nothing
 		w.wantCost(0, 0)
 		fail(3, "a/x")
 		w.wantCost(0, detection+3)
-		fail(30, "a/x", "a/z") // the window is a second longer than the TTL
+		fail(30, "a/x", "a/z") // the TTL window is a second longer than the TTL of 10
 		w.wantCost(detection+11, detection+3)
 		fail(30, servers...)
 		w.wantCost(detection+11+detection+30, detection+3)

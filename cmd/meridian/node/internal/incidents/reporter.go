@@ -11,20 +11,20 @@ import (
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
-// A reporter makes the report of an incident.
+// A reporter makes the failover report of an incident.
 type reporter struct {
 	*account
-	nodes      []string  // of the cluster
-	unreported []*period // the outages that no report has
-	later      *account  // the part of the incident that follows its earlier reports, if it has any
+	nodes      []string  // the names of the cluster's nodes
+	unreported []*period // the effects in which services were down, and that no stored report covers
+	later      *account  // the part of the incident after its stored reports; nil if it has none
 }
 
-// report returns the report of the part of the incident that has none, and the index for its ID. If that is nil,
-// awaited reports whether there is such a part.
+// report returns a report on the part of the incident that no stored report covers, and the Raft index from which to
+// make its ID. If v is nil, awaited reports whether there is such a part, whose report is not due yet.
 func (a *reporter) report(
 	s *policy.State, d *policy.Departures,
 ) (v *policy.EvacuationReport, index uint64, awaited bool) {
-	var failovers, outages int64 // up to when they have been reported
+	var failovers, outages int64 // the times up to which stored reports cover each
 	for _, old := range a.reportsIn(s) {
 		if old.Result != "promoted" {
 			failovers = max(failovers, old.At.Ended)
@@ -64,8 +64,8 @@ func (a *reporter) report(
 	return v, index, true
 }
 
-// partWith returns the account of some of the incident's failures, with the effects that began while they lasted and the
-// outages that have no report.
+// partWith returns an account of only some of the incident's failures. It has the effects that began while those
+// failures lasted, and the outages that have no report.
 func (a *reporter) partWith(causes []*failure) *account {
 	part := *a.account
 	part.causes = causes
@@ -76,14 +76,15 @@ func (a *reporter) partWith(causes []*failure) *account {
 	return &part
 }
 
-// awaitsPromotion reports whether the report of a promotion may yet cover an outage that ended at a time.
+// awaitsPromotion reports whether an outage that ended at a time should wait for the report of a promotion. That report
+// would cover a time without a primary, which then needs no report of its own.
 func (a *reporter) awaitsPromotion(end int64) bool {
 	lacksPrimary := func(p *period) bool { return p.Outage == assess.NoPrimary }
 	return a.now-end < 2*minute && slices.ContainsFunc(a.unreported, lacksPrimary)
 }
 
-// outageReport returns the report of an outage without a failover: if nothing else works, failed endpoints stay in the
-// answers.
+// outageReport returns the report of an outage in which no endpoint left the answers. That happens if nothing else
+// works, because failed endpoints are then served as a last resort.
 func (a *reporter) outageReport(end int64) *policy.EvacuationReport {
 	v := &policy.EvacuationReport{Kind: "failover", Result: "recovered", Targets: shorten(placesOf(a.causes))}
 	if len(v.Targets) == 0 {
@@ -111,7 +112,8 @@ func (a *reporter) outageReport(end int64) *policy.EvacuationReport {
 
 func isConfirmed(f *failure) bool { return f.confirmed }
 
-// isMinority reports whether most of the nodes were running at a time, and are not among the sorted witnesses.
+// isMinority reports whether a majority of the cluster's nodes were recording at a time, and yet are not among the
+// witnesses of a failure. witnesses must be sorted.
 func (a *reporter) isMinority(witnesses []string, at int64) bool {
 	dissent := 0
 	for _, node := range a.nodes {
@@ -122,7 +124,8 @@ func (a *reporter) isMinority(witnesses []string, at int64) bool {
 	return 2*dissent > len(a.nodes)
 }
 
-// failoverReport returns the report of some waves, with the timings of the first, or nil if it is not due.
+// failoverReport returns the report of some waves and the Raft index for its ID, or nil if the report is not due. The
+// timings are those of the first wave. A later wave counts as a relapse if it repeats an endpoint.
 func (a *reporter) failoverReport(
 	s *policy.State, waves []*wave, d *policy.Departures,
 ) (_ *policy.EvacuationReport, index uint64) {
@@ -198,7 +201,8 @@ func (a *reporter) failoverReport(
 	return nil, 0
 }
 
-// addNodes adds each node's part in a wave to a failover, with what the test queries of the others saw of it.
+// addNodes adds each node's part in a wave to a failover, with what the other nodes' test queries saw of that node's
+// answers. A node that did not make all the removals is listed as unconfirmed.
 func (a *reporter) addNodes(f *drill.Failover, w *wave, d *policy.Departures) {
 	decided := map[int64]bool{}
 	for _, p := range w.removals {
@@ -223,7 +227,8 @@ func (a *reporter) addNodes(f *drill.Failover, w *wave, d *policy.Departures) {
 	}
 }
 
-// explain returns a report with its title, and the incident's sentences and outages.
+// explain returns a report with the incident's title and its unreported outages. From feature.Incidents on, it also
+// adds the incident's ID and summary, which older nodes would drop.
 func (a *reporter) explain(s *policy.State, v policy.EvacuationReport) policy.EvacuationReport {
 	told := a.render()
 	add := drill.Account{Title: cmp.Or(a.later, a.account).title()}

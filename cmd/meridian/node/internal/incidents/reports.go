@@ -13,14 +13,19 @@ import (
 )
 
 const (
-	// endWait is how long after a failover its report waits for the incident to end, and for nodes that may be restarting.
+	// endWait is how long a report that is otherwise due waits for its incident to end, and for nodes that may be
+	// restarting.
 	endWait = 15 * second
-	// reportWithin is for how long a leader looks for an incident's report, from its last verdict or recovery on.
-	// The longest TTL is added to it, because a report waits for the caches.
+	// reportWithin is how long after an incident's last verdict or recovery a leader still checks whether it needs a
+	// report. The longest TTL is added to it, because a report waits for cached answers to expire.
 	reportWithin = 120 * minute
 )
 
-// Reports returns the reports of incidents that are due, and reports whether others will be.
+// Reports returns the failover reports that are due, for the leader to store. pending reports whether an incident
+// awaits a report that is not due yet.
+//
+// It first looks only at what this node knows, and asks the peers only if that finds something. After each look it
+// rests as the recorder does, and until then returns only that reports may be pending.
 func (r *Recorder) Reports(ctx context.Context) (due []policy.EvacuationReport, pending bool) {
 	defer r.survive()
 
@@ -41,12 +46,12 @@ func (r *Recorder) Reports(ctx context.Context) (due []policy.EvacuationReport, 
 	return r.reports(new(r.Departures(ctx)))
 }
 
-// reports is like Reports, given what the nodes have just said.
+// reports does the work of Reports from the archive as it is, and from the nodes' departures in d.
 func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport, pending bool) {
 	s := r.State()
 	st := r.archive.story()
 	now := r.now()
-	if !st.current.contains(now) { // this node has yet to look
+	if !st.current.contains(now) { // this node has yet to observe as an up-to-date node
 		return nil, true
 	}
 
@@ -74,7 +79,8 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 
 		a := &reporter{account: r.account(st, in), nodes: nodes}
 		v, index, awaited := a.report(s, d)
-		if v != nil && firstDue(v) <= horizon { // it may have been written and evicted
+		// A report this old may have been written and evicted since, and must not be written again.
+		if v != nil && firstDue(v) <= horizon {
 			v = nil
 			awaited = false
 		}
@@ -94,7 +100,8 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 	return due, pending
 }
 
-// firstDue returns about when a report could first be written. That of a failure that lasts ends whenever it is written.
+// firstDue returns about when a report could first have been written. That is normally its end. However, the report of
+// a failure that still lasts ends whenever it is written, so its time is capped.
 func firstDue(v *policy.EvacuationReport) int64 {
 	if v.Result == "ended" {
 		return min(v.At.Ended, max(v.At.Closed, v.At.Published)+reportWithin)
@@ -102,7 +109,8 @@ func firstDue(v *policy.EvacuationReport) int64 {
 	return v.At.Ended
 }
 
-// reportHorizon returns the time before which reports may have been evicted, or 0.
+// reportHorizon returns the time up to which reports may have been evicted from the state, or 0 if the state has room
+// for more.
 func reportHorizon(s *policy.State) int64 {
 	if s.Reports.Len() < policy.MaxReports {
 		return 0
@@ -116,8 +124,8 @@ func reportHorizon(s *policy.State) int64 {
 	return ends[len(ends)-drill.MinRoutineReports]
 }
 
-// lastChange returns when a period of the incident last began or ended. It leaves out those
-// from release 0.5.0, which has written their reports.
+// lastChange returns when a period of the incident last began or ended. It ignores periods from release 0.5.0, because
+// that release wrote their reports itself, and returns 0 if there are no others.
 func (in *incident) lastChange() (last int64) {
 	for _, p := range slices.Concat(in.failures, in.effects) {
 		switch {
@@ -131,8 +139,9 @@ func (in *incident) lastChange() (last int64) {
 	return last
 }
 
-// reportsIn returns the incident's reports. They may name it by an ID that it had when fewer periods were known, and
-// below feature.Incidents they name no incident, so only their times and targets identify them.
+// reportsIn returns the incident's reports in a state. The incident's ID is not enough to find them: a report may have
+// an ID that the incident had when fewer periods were known, and below feature.Incidents it has none. So reports are
+// also matched by their times, and must share a pool or service with the incident.
 func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
 	ids := map[string]bool{a.id: true}
 	places := map[string]bool{}
@@ -166,7 +175,8 @@ func (a *account) reportsIn(s *policy.State) (list []*policy.EvacuationReport) {
 	return list
 }
 
-// Explain adds to the report of a promotion the incident in which the old primary failed, if there is one.
+// Explain adds to the report of a promotion the title and summary of the incident in which the old primary failed. It
+// returns the report unchanged if there is no such incident.
 func (r *Recorder) Explain(v policy.EvacuationReport) (explained policy.EvacuationReport) {
 	explained = v
 	defer r.survive()

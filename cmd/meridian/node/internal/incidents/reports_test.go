@@ -204,7 +204,8 @@ func TestReturningNodeDoesNotDateTheFailover(t *testing.T) {
 
 func TestLastingFailureWithALongTTLAndALaterFailure(t *testing.T) {
 	simulate(t, stateOf(t, strings.Replace(document, "ttl: 10", "ttl: 7200", 1)), func(w *world) {
-		skip := func(seconds int) { // with as few observations as leave no gap
+		// skip lets time go by quickly, with the fewest observations that leave no gap.
+		skip := func(seconds int) {
 			for range seconds / 25 {
 				w.observe(w.Context())
 				time.Sleep(25 * time.Second)

@@ -12,19 +12,19 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A Query selects incidents. Zero fields select all, except for Limit.
+// A Query selects incidents. A field with its zero value selects all incidents, except that Limit must be set.
 type Query struct {
 	api.ListIncidentsParams
 	ID        string   `json:"id,omitempty"`
-	Endpoints []string `json:"endpoints,omitempty"` // one of them, or its pool, has failed
-	Brief     bool     `json:"brief,omitempty"`     // leave out the details
+	Endpoints []string `json:"endpoints,omitempty"` // one of these, or its pool, must have failed
+	Brief     bool     `json:"brief,omitempty"`     // leave out the list of effects
 }
 
-// matches reports whether the query selects an incident, whatever its ID.
+// matches reports whether the query selects an incident. It ignores the query's ID and Limit.
 func (q *Query) matches(in *incident) bool {
 	failed := func(p *period) bool {
 		return slices.ContainsFunc(q.Endpoints, func(id string) bool {
-			i, _ := slices.BinarySearch(p.Targets, id) // its addresses come right after it
+			i, _ := slices.BinarySearch(p.Targets, id) // an endpoint's addresses sort right after the endpoint
 			return (i < len(p.Targets) && withoutAddress(p.Targets[i]) == id) || has(p.Targets, poolOf(id))
 		})
 	}
@@ -36,12 +36,14 @@ func (q *Query) matches(in *incident) bool {
 		return false
 	}
 
-	// A dead pool also lists the services that came to need it in a later incident. Its own are in the effects.
+	// The failure of a whole pool also lists the services that came to need the pool only in a later incident. For such
+	// a failure, only the effects say which services this incident concerned.
 	absorbed := func(p *period) bool { return q.concerns(p) && !(p.Whole && len(in.effects) > 0) }
 	return slices.ContainsFunc(in.effects, q.concerns) || slices.ContainsFunc(in.failures, absorbed)
 }
 
-// concerns reports whether a period may have reached the query's service and country.
+// concerns reports whether a period may have affected the query's service and country. An effect counts for every
+// country if clients had errors, or if its moves are unknown or may be incomplete.
 func (q *Query) concerns(p *period) bool {
 	switch {
 	case len(p.Services) == 0, q.Service != "" && !has(p.Services, q.Service):
@@ -54,7 +56,8 @@ func (q *Query) concerns(p *period) bool {
 	return fails(p.State) || len(all) == 0 || len(all) == maxMoves || len(movesOf(all, q.Country)) > 0
 }
 
-// narrow reduces an account to what concerns the query's service and country.
+// narrow reduces an account to what concerns the query's service and country. It copies the periods, which belong to
+// the story.
 func (q *Query) narrow(a *account, s *policy.State) {
 	narrowed := func(periods []*period) (list []*period) {
 		for _, p := range periods {
@@ -86,7 +89,8 @@ func (q *Query) narrow(a *account, s *policy.State) {
 	}
 }
 
-// causesOf returns the causes without the pools that a service does not use now. It returns nil for an unknown service.
+// causesOf returns the causes, without the failures in existing pools that a service does not use now. It returns nil
+// for an unknown service.
 func causesOf(all []*failure, s *policy.State, service string) []*failure {
 	o := s.Services.Ref(service)
 	if o == nil {
@@ -100,7 +104,7 @@ func causesOf(all []*failure, s *policy.State, service string) []*failure {
 	})
 }
 
-// movesOf returns the moves of the clients in one country.
+// movesOf returns the moves that concern the clients in one country, including moves that do not depend on the country.
 func movesOf(all []api.IncidentMove, country string) (list []api.IncidentMove) {
 	for _, m := range all {
 		if slices.Contains(m.Countries, country) {
@@ -112,19 +116,25 @@ func movesOf(all []api.IncidentMove, country string) (list []api.IncidentMove) {
 	return list
 }
 
-// IDAt returns an ID that finds the incident in which something failed at a time.
+// IDAt returns an ID by which Find finds the incident in which something failed at a time. An alert can thus link to an
+// incident without reading the history.
 func IDAt(at time.Time) string { return at.UTC().Format(idLayout) }
 
-// withID returns a list with the incident that has an ID, or had it when other periods were known.
+// withID returns a list with the one incident that has an ID, or nil.
+//
+// IDs are start times, which change as more periods become known. So if no incident has the ID, withID looks for a
+// period that began at that time, and returns the incident about the same trouble. If the merge did not believe that
+// period, it returns the incident as the period's node saw it, marked as overruled.
 func (st *story) withID(id string) []*incident {
 	if i := slices.IndexFunc(st.incidents, func(in *incident) bool { return in.id == id }); i >= 0 {
 		return st.incidents[i : i+1]
 	}
 
-	at, _ := time.Parse(idLayout, id) // otherwise it is the zero time
+	at, _ := time.Parse(idLayout, id) // an ID that is no time gives the zero time
 	began := span{nanos(at), nanos(at) + second}
 	for _, p := range slices.Concat(st.believed, st.recorded) {
-		// A node that is cut off dates its trouble from when it last heard of another that was up to date.
+		// A node that is cut off dates its trouble from when it last heard of a node that was up to date. An ID that it
+		// gave out may therefore fall anywhere in its period.
 		named := p.Incident == id || p.From/second == at.Unix() || (p.Behind && p.overlaps(began))
 		if !named || (p.Kind != kindEffect && p.Kind != kindFailure) {
 			continue
@@ -159,7 +169,7 @@ func withPeriod(incidents []*incident, p *period) []*incident {
 	return nil
 }
 
-// account returns the account of an incident as of now.
+// account returns the account of an incident as of now, with the countries' shares from the served snapshot.
 func (r *Recorder) account(st *story, in *incident) *account {
 	a := st.account(in, r.now(), r.directoryOf(r.State()))
 	if snap := r.Snapshot(); snap != nil {
@@ -168,7 +178,8 @@ func (r *Recorder) account(st *story, in *incident) *account {
 	return a
 }
 
-// Local serves Call. It returns the matching incidents that this node knows, newest first.
+// Local returns the matching incidents in this node's archive, newest first, without asking any peer. It also serves
+// Call.
 func (r *Recorder) Local(_ string, q Query) []api.Incident {
 	s := r.State()
 	st := r.archive.story()
@@ -197,7 +208,7 @@ func (r *Recorder) Local(_ string, q Query) []api.Incident {
 	return list
 }
 
-// addDetails adds what only the page of an incident shows.
+// addDetails adds the servers, the timeline and the moves, which only a request for one incident returns.
 func (a *account) addDetails(v *api.Incident, s *policy.State) {
 	servers := a.servers()
 	v.Servers = shorten(servers)
@@ -214,6 +225,7 @@ func (a *account) addDetails(v *api.Incident, s *policy.State) {
 // List returns the matching incidents, newest first, without their details.
 func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api.IncidentList {
 	q := Query{ListIncidentsParams: params, Brief: true}
+	// Ask for one more, to learn whether there are more.
 	q.Limit++
 
 	list := r.search(ctx, q)
@@ -224,7 +236,8 @@ func (r *Recorder) List(ctx context.Context, params api.ListIncidentsParams) api
 	return list
 }
 
-// Find returns a list with the incident that has an ID, if a node knows it. Of its reports, it has only the IDs.
+// Find returns a list with the incident that has an ID and its details, or an empty list if no node knows it. The
+// incident's reports have only their IDs.
 func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
 	list := r.search(ctx, Query{ID: id, ListIncidentsParams: api.ListIncidentsParams{Limit: 1}})
 
@@ -237,7 +250,9 @@ func (r *Recorder) Find(ctx context.Context, id string) api.IncidentList {
 	return list
 }
 
-// search answers a query with the latest periods of all nodes. It waits at most two seconds for them.
+// search copies the latest segments from all peers, and then answers a query. A peer that gives no segments may run
+// release 0.5.0, so search asks it for its finished incidents instead. It waits at most two seconds for the peers, and
+// lists as missing those that answer neither call.
 func (r *Recorder) search(ctx context.Context, q Query) (list api.IncidentList) {
 	deadline := time.Now().Add(rpc.ConfirmTimeout)
 	failed := r.copySegments(ctx, rpc.ConfirmTimeout)

@@ -14,40 +14,47 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
-// maxSegmentText limits the JSON of a segment that is read.
+// maxSegmentText limits the uncompressed JSON of a segment that is read, in bytes.
 const maxSegmentText = 64 << 20
 
-// A segment is the unit in which periods are stored, copied and evicted. It is never modified once it is sealed. Each node
-// has one segment with a Head and its open periods, which later versions replace. The others have closed periods.
+// A segment is the unit in which periods are stored, copied and evicted. Each is one file, and is never modified once
+// it is sealed.
+//
+// Each node has one head segment, which has a Head and the node's open periods. The node replaces it with newer
+// versions under the same name. All other segments hold closed periods.
 type segment struct {
-	Name    string    `json:"name"` // unique in the cluster
-	Node    string    `json:"node"`
-	Version int64     `json:"version"`
+	Name    string    `json:"name"`    // unique in the cluster
+	Node    string    `json:"node"`    // the node that recorded the periods
+	Version int64     `json:"version"` // a higher version replaces a lower one
 	Periods []*period `json:"periods,omitempty"`
-	Head    *head     `json:"head,omitempty"`
+	Head    *head     `json:"head,omitempty"` // nil unless this is a head segment
 
-	data    []byte // compressed JSON
-	size    int    // by which it counts against maxBytes
-	end     int64
-	gravity int // of its worst period
+	data    []byte // the compressed JSON, as it is stored and copied
+	size    int    // how much the segment counts against maxBytes
+	end     int64  // when its last period ended; for a head, the last observation
+	gravity int    // the gravity of its worst period, which decides what is evicted first
 }
 
-// A head says when a node was recording, and holds what that node needs after a restart.
+// A head is the part of a head segment that is not periods. It says when the node was recording, and holds what the
+// node needs after a restart.
 type head struct {
 	Watches   []watch `json:"watches"`
-	Until     int64   `json:"until"`               // the last observation
+	Until     int64   `json:"until"`               // the time of the last observation
 	Changed   int64   `json:"changed"`             // the last version that did more than extend the periods
-	Forgotten int64   `json:"forgotten,omitempty"` // up to when the node has evicted periods
-	Earlier   spans   `json:"earlier,omitempty"`   // the last times in which it was up to date under release 0.5.0
+	Forgotten int64   `json:"forgotten,omitempty"` // the time up to which periods may have been evicted
+	Earlier   spans   `json:"earlier,omitempty"`   // when the node was last up to date under release 0.5.0
 
-	Contacts []contact `json:"contacts,omitempty"` // oldest first
+	Contacts []contact `json:"contacts,omitempty"` // the peers that the node has lost, oldest first
 
+	// These fields preserve Recorder.ahead, tracker.booting and Recorder.asked across a restart.
 	Ahead   int64            `json:"ahead,omitempty"`
 	Booting []string         `json:"booting,omitempty"`
 	Asked   map[string]int64 `json:"asked,omitempty"`
 }
 
-// closedSegments returns segments for the periods that a head no longer has. Routine gets its own, so that it is evicted alone.
+// closedSegments returns sealed segments for closed periods, named after the head segment h and its version. Routine
+// periods, in which every service stayed up, go into a separate segment from the others. They can then be evicted
+// without losing the record of a fallback or an outage.
 func closedSegments(h *segment, periods []*period) (list []*segment) {
 	groups := map[string][]*period{}
 	for _, p := range periods {
@@ -65,10 +72,10 @@ func closedSegments(h *segment, periods []*period) (list []*segment) {
 	return list
 }
 
-// compressors holds gzip writers, which take a megabyte each.
+// compressors holds gzip writers for reuse, because each takes a megabyte.
 var compressors = sync.Pool{New: func() any { return gzip.NewWriter(nil) }}
 
-// seal encodes a new segment, and returns it.
+// seal encodes a new segment into its data, and returns the segment. The caller must not modify it afterwards.
 func (seg *segment) seal() *segment {
 	w := compressors.Get().(*gzip.Writer)
 	defer compressors.Put(w)
@@ -82,7 +89,7 @@ func (seg *segment) seal() *segment {
 	return seg
 }
 
-// decodeSegment decodes the data of a segment.
+// decodeSegment decodes a segment from a file or a peer. It rejects a segment that has no name or a malformed period.
 func decodeSegment(data []byte) (*segment, error) {
 	r, err := gzip.NewReader(bytes.NewReader(data))
 	if err != nil {
@@ -109,14 +116,15 @@ func decodeSegment(data []byte) (*segment, error) {
 	return seg, nil
 }
 
-// share replaces names with the copies that recently decoded segments have.
+// share interns names, so that the many segments that list a service share one copy of its name.
 func share(names []string) {
 	for i, name := range names {
 		names[i] = unique.Make(name).Value()
 	}
 }
 
-// isMalformed reports whether a period lacks what the code relies on.
+// isMalformed reports whether a period lacks what the rest of the package relies on: a valid span, the services of an
+// effect, or the targets of a failure.
 func isMalformed(p *period) bool {
 	if p == nil || p.From <= 0 || p.To <= p.From || p.To > forever {
 		return true
@@ -124,7 +132,9 @@ func isMalformed(p *period) bool {
 	return (p.Kind == kindEffect && len(p.Services) == 0) || (p.Kind == kindFailure && len(p.Targets) == 0)
 }
 
-// measure sets the fields that are not stored. Names compress well, but take memory, so each counts for a few bytes.
+// measure sets the fields that are not stored. The size estimates the memory of the decoded periods, because lists of
+// names compress far better than they fit into memory. It is at least the length of data. A head counts as the gravest
+// kind of segment, so that heads are among the last to be evicted.
 func (seg *segment) measure(data []byte) {
 	seg.data = data
 	for _, p := range seg.Periods {

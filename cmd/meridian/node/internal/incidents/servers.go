@@ -14,7 +14,8 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// serverName returns the name of the server behind an endpoint, or behind one of its addresses.
+// serverName returns the name of the server behind an endpoint. For one of an endpoint's addresses, the name has that
+// address in place of the endpoint's.
 func serverName(servers wording.Servers, target string) string {
 	endpoint, address := policy.SplitCheckID(target)
 	server := servers.Of(endpoint)
@@ -29,20 +30,21 @@ func serverName(servers wording.Servers, target string) string {
 	return label + " (" + address.String() + ")"
 }
 
-// addressIn returns the address or hostname in the name of a server.
+// addressIn returns the address or hostname in the name of a server, such as "192.0.2.1" for "big (192.0.2.1)".
 func addressIn(name string) string {
 	return strings.TrimSuffix(name[strings.LastIndex(name, "(")+1:], ")")
 }
 
-// A machine is a server with all its failures in an incident.
+// A machine is a server that failed in an incident. It may be an endpoint of several pools, and is still named only
+// once.
 type machine struct {
 	name   string
-	pools  map[string]bool // in which it failed
-	partly bool            // it kept working in others
+	pools  map[string]bool // the pools in which it failed
+	partly bool            // it kept working in other pools
 }
 
-// findMachines sets the machine of each failed endpoint or address. The address of an endpoint that also failed as a
-// whole does not count as a further machine.
+// findMachines sets the machine of each failed endpoint or address. Failures with the same region and address share a
+// machine. An address of an endpoint that also failed as a whole belongs to the endpoint's machine.
 func (a *account) findMachines() {
 	type key struct{ region, address string }
 
@@ -74,7 +76,8 @@ func (a *account) findMachines() {
 	}
 }
 
-// lookUpServer names the server of a failure that an older release recorded. Those took a replacement for a recovery.
+// lookUpServer finds the name of the server for a failure that an older release recorded without it. Older releases
+// also took the replacement of a server for a recovery, which lookUpServer corrects.
 func (f *failure) lookUpServer(d *directory) {
 	endpoint := withoutAddress(f.target)
 	then := d.at(endpoint, f.From)
@@ -83,7 +86,8 @@ func (f *failure) lookUpServer(d *directory) {
 	f.Recovered = f.Recovered && then.Of(endpoint).Address == d.at(endpoint, f.To).Of(endpoint).Address
 }
 
-// nameIn returns the machine's name, followed by some pools unless they are all that it has.
+// nameIn returns the machine's name for a sentence about some of its pools. It names or counts those pools, unless they
+// are all the pools that the machine is in.
 func (m *machine) nameIn(pools map[string]bool) string {
 	switch {
 	case !m.partly && len(pools) == len(m.pools):
@@ -99,12 +103,13 @@ func (a *account) servers() []api.IncidentServer {
 	return serversBy(a.causes, func(f *failure) string { return f.target })
 }
 
-// machines is like servers, but has each machine once.
+// machines is like servers, but has one item for each machine instead of each endpoint.
 func (a *account) machines() []api.IncidentServer {
 	return serversBy(a.causes, func(f *failure) *machine { return f.machine })
 }
 
-// serversBy returns one entry for all the failures of servers that have the same key.
+// serversBy returns one item for each key, which sums up the failures with that key. It leaves out failures that are
+// not of servers.
 func serversBy[K comparable](failures []*failure, keyOf func(*failure) K) (list []api.IncidentServer) {
 	var keys []K
 	groups := map[K][]*failure{}
@@ -126,7 +131,8 @@ func serversBy[K comparable](failures []*failure, keyOf func(*failure) K) (list 
 	return list
 }
 
-// renderServer returns the failures of a server in their API form. It has recovered once all its targets have.
+// renderServer sums up the failures of one server in their API form. The server counts as recovered only if the latest
+// failure of each of its targets ended in a recovery.
 func renderServer(failures []*failure) api.IncidentServer {
 	first := failures[0]
 	endpoint, address := policy.SplitCheckID(first.target)

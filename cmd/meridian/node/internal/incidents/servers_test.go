@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// shared has two services on the same machines.
+// shared is a configuration in which two services have pools on the same machines.
 const shared = `
 regions: [{name: sa}, {name: eu}]
 monitors: [{name: m, tcp: {port: 80}}]
@@ -24,9 +24,11 @@ services:
   - {name: shop.example.com, steer: {failover: [{pool: shop}, {pool: eu}]}}
 `
 
+// jargon matches the internal words and generated names that the text of an incident must not have.
 var jargon = regexp.MustCompile(`(?i)endpoint|control|vantage|verdict|circuit|server-\d`)
 
-// wantTold fails the test unless the newest incident's timeline says each of want once, and has no jargon.
+// wantTold fails the test unless the newest incident's timeline has each string in want exactly once, and its text has
+// no jargon. It returns the incident.
 func (w *world) wantTold(want ...string) api.Incident {
 	w.Helper()
 	v := w.newest()
@@ -85,7 +87,7 @@ func TestPoolIsNamedOnlyWhereItDiffers(t *testing.T) {
 	})
 }
 
-// failAndReplace lets a shared machine fail, and then changes to the pools of another state.
+// failAndReplace lets the machine 192.0.2.1 fail in both its pools, and then changes to the pools of another state.
 func (w *world) failAndReplace(next *policy.State) {
 	w.set(policy.Down, "www/server-1", "shop/server-1")
 	w.pass(5)
@@ -134,7 +136,7 @@ func TestLostNodeIsInTheTimeline(t *testing.T) {
 	simulate(t, stateOf(t, shared), func(w *world) {
 		dir := w.start("ns2", w.TempDir()).Dir
 		w.start("ns3", w.TempDir())
-		w.pass(700) // after which heads are saved rarely
+		w.pass(700) // after so long without a change, heads are renewed only once a minute
 
 		lost := time.Now()
 		delete(w.nodes, "ns2")

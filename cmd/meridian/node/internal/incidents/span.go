@@ -12,7 +12,7 @@ import (
 const (
 	second = int64(time.Second)
 	minute = int64(time.Minute)
-	// forever is the end of what still lasts. Durations can be added to it.
+	// forever is the end of a span that still lasts. It is small enough that adding a duration does not overflow.
 	forever = int64(math.MaxInt64 / 4 * 3)
 	// skew is how far apart two nodes may date the same moment.
 	skew = 3 * second
@@ -72,13 +72,16 @@ func (set spans) without(other spans) (rest spans) {
 	return rest
 }
 
-// gapsIn returns the parts of s that are not in the set, apart from remnants that skew could explain.
+// gapsIn returns the parts of s that are not in the set. If the set covers some of s, it leaves out gaps no longer than
+// skew, which may stem only from the nodes' different dating.
 func (set spans) gapsIn(s span) spans {
 	return slices.DeleteFunc(spans{s}.without(set), func(gap span) bool { return gap != s && gap.length() <= skew })
 }
 
+// contains reports whether a moment is in the set.
 func (set spans) contains(at int64) bool { return len(set.within(span{at, at + 1})) > 0 }
 
+// length returns the total length of the spans.
 func (set spans) length() (total int64) {
 	for _, s := range set {
 		total += s.length()
@@ -86,7 +89,7 @@ func (set spans) length() (total int64) {
 	return total
 }
 
-// clockTime converts a reading of the state's clock.
+// clockTime converts a reading of the state's clock to a time in UTC.
 func clockTime(clock int64) time.Time { return time.Unix(0, clock).UTC() }
 
 // nanos is like t.UnixNano, but returns 0 for the zero time.
@@ -97,5 +100,5 @@ func nanos(t time.Time) int64 {
 	return t.UnixNano()
 }
 
-// earliest returns the earlier of two times, of which 0 stands for none.
+// earliest returns the earlier of two times. A time of 0 means "none", and is ignored.
 func earliest(a, b int64) int64 { return min(cmp.Or(a, b), cmp.Or(b, a)) }

@@ -11,7 +11,8 @@ func subject(causes []*failure) string {
 	return subjectWith(causes, lostRegions(causes), false)
 }
 
-// exactSubject is like subject for an event that may concern only part of a lost region, or some of a machine's pools.
+// exactSubject is like subject for one event of an incident. It names a region only if the event has all of that
+// region's failed targets. It adds the pools to a machine's name if the event concerns only some of them.
 func (a *account) exactSubject(causes []*failure) string {
 	lost := lostRegions(causes)
 	maps.DeleteFunc(lost, func(region string, targets map[string]bool) bool {
@@ -23,7 +24,7 @@ func (a *account) exactSubject(causes []*failure) string {
 // regionTargets holds a set of targets for each region.
 type regionTargets map[string]map[string]bool
 
-// lostRegions returns the targets that failed with their whole regions.
+// lostRegions returns, for each region that failed as a whole, its failed targets.
 func lostRegions(causes []*failure) regionTargets {
 	lost := regionTargets{}
 	for _, f := range causes {
@@ -39,8 +40,9 @@ func lostRegions(causes []*failure) regionTargets {
 	return lost
 }
 
-// subjectWith names the lost regions, and what failed outside them. Whole pools stand for their servers only if those
-// are too many to name.
+// subjectWith names the lost regions, and the pools and servers that failed outside them. It names a wholly failed pool
+// instead of its servers only if the servers are too many to name, and that shortens the list. exact is as for
+// serverNames.
 func subjectWith(causes []*failure, lost regionTargets, exact bool) string {
 	causes = slices.DeleteFunc(slices.Clone(causes), func(f *failure) bool { return lost[f.Region] != nil })
 
@@ -75,7 +77,8 @@ func subjectWith(causes []*failure, lost regionTargets, exact bool) string {
 	return join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }))
 }
 
-// serverNames names the machines of some failures, sorted. If exact is set, a name covers only the pools of those failures.
+// serverNames returns the sorted names of the machines of some failures. A name says in which pools the machine failed,
+// unless it failed in all. If exact is set, only the given failures count for that, and otherwise all in the incident.
 func serverNames(causes []*failure, exact bool) (names []string) {
 	pools := map[*machine]map[string]bool{}
 	for _, f := range causes {

@@ -12,13 +12,13 @@ import (
 )
 
 const (
-	maxNamed     = 3   // names in a sentence
-	maxSentences = 20  // about causes, and about effects
-	maxListed    = 100 // names in a list of the API
-	maxHeadline  = 50  // bytes, beyond which a headline counts instead of naming
+	maxNamed     = 3   // the most names in a sentence, before it counts the rest
+	maxSentences = 20  // the most sentences of a summary about causes, and the most about effects
+	maxListed    = 100 // the most items in a list of the API
+	maxHeadline  = 50  // the bytes beyond which a headline counts instead of naming
 )
 
-// render returns the incident in its API form, as lists have it.
+// render returns the incident in its API form, without the effects and details that a list of incidents omits.
 func (a *account) render() api.Incident {
 	services := a.services(severity...)
 	v := api.Incident{
@@ -44,7 +44,8 @@ func (a *account) render() api.Incident {
 	return v
 }
 
-// renderEffects returns the incident's phases in their API form.
+// renderEffects returns the incident's phases in their API form. If some services stayed up, a phase for them comes
+// first.
 func (a *account) renderEffects() (list []api.IncidentEffect) {
 	phases, _ := mainPhases(a.effects, second, withMoves, maxEvents)
 	if stayed := a.stayedUp(); len(stayed) > 0 {
@@ -67,9 +68,11 @@ func (a *account) renderEffects() (list []api.IncidentEffect) {
 	return list
 }
 
+// shorten returns a copy of the first maxListed items. It never returns nil, which JSON would encode as null.
 func shorten[T any](list []T) []T { return append([]T{}, list[:min(len(list), maxListed)]...) }
 
-// stayedUp returns the services whose clients stayed in their pools, in this incident and in any other at its time.
+// stayedUp returns the services that the failures concerned, but whose clients stayed in their pools. It leaves out
+// services that another incident was already affecting when this one began.
 func (a *account) stayedUp() []string {
 	var lists [][]string
 	for _, p := range a.story.believed {
@@ -79,7 +82,8 @@ func (a *account) stayedUp() []string {
 	}
 
 	for _, p := range a.failures {
-		if p.Whole { // even if that was over between two observations
+		// Clients leave a pool that fails as a whole, even if that was too brief for an effect to be observed.
+		if p.Whole {
 			lists = append(lists, p.Services)
 		}
 	}
@@ -88,7 +92,8 @@ func (a *account) stayedUp() []string {
 	return slices.DeleteFunc(a.services(assess.StateUp), func(service string) bool { return has(moved, service) })
 }
 
-// mainCauses returns the failures that had a part in the effects, or all if none had.
+// mainCauses returns the failures that were among the causes of an effect, or all failures if none was. Release 0.5.0
+// did not record that, so its failures always count.
 func (a *account) mainCauses() []*failure {
 	spare := func(f *failure) bool { return f.Needed.From == 0 && f.last.Needed.From == 0 && f.last.Incident == "" }
 	if list := slices.DeleteFunc(slices.Clone(a.causes), spare); len(list) > 0 {
@@ -97,7 +102,7 @@ func (a *account) mainCauses() []*failure {
 	return a.causes
 }
 
-// headline says in a few words what was worst: that clients had errors, or else what failed.
+// headline says in a few words what was worst: which services were down or had errors, or else what failed.
 func (a *account) headline() string {
 	state := a.state()
 	causes := a.mainCauses()
@@ -136,7 +141,8 @@ func (a *account) title() string {
 	return fmt.Sprintf("%s %s; %s", capitalize(subject(causes)), verbOf(causes), outcome)
 }
 
-// summary returns the sentences for a post-mortem: the causes, their effects, and the changes that came just before.
+// summary returns the sentences for a post-mortem: the causes, their effects, the duration, and the revisions that may
+// be to blame. v is the incident as rendered so far.
 func (a *account) summary(v *api.Incident) (list []string) {
 	verdicts := clusters(a.causes, func(f *failure) int64 { return f.Since })
 	for _, c := range verdicts[:min(len(verdicts), maxSentences)] {
@@ -172,7 +178,8 @@ func (a *account) summary(v *api.Incident) (list []string) {
 	for _, c := range changes {
 		list = append(list, c.Text)
 	}
-	if len(changes) == 0 && len(v.Targets) <= maxNamed && v.ServiceCount <= maxNamed && !a.narrowed { // all were searched
+	// Suspects are sought only for the first few targets and services, so a larger incident may have had one.
+	if len(changes) == 0 && len(v.Targets) <= maxNamed && v.ServiceCount <= maxNamed && !a.narrowed {
 		list = append(list, "No recent change to Meridian's configuration looks related")
 	}
 
@@ -182,7 +189,7 @@ func (a *account) summary(v *api.Incident) (list []string) {
 	return list
 }
 
-// notes returns sentences about what is uncertain.
+// notes returns sentences about what is uncertain, because no node was up to date or recording at some time.
 func (a *account) notes() (list []string) {
 	if a.overruled {
 		return []string{
@@ -217,7 +224,8 @@ func (a *account) notes() (list []string) {
 	return list
 }
 
-// causeText says what happened to the targets of like failures, and why.
+// causeText returns a sentence about one cluster of failures: what happened to the targets, when, and why if they all
+// have the same error. when is "" or begins with a space.
 func (a *account) causeText(c []*failure, when string) string {
 	text := capitalize(a.exactSubject(c)) + " " + verbOf(c)
 	if c[0].relapse {
@@ -229,6 +237,7 @@ func (a *account) causeText(c []*failure, when string) string {
 	return text + when + ": " + c[0].Why
 }
 
+// stayedText says that some services stayed up, and what took over their clients.
 func (a *account) stayedText(services []string) string {
 	if slices.ContainsFunc(a.causes, func(f *failure) bool { return withoutAddress(f.target) != f.target }) {
 		return stateText(services, assess.StateUp) + ": other addresses worked"
@@ -236,7 +245,8 @@ func (a *account) stayedText(services []string) string {
 	return stateText(services, assess.StateUp) + ": clients went to other servers of the same pool"
 }
 
-// durationText says when the incident began and how long it lasted.
+// durationText says when the incident began and how long it lasted. If the record is partial, the duration is a lower
+// bound.
 func (a *account) durationText(partial bool) string {
 	began := clockTime(a.From).Format(time.DateTime + " UTC")
 	lasted := seconds(a.elapsed(a.span).length())
@@ -250,7 +260,8 @@ func (a *account) durationText(partial bool) string {
 	return fmt.Sprintf("The incident began at %s and lasted %s, until %s", began, lasted, a.timeText(a.To))
 }
 
-// effectText says which clients were affected, what became of them and for how long.
+// effectText says which clients a phase affected, what became of them and for how long. moved holds the clauses about
+// where they went.
 func (a *account) effectText(e *phase, moved []string) string {
 	var details []string
 	if e.Outage != "" {

@@ -15,26 +15,27 @@ import (
 // A sighting is what one observation shows of a failed target.
 type sighting struct {
 	cause
-	state    assess.State // the worst that it has a part in
-	services [][]string   // that it concerns
-	serving  [][]string   // that answer with it
-	removals []*window.Removal
+	state    assess.State      // the worst state of a service that the failure has a part in
+	services [][]string        // lists of the services that the failure concerns
+	serving  [][]string        // lists of the services that still answer with the target
+	removals []*window.Removal // the target's removals since the last observation
 
-	unplanned   bool  // a service uses it, and no control keeps it out
-	needed      bool  // it is a cause of an impact
-	absorbed    bool  // the rest of its pool has its clients
-	removed     bool  // it has just left some answers because of its health
-	recoveredAt int64 // when it recovered, if it did before it was observed
+	unplanned   bool  // a service uses the target, and no control keeps it out
+	needed      bool  // the failure is a cause of an impact; see isCause
+	absorbed    bool  // the rest of the target's pool has taken its clients
+	removed     bool  // the target has just left some answers because of its health
+	recoveredAt int64 // set if the target both failed and recovered since the last observation
 }
 
-// A survey holds the failures in an observation.
+// A survey holds the failed targets in one observation, whether or not they matter to clients.
 type survey struct {
 	failed    map[string]*sighting // by target
 	inPool    map[string][]string  // the failed endpoints of each pool
-	recovered map[string]int64     // when the endpoints of open periods did, or 0 if that is not known
+	recovered map[string]int64     // when each target with an open entry recovered; 0 if the time is unknown
 }
 
-// survey finds the failures in an observation. It drops the impacts that stem only from servers that have yet to boot.
+// survey finds the failures in an observation, and updates t.booting. It also removes from o.impacts the impacts whose
+// only causes are booting endpoints, so that adding a server is no incident.
 func (t *tracker) survey(o *observation) *survey {
 	v := &survey{failed: map[string]*sighting{}, inPool: map[string][]string{}, recovered: map[string]int64{}}
 	removals := map[string][]*window.Removal{}
@@ -75,7 +76,8 @@ func (t *tracker) survey(o *observation) *survey {
 	return v
 }
 
-// isBooting reports whether an endpoint has not been up since it was added.
+// isBooting reports whether an endpoint has not been up since it was added. An endpoint begins to count as booting if
+// it is pending or down, and the previous snapshot did not have it. Without a previous snapshot, it must be pending.
 func (t *tracker) isBooting(o *observation, p *steer.Pool, m *steer.Member) bool {
 	switch {
 	case !m.Pending && m.Measured != policy.Down:
@@ -93,7 +95,7 @@ func (t *tracker) isBooting(o *observation, p *steer.Pool, m *steer.Member) bool
 	return err != nil
 }
 
-// addEndpoint adds member i of a pool, which has failed.
+// addEndpoint adds a sighting for member i of a pool, which has failed.
 func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Failure, removals []*window.Removal) {
 	m := &p.Members[i]
 	s := &sighting{cause: cause{Code: f.Code, Why: f.Why, Region: m.Region, Since: f.Since}}
@@ -110,7 +112,8 @@ func (v *survey) addEndpoint(o *observation, p *steer.Pool, i int, f assess.Fail
 	v.inPool["pool/"+p.Name] = append(v.inPool["pool/"+p.Name], m.ID)
 }
 
-// addRemovals adds the answers that the target has just left.
+// addRemovals notes the target's removals from the answers. The first removal for health also dates a failure that has
+// no time of a verdict, as in island mode.
 func (s *sighting) addRemovals(o *observation, removals []*window.Removal) {
 	s.removals = removals
 	for _, r := range removals {
@@ -122,7 +125,8 @@ func (s *sighting) addRemovals(o *observation, removals []*window.Removal) {
 	}
 }
 
-// addMissed adds member i of a pool if it went down and came up again between two observations.
+// addMissed adds a sighting for member i of a pool if it went down and came up again between two observations. Only its
+// removal from the answers reveals such a failure.
 func (v *survey) addMissed(o *observation, p *steer.Pool, i int, removals []*window.Removal) {
 	m := &p.Members[i]
 	at := slices.IndexFunc(removals, func(r *window.Removal) bool {
@@ -134,14 +138,18 @@ func (v *survey) addMissed(o *observation, p *steer.Pool, i int, removals []*win
 	}
 }
 
-// addImpact adds what an impact says of its failures, and reports whether it has a cause other than booting endpoints.
-// It deletes those that clients get from booting.
+// addImpact notes in the sightings what part their failures have in an impact. It reports whether the impact should be
+// recorded, which is so unless booting endpoints are its only causes.
+//
+// If clients are being sent to a booting endpoint, they get real errors. addImpact then deletes that endpoint from the
+// booting set, so that its failure counts.
 func (v *survey) addImpact(x *assess.Impact, booting map[string]bool) bool {
 	excused := false
 	caused := x.Outage != nil
 	for _, f := range x.Failures {
 		targets := []string{f.Target}
-		if f.Site.Pool == "" || f.Code == assess.Overloaded { // probes did not find it
+		// A failure that probes did not find, such as an overload, has no sighting yet.
+		if f.Site.Pool == "" || f.Code == assess.Overloaded {
 			v.failed[f.Target] = cmp.Or(v.failed[f.Target], &sighting{
 				cause: cause{Code: f.Code, Why: f.Why, Region: f.Site.Region, Since: f.Since},
 			})
@@ -165,7 +173,7 @@ func (v *survey) addImpact(x *assess.Impact, booting map[string]bool) bool {
 	return caused || !excused
 }
 
-// add adds the target's part in an impact.
+// add notes the part that the target's failure f has in impact x.
 func (s *sighting) add(x *assess.Impact, f assess.Failure) {
 	s.unplanned = true
 	s.absorbed = s.absorbed || f.Absorbed

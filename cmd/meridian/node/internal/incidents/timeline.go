@@ -10,10 +10,11 @@ import (
 )
 
 const (
-	maxEvents = 200
-	maxLinked = 10 // targets of an event
+	maxEvents = 200 // the most events in a timeline
+	maxLinked = 10  // the most targets that an event links to
 )
 
+// event returns an event of the timeline, with its text as a sentence.
 func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
 	return api.IncidentEvent{
 		At:      clockTime(at),
@@ -23,7 +24,8 @@ func event(at int64, kind, text string, targets ...string) api.IncidentEvent {
 	}
 }
 
-// timeline returns the events of the incident in order. The state supplies what operators did.
+// timeline returns the events of the incident in order. The state's audit log supplies what operators did. If there are
+// more than maxEvents, one event replaces those in the middle.
 func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 	list := slices.Concat(a.operatorEvents(s), a.nodeEvents(), a.failureEvents(), a.effectEvents(), a.answerEvents())
 	if !a.isOpen() && !a.isCut() {
@@ -40,7 +42,7 @@ func (a *account) timeline(s *policy.State) []api.IncidentEvent {
 	return list
 }
 
-// failureEvents returns the first failed probes, the verdicts and the recoveries.
+// failureEvents returns the events for the first failed probes, the verdicts and the recoveries.
 func (a *account) failureEvents() (list []api.IncidentEvent) {
 	for _, c := range clusters(a.causes, func(f *failure) int64 { return f.Since }) {
 		var first int64
@@ -59,6 +61,7 @@ func (a *account) failureEvents() (list []api.IncidentEvent) {
 		list = append(list, e)
 	}
 
+	// Recoveries are clustered by time alone, so these copies leave out the causes.
 	var recovered []*failure
 	for _, f := range a.causes {
 		if f.Recovered {
@@ -72,7 +75,8 @@ func (a *account) failureEvents() (list []api.IncidentEvent) {
 	return list
 }
 
-// effectEvents returns what became of the clients.
+// effectEvents returns the events that say what became of the clients: one for each phase, and one for the services
+// that stayed up.
 func (a *account) effectEvents() (list []api.IncidentEvent) {
 	add := func(at int64, state assess.State, text string, services []string) {
 		e := event(at, "effect", text)
@@ -97,7 +101,8 @@ func (a *account) effectEvents() (list []api.IncidentEvent) {
 	return list
 }
 
-// answerEvents returns when the failed endpoints left the answers and the caches.
+// answerEvents returns the events for when each wave's endpoints left the answers, and when the earlier answers expired
+// from caches. It leaves out the expiry if that is yet to come, or if the endpoints had recovered by then.
 func (a *account) answerEvents() (list []api.IncidentEvent) {
 	for _, w := range a.waves(a.causes) {
 		var published, closes, recovered int64
@@ -115,7 +120,8 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 			recovered = max(recovered, f.To)
 		}
 
-		if a.wereDown(union(services), span{published, published + second}) { // the endpoints were back at once
+		// If nothing else worked, the endpoints returned to the answers at once, as a last resort.
+		if a.wereDown(union(services), span{published, published + second}) {
 			continue
 		}
 
@@ -131,7 +137,7 @@ func (a *account) answerEvents() (list []api.IncidentEvent) {
 	return list
 }
 
-// wereDown reports whether all the services were down at some time in a span.
+// wereDown reports whether each of the services had no working endpoint at some time in a span.
 func (a *account) wereDown(services []string, s span) bool {
 	var lists [][]string
 	for _, p := range a.effects {

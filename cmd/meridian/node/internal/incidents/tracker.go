@@ -10,59 +10,71 @@ import (
 )
 
 const (
-	// maxDetailed is how many kinds of move, and how many errors, one observation tells apart.
+	// maxDetailed limits how many different lists of moves, and how many different errors, one observation records.
+	// Further ones are left blank, so that their entries can share a period.
 	maxDetailed = 100
-	maxWatches  = 1000
-	// lateAfter is how soon after a decision a node that is up to date has usually published it.
+	// maxWatches limits the watches in a head. The oldest are dropped.
+	maxWatches = 1000
+	// lateAfter is the time within which a node that is up to date has usually published a decision.
 	lateAfter = 5 * second
 )
 
-// An entry is the period of one target, or of one service's effect.
+// An entry is the tracker's form of a period. It is about only one target, or about the effect on one service, so that
+// it can begin and end by itself. pack combines entries into periods.
 type entry struct {
 	facts
-	target     string
-	server     *wording.Server // of a failed endpoint or address, as it was then
-	name       string          // see serverName
-	services   [][]string      // shared with other entries
-	lastAnswer int64
-	change     revision
+	target     string          // "" for an effect
+	server     *wording.Server // the server behind a failed endpoint or address, as it was when it failed
+	name       string          // that server's name; see serverName
+	services   [][]string      // lists of the services concerned, which other entries share
+	lastAnswer int64           // see period.LastAnswer
+	change     revision        // the revision that may have caused the trouble
 }
 
-// A tracker turns successive observations into periods.
+// A tracker turns successive observations into periods. It opens an entry when something begins, and closes the entry
+// when that is over. It is not safe for concurrent use.
 type tracker struct {
 	watches   []watch // oldest first
-	until     int64   // the last observation; 0 before the first of this run
-	before    int64   // the one before it, or the same after a gap
-	started   int64   // the first since the last gap
+	until     int64   // the time of the last observation; 0 before the first of this run
+	before    int64   // the time of the observation before that; equal to until after a gap
+	started   int64   // the time of the first observation since the last gap
 	suspended bool    // whether the process has been suspended since the last observation
 
+	// These are the open entries of each kind.
 	effects  map[string]*entry // by service
 	failures map[string]*entry // by target
 	served   map[servedKey]*entry
 	cached   []*entry
-	closed   []*entry // not yet in a segment
+	// closed holds the entries that have ended, until Recorder.store puts them into a segment.
+	closed []*entry
 
-	booting     map[string]bool // the endpoints that have never been up or in the answers
-	interrupted map[string]bool // the targets that had failed before a gap
+	// booting holds the endpoints that have never been up or in the answers. Their failures are no incidents.
+	booting map[string]bool
+	// interrupted holds the targets whose entries were ended by a gap, a restart or a change of the failure, and not by
+	// a recovery. If they are still failed, they get new entries that do not count as new failures.
+	interrupted map[string]bool
 }
 
-// open returns the entries that last.
+// open returns all open entries.
 func (t *tracker) open() []*entry {
 	list := slices.AppendSeq(slices.Clone(t.cached), maps.Values(t.effects))
 	return slices.AppendSeq(slices.AppendSeq(list, maps.Values(t.failures)), maps.Values(t.served))
 }
 
-// end closes an entry.
+// end closes an entry at a time, which it delays if the entry would otherwise be empty. The caller must remove the
+// entry from the open ones.
 func (t *tracker) end(e *entry, at int64) {
 	e.To = max(at, e.From+1)
 	t.closed = append(t.closed, e)
 }
 
-// isGap reports whether the node has not watched just before a time.
+// isGap reports whether the time between the last observation and now is unknown, because the process was suspended,
+// the clock went back, or more than maxStep has passed.
 func (t *tracker) isGap(now int64) bool { return t.suspended || now < t.until || now-t.until > maxStep }
 
-// advance extends the periods to the time of an observation. It cuts them, and reports that, after a gap and whenever
-// the node falls behind or catches up.
+// advance extends the current watch to the time of an observation. After a gap, and whenever the node falls behind or
+// catches up, it starts a new watch instead, cuts all open entries, and returns true. After a gap the tracker starts
+// afresh. Otherwise the entries continue, with the new value of Behind.
 func (t *tracker) advance(o *observation) (cut bool) {
 	gap := t.isGap(o.now)
 	last := len(t.watches) - 1
@@ -76,7 +88,8 @@ func (t *tracker) advance(o *observation) (cut bool) {
 		return false
 	}
 
-	at := o.now // the time between the observations counts as behind
+	// If the node was behind at either observation, the time between them counts as behind.
+	at := o.now
 	if gap || o.behind {
 		at = t.before
 	}
@@ -84,7 +97,8 @@ func (t *tracker) advance(o *observation) (cut bool) {
 		part := *e
 		part.Cut = true
 		t.end(&part, at)
-		e.Onset = e.Onset && part.length() <= skew // merge may drop so short a part
+		// merge may drop a part that is no longer than skew, so after such a part the rest keeps the Onset mark.
+		e.Onset = e.Onset && part.length() <= skew
 		e.From = at
 		e.Behind = o.behind
 	}
@@ -113,7 +127,8 @@ func (t *tracker) advance(o *observation) (cut bool) {
 	return true
 }
 
-// finish closes the expired TTL windows, and drops the periods that ended in the observation that cut them.
+// finish ends an observation. It closes the entries whose TTL windows have expired. It also drops the empty entries
+// that result if advance cuts an entry, and the same observation then ends the rest.
 func (t *tracker) finish(o *observation) {
 	t.cached = slices.DeleteFunc(t.cached, func(e *entry) bool {
 		if e.Closes <= o.now {
@@ -126,8 +141,9 @@ func (t *tracker) finish(o *observation) {
 	t.closed = slices.DeleteFunc(t.closed, func(e *entry) bool { return e.From == began && e.length() == 1 && !e.Cut })
 }
 
-// begin returns the facts of a period that has just been found. It begins at since, unless the node has seen otherwise
-// for longer than delay.
+// begin returns the facts of an entry for trouble that this observation has found. The entry is backdated to since,
+// when the trouble began. If since is more than delay before the previous observation, or before the current watch, the
+// entry begins now instead: the node either saw no such trouble at that time, or was not watching.
 func (t *tracker) begin(o *observation, k kind, since, delay int64) facts {
 	f := facts{Kind: k, span: span{o.now, forever}, Behind: o.behind}
 	if since >= max(t.before-delay, t.watches[len(t.watches)-1].From-skew) {
@@ -136,7 +152,8 @@ func (t *tracker) begin(o *observation, k kind, since, delay int64) facts {
 	return f
 }
 
-// updateEffects opens and closes periods so that they match the impacts.
+// updateEffects opens and closes the entries of kindEffect, so that each service that is not up has one that matches
+// its impact. It looks for a suspect revision only for the first maxNamed new entries.
 func (t *tracker) updateEffects(o *observation) {
 	next := make(map[string]*entry, len(t.effects))
 	detailed := map[moves]bool{}
@@ -157,7 +174,8 @@ func (t *tracker) updateEffects(o *observation) {
 			e := t.effects[service]
 			if e == nil || e.effect != f.effect {
 				e = &entry{facts: f, services: [][]string{x.Services[i : i+1]}}
-				if old := t.effects[service]; old != nil && old.From >= e.From { // the verdict explains the earlier effect
+				// The previous effect already dates from this verdict, so the new effect must have begun later.
+				if old := t.effects[service]; old != nil && old.From >= e.From {
 					e.From = o.now
 				}
 				searches++
@@ -192,13 +210,14 @@ func onsetOf(x *assess.Impact) (last int64) {
 	return last
 }
 
-// isCause reports whether a failure has a part in an impact. A dead spare matters only to clients that have run out of
-// places.
+// isCause reports whether a failure has a part in an impact. A dead standby has none, unless the service has an outage
+// and so would have needed the standby.
 func isCause(x *assess.Impact, f assess.Failure) bool {
 	return f.Effect != assess.NoEffect || x.Outage != nil
 }
 
-// pack returns one period for all the entries that have the same facts.
+// pack returns sorted periods for some entries. Entries with the same facts share one period, so that the failure of a
+// whole region takes little room.
 func pack(entries []*entry) (list []*period) {
 	alike := map[facts][]*entry{}
 	for _, e := range entries {
@@ -232,7 +251,7 @@ func pack(entries []*entry) (list []*period) {
 	return list
 }
 
-// sortedChanges is like sortedSet for revisions.
+// sortedChanges is like sortedSet for revisions. It keeps one text for each revision number.
 func sortedChanges(list []revision) []revision {
 	slices.SortFunc(list, func(a, b revision) int {
 		return cmp.Or(cmp.Compare(a.Number, b.Number), cmp.Compare(a.Text, b.Text))

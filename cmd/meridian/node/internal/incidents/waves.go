@@ -13,21 +13,24 @@ import (
 // confirmationWait is how long a new leader has to confirm the removals that nodes made without one.
 const confirmationWait = 20 * second
 
-// A wave is the failures of an incident whose endpoints left the answers together, with each node's removals.
+// A wave is the failures of an incident whose endpoints left the answers together, with each node's removals. It is one
+// failover: a report takes its timings from a wave.
 type wave struct {
-	span     // of their verdicts
+	span     // from the first verdict to the last
 	failures []*failure
-	removals []*period
-	seenBy   map[string]bool
+	removals []*period       // the periods of kindCached, from all nodes
+	seenBy   map[string]bool // the nodes that recorded any of the failures
 }
 
-// isPrompt reports whether a removal is that of a node that is believed, and was not catching up.
+// isPrompt reports whether a node's removal counts for the timing of a failover. It does not if the node was catching
+// up, or if the node acted alone while another was up to date.
 func (st *story) isPrompt(p *period) bool {
 	alone := p.Behind || p.Reason == policy.DepartureIsland
 	return !p.Late && (!alone || !st.current.contains(p.Published))
 }
 
-// electedAfter returns when a node was next up to date, or forever. It returns 0 if one was at that time.
+// electedAfter returns the first time after at when some node was up to date, which implies a leader. It returns 0 if a
+// node was already up to date at that time, and forever if none has been since.
 func (st *story) electedAfter(at int64) int64 {
 	switch later := st.current.within(span{at, forever}); {
 	case len(later) == 0:
@@ -38,7 +41,9 @@ func (st *story) electedAfter(at int64) int64 {
 	return 0
 }
 
-// waves returns the waves of some of the incident's failures, oldest first. A relapse or an outage begins a new one.
+// waves divides some of the incident's failures, sorted by verdict, into waves. It leaves out failures that belong to
+// other incidents or led to no prompt removal. A new wave begins after a pause, when a target fails again, and when an
+// outage has begun since the last verdict.
 func (a *account) waves(failures []*failure) (list []*wave) {
 	var outages []int64
 	for _, p := range a.effects {
@@ -79,8 +84,8 @@ func (a *account) waves(failures []*failure) (list []*wave) {
 	return list
 }
 
-// viewsOf returns each node's periods of some failures, and the removals that followed from those. It includes nodes
-// that are not believed, because their answers are facts.
+// viewsOf returns, for each failure, the periods in which the nodes recorded it, and the periods of the removals that
+// followed from it. It includes nodes that are not believed, because clients got their answers all the same.
 func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
 	all := span{From: forever}
 	byTarget := map[string][]*failure{}
@@ -89,6 +94,7 @@ func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
 		byTarget[f.target] = append(byTarget[f.target], f)
 	}
 
+	// A view identifies one node's record of one verdict, which ties a removal to its failure.
 	type view struct {
 		node, target string
 		since        int64
@@ -113,7 +119,9 @@ func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
 		}
 	}
 
-	followed := map[view]bool{} // after which the endpoint can only have returned as a last resort
+	// followed marks the views whose node has promptly followed the verdict. If the endpoint leaves that node's answers
+	// again much later, it had returned as a last resort, and that removal is no part of this failover.
+	followed := map[view]bool{}
 	for _, p := range st.recorded {
 		if !isFailover(p.Reason) || p.Since < first || p.Since > all.To {
 			continue
@@ -133,12 +141,13 @@ func (st *story) viewsOf(failures []*failure) map[*failure][]*period {
 	return views
 }
 
-// decidedBy returns the latest time of a verdict that only confirms a failure.
+// decidedBy returns the latest time at which a verdict still counts as the decision on a failure, and not on a later
+// one. If the failure began without a leader, the next leader gets confirmationWait to reach that verdict.
 func (st *story) decidedBy(f *failure) int64 {
 	return max(f.Since+gatherGap, st.electedAfter(f.Since)+confirmationWait)
 }
 
-// departuresIn returns those of the departures that the wave's failures caused.
+// departuresIn returns the departures in d that the wave's failures caused.
 func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Departure) {
 	byTarget := map[string]*failure{}
 	for _, f := range w.failures {
@@ -155,7 +164,8 @@ func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Depa
 	return list
 }
 
-// addDepartures adds the removals of the nodes that have no periods of the wave, as release 0.5.0 does not.
+// addDepartures adds removals for the nodes that recorded no periods of the wave, from their departures. Nodes of
+// release 0.5.0 record no periods.
 func (w *wave) addDepartures(departures []policy.Departure) {
 	recorded := maps.Clone(w.seenBy)
 	for _, dep := range departures {
@@ -174,7 +184,7 @@ func (w *wave) addDepartures(departures []policy.Departure) {
 					Published: nanos(n.PublishedAt),
 					Closes:    nanos(n.ClosesAt),
 					TTL:       n.MaxTTL,
-					Late:      true, // so that no other node is expected to have made it
+					Late:      true, // so that partOf does not expect this removal of other nodes
 				}
 
 				w.removals = append(w.removals, p)
@@ -184,11 +194,12 @@ func (w *wave) addDepartures(departures []policy.Departure) {
 	}
 }
 
-// partOf returns a node's part in the wave, and reports whether it made all the removals. A node that published a verdict
-// has also followed all earlier ones.
+// partOf returns a node's part in the wave: when it published its removals, and when its TTL window closed. complete
+// reports whether the node made every removal that any node made promptly. A node that published a verdict has also
+// followed all earlier verdicts.
 func (w *wave) partOf(st *story, node string) (part policy.EvacuationNode, complete bool) {
 	var reached removal
-	var alone [][]string // the services and targets of its removals in island mode
+	var alone [][]string // the services and targets of the node's removals in island mode
 	part.Node = node
 	for _, p := range w.removals {
 		if p.node != node {

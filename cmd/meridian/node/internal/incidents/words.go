@@ -13,7 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
-// stateText says that services were in a state.
+// stateText says that services were in a state, as in "www.example.com was down".
 func stateText(services []string, state assess.State) string {
 	was := " was "
 	if len(services) > 1 {
@@ -31,7 +31,8 @@ func stateText(services []string, state assess.State) string {
 	return join(services) + " stayed up"
 }
 
-// poolOf returns the pool of an endpoint as a target. It returns other targets unchanged.
+// poolOf returns the pool of an endpoint as a target, such as "pool/web" for "endpoint/web/a". It returns other targets
+// unchanged.
 func poolOf(target string) string {
 	path, ok := strings.CutPrefix(target, "endpoint/")
 	if !ok {
@@ -65,7 +66,7 @@ func join(names []string) string {
 	return strings.Join(names[:last], ", ") + " and " + names[last]
 }
 
-// joinKind is like join, but begins with what the names are, as in "pools a and b".
+// joinKind is like join, but begins with what the names are, as in "pools a and b". It returns "" for no names.
 func joinKind(kind string, names []string) string {
 	switch len(names) {
 	case 0:
@@ -87,17 +88,20 @@ func joinCountries(codes []string) string {
 	return join(names)
 }
 
+// capitalize makes the first letter of a text a capital. The letter must be ASCII.
 func capitalize(text string) string {
 	n := min(len(text), 1)
 	return strings.ToUpper(text[:n]) + text[n:]
 }
 
+// seconds formats a duration in nanoseconds, rounded to seconds.
 func seconds(d int64) string { return time.Duration(d).Round(time.Second).String() }
 
 // sentence ends a text with a full stop.
 func sentence(text string) string { return strings.TrimSuffix(text, ".") + "." }
 
-// verbOf says what happened to the targets of failures.
+// verbOf says what happened to the targets of some failures, such as "went down". It says "failed" if they failed in
+// different ways.
 func verbOf(causes []*failure) string {
 	if slices.ContainsFunc(causes, func(f *failure) bool { return f.Code != causes[0].Code }) {
 		return "failed"
@@ -105,7 +109,7 @@ func verbOf(causes []*failure) string {
 	return cmp.Or(causes[0].Code.Kind().Past, "failed")
 }
 
-// whenText says when something happened that took from first to last.
+// whenText returns "at" and a time, or "between" and two times if first and last are a second or more apart.
 func (in *incident) whenText(first, last int64) string {
 	if last-first >= second {
 		return "between " + in.timeText(first) + " and " + in.timeText(last)

@@ -28,6 +28,7 @@ const (
 	detection = 4 // seconds from a first failed probe to the verdict
 )
 
+// document is the configuration of most tests. www fails over from pool a, which has two servers, to b and then to c.
 const document = `
 regions: [{name: sa}, {name: eu}]
 monitors: [{name: m, tcp: {port: 80}}]
@@ -44,20 +45,22 @@ services:
   - {name: bare.example.com, steer: {pool: bare}}
 `
 
-// A world runs recorders on a state that the test changes, and asks the embedded one.
+// A world runs the recorders of several nodes on one state, which the test changes. The test's questions go to the
+// embedded Recorder, which is that of ns1 at first.
 type world struct {
 	testing.TB
 	*Recorder
-	nodes      map[string]*Recorder // those that run
-	snap       *snapshot.Snapshot
-	cutOff     map[string]bool
-	island     map[string]bool // the checks that are down in island mode
-	frozen     map[string]bool
-	clockAhead time.Duration
-	departures []policy.Departure
+	nodes      map[string]*Recorder // the running nodes, by name
+	snap       *snapshot.Snapshot   // what all running nodes serve
+	cutOff     map[string]bool      // the nodes that are behind, and reach no peer
+	island     map[string]bool      // the checks that are down in island mode
+	frozen     map[string]bool      // the endpoints whose verdicts are frozen
+	clockAhead time.Duration        // the result of Deps.ClockAhead
+	departures []policy.Departure   // the result of Deps.Departures
 }
 
-// stateOf returns the state after applying documents, with all checks up.
+// stateOf returns the state that results from applying some configurations in turn. All its checks are up, and it has
+// no members.
 func stateOf(t testing.TB, documents ...string) *policy.State {
 	node := webtest.New()
 	handler := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
@@ -95,6 +98,7 @@ func stateOf(t testing.TB, documents ...string) *policy.State {
 	return s
 }
 
+// newWorld returns a world in which the node ns1 serves a state.
 func newWorld(t testing.TB, s *policy.State) *world {
 	w := &world{TB: t, nodes: map[string]*Recorder{}, cutOff: map[string]bool{}}
 	w.publish(s)
@@ -102,7 +106,7 @@ func newWorld(t testing.TB, s *policy.State) *world {
 	return w
 }
 
-// simulate runs a test in virtual time, after ten healthy seconds.
+// simulate runs a test in virtual time, on a world that has already recorded ten healthy seconds.
 func simulate(t *testing.T, s *policy.State, test func(*world)) {
 	synctest.Test(t, func(t *testing.T) {
 		time.Sleep(time.Until(webtest.Start.Add(time.Minute)))
@@ -112,7 +116,8 @@ func simulate(t *testing.T, s *policy.State, test func(*world)) {
 	})
 }
 
-// start runs a node on a directory, in place of any with its name.
+// start starts a node that keeps its history in dir. It replaces any running node with that name, as a restart after a
+// crash does.
 func (w *world) start(node, dir string) *Recorder {
 	call := func(ctx context.Context, addr, name string, in, out any) error {
 		if w.cutOff[node] || w.cutOff[addr] {
@@ -157,6 +162,7 @@ func (l errorLog) Write(line []byte) (int, error) {
 	return len(line), nil
 }
 
+// call delivers a call to a running node, through JSON as the real protocol does.
 func (w *world) call(ctx context.Context, addr, name string, in, out any) error {
 	peer := w.nodes[addr]
 	if peer == nil {
@@ -196,6 +202,7 @@ func (w *world) publish(s *policy.State) {
 	windows.Record(publish.Swap{Old: old, Next: w.snap, LastAnswers: func(int32, func(string, time.Time)) {}})
 }
 
+// edit publishes the next state, which has the next index, the present time and the given change.
 func (w *world) edit(change func(*policy.State)) {
 	s := w.snap.State.Clone()
 	s.Index++
@@ -216,11 +223,13 @@ func (w *world) set(status policy.Status, endpoints ...string) {
 	})
 }
 
+// control puts a control with the ID "c1" on a target.
 func (w *world) control(action policy.Action, target string) {
 	w.edit(func(s *policy.State) { s.Controls.Set("c1", policy.Control{ID: "c1", Target: target, Action: action}) })
 }
 
-// pass lets the recorders watch for some seconds.
+// pass lets some seconds go by. Every running node observes at once and after each second. At the end, each copies from
+// its peers and saves.
 func (w *world) pass(seconds int) {
 	for i := range seconds + 1 {
 		time.Sleep(time.Duration(min(i, 1)) * time.Second)
@@ -236,7 +245,8 @@ func (w *world) pass(seconds int) {
 	}
 }
 
-// wantIncidents fails the test unless so many incidents match, and the newest says all of want.
+// wantIncidents fails the test unless count incidents match params, and the title and summary of the newest contain
+// each string in want.
 func (w *world) wantIncidents(params api.ListIncidentsParams, count int, want ...string) {
 	w.Helper()
 	params.Limit = 10
@@ -249,6 +259,7 @@ func (w *world) wantIncidents(params api.ListIncidentsParams, count int, want ..
 	}
 }
 
+// wantText fails the test unless text contains each string in want.
 func (w *world) wantText(text string, want ...string) {
 	w.Helper()
 	for _, part := range want {
@@ -261,6 +272,8 @@ func (w *world) wantText(text string, want ...string) {
 // spent holds the seconds in each known state.
 type spent struct{ up, fallback, degraded, down float64 }
 
+// wantSpent fails the test unless a service spent the wanted seconds in each state, and the rest of the last two days
+// is unknown.
 func (w *world) wantSpent(service string, want spent) {
 	w.Helper()
 	v, err := w.Availability(service, 2*day)
@@ -277,7 +290,8 @@ func (w *world) wantSpent(service string, want spent) {
 	}
 }
 
-// wantCost fails the test unless clients of www were sent to failed pools and servers for so many seconds.
+// wantCost fails the test unless clients of www were sent to failed pools, and to failed servers, for the given numbers
+// of seconds.
 func (w *world) wantCost(pools, servers float64) {
 	w.Helper()
 	v, err := w.Availability(www, day)
@@ -287,7 +301,8 @@ func (w *world) wantCost(pools, servers float64) {
 	}
 }
 
-// wantReports stores the reports that are due, and fails the test unless there are so many. It returns the last.
+// wantReports stores the reports that are due, and fails the test unless there are count of them. It returns the last
+// report, or nil.
 func (w *world) wantReports(count int) (last *policy.EvacuationReport) {
 	w.Helper()
 	due, _ := w.Reports(w.Context())
@@ -307,7 +322,8 @@ func (w *world) newest() api.Incident {
 	return w.Find(w.Context(), w.List(w.Context(), api.ListIncidentsParams{Limit: 1}).Items[0].Id).Items[0]
 }
 
-// largeState returns a state with more services, and the endpoints of the pools that each has in one region.
+// largeState returns a state with count more services. Each has its own pool in region sa, and fails over to pool eu.
+// It also returns the endpoints of those pools.
 func largeState(t testing.TB, count int) (_ *policy.State, endpoints []string) {
 	var pools, services strings.Builder
 	for i := range count {
