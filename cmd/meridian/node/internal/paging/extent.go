@@ -2,10 +2,11 @@ package paging
 
 import "slices"
 
-// An Extent says how far some trouble reaches. A receiver is told whenever that exceeds what it last accepted.
+// An Extent says how far some trouble reaches. A receiver gets a notice whenever the trouble's extent exceeds the
+// extent that the receiver last accepted. Trouble that shrinks is no news.
 type Extent struct {
 	Severity string   `json:"severity,omitempty"`
-	Parts    []string `json:"parts,omitempty"` // what is wrong
+	Parts    []string `json:"parts,omitempty"` // what is wrong, such as the keys of a page's problems
 	Services []string `json:"services,omitempty"`
 }
 
@@ -15,12 +16,12 @@ func (e Extent) Exceeds(known Extent) bool {
 		adds(e.Parts, known.Parts) || adds(e.Services, known.Services)
 }
 
-// adds reports whether a list has a name that is not known.
+// adds reports whether list has a name that is not in known.
 func adds(list, known []string) bool {
 	return !slices.Equal(list, known) && len(Without(list, known)) > 0
 }
 
-// Without returns the names in a list that are not known.
+// Without returns the names in list that are not in known.
 func Without(list, known []string) []string {
 	set := make(map[string]bool, len(known))
 	for _, name := range known {
@@ -29,7 +30,8 @@ func Without(list, known []string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(name string) bool { return set[name] })
 }
 
-// Union returns the names in any of some lists, sorted. It reads a list that many problems share only once.
+// Union returns the names in any of the lists, sorted. Many problems may share one long list, so Union recognizes a
+// list by its address and reads it only once.
 func Union(lists ...[]string) (names []string) {
 	read := map[*string]int{}
 	for _, list := range lists {
@@ -43,7 +45,8 @@ func Union(lists ...[]string) (names []string) {
 	return slices.Compact(names)
 }
 
-// extent returns the extent of some problems together. Its parts are their keys, and their own parts.
+// extent returns the parts and services of some problems together, and leaves Severity empty. The parts are each
+// problem's key, and that key joined with each of the problem's own parts.
 func (b batch) extent() (e Extent) {
 	var services [][]string
 	for _, t := range b {

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
+// noFacts is a Facts for which every place has clients, and that knows nothing else.
 type noFacts struct{}
 
 func (noFacts) HasClients(notification.Notice) bool       { return true }
@@ -17,7 +18,7 @@ func (noFacts) Name(key string) string                    { return key }
 func (noFacts) Destinations([]notification.Notice) string { return "" }
 func (noFacts) Suspect([]notification.Notice) string      { return "" }
 
-// Whatever records a leader inherits, it resolves each of their pages once nothing fires.
+// FuzzPageRecords checks that whatever records a leader inherits, it resolves each of their pages once nothing fires.
 func FuzzPageRecords(f *testing.F) {
 	f.Add("pool/a\ncritical\npool/a\nendpoint/a/x|service/www\n\nservice/www", "pool/a")
 	f.Add("pool/a\nwarning\n"+`{"accepted":{"severity":"warning","parts":["pool/b"]},"destination":"x"}`, "pool/b")

@@ -11,46 +11,51 @@ import (
 
 // A Pager keeps the pages of one receiver. It is not safe for concurrent use.
 type Pager struct {
-	// Destination identifies where the pages go. Those that were accepted elsewhere are sent again.
+	// Destination identifies where the receiver's pages go. When it changes, the open pages are sent again, because the
+	// new destination does not have them.
 	Destination string
 
 	timing   Timing
 	problems map[string]*tracked // by key
 	pages    map[string]*page    // by key
-	started  bool                // Step has been called
+	started  bool                // whether Step has been called
 }
 
-// A page is what a person sees as one alert.
+// A page is what a person sees as one alert. Its key is that of the problem that opened it, with a number if that key
+// was taken.
 type page struct {
 	key, severity string
 	problems      map[string]*tracked // by key
 
-	receipt
-	mayHaveArrived bool      // the receiver may have it
-	staleSince     time.Time // since when the receiver lacks news of it; zero if it lacks none
+	receipt                  // what the receiver has accepted
+	mayHaveArrived bool      // an attempt may have reached the receiver, so the page must be resolved
+	staleSince     time.Time // since when the receiver has lacked news of the page; zero if it lacks none
 
-	offered  Extent // in its last notice
-	subject  string // the key of the problem that that notice was about
-	recovery string // the text with which that problem ended
+	offered  Extent // the extent in the page's last notice, whether or not that was accepted
+	subject  string // the key of the problem that the last notice was about
+	recovery string // the text of the notice that ended that problem, if there was one
 }
 
-// topic returns a page's key without its number.
+// topic returns a page's key without the number that freeKey may have added.
 func (pg *page) topic() string {
 	topic, _, _ := strings.Cut(pg.key, repeatMark)
 	return topic
 }
 
-// isOver reports whether a page only waits for the receiver to accept its resolution.
+// isOver reports whether a page has no problems left, and only waits for the receiver to accept its resolution.
 func (pg *page) isOver() bool { return len(pg.problems) == 0 && !pg.staleSince.IsZero() }
 
-// isAccepted reports whether the receiver has accepted a page.
+// isAccepted reports whether the receiver has accepted a notice about the page. It is false again once the page must be
+// resolved or sent anew, so that such a notice is due at once.
 func (pg *page) isAccepted() bool { return pg.Accepted.Severity != "" }
 
-// repeatMark separates a problem's key from the number of a further page about it.
+// repeatMark separates a problem's key from the number of a further page about it, as in "pool/a#2".
 const repeatMark = "#"
 
-// Step compares the pages with all problems that fire and that the receiver wants. It returns the keys of the pages that
-// are due, sorted, and notices about failures that were too short for one. Call it every second.
+// Step updates the pages, given all problems that fire and that the receiver wants. Call it every second.
+//
+// It returns the sorted keys of the pages that are due to be opened, updated or resolved. Get their notices from
+// [Pager.Notice]. It also returns notices about failures that ended too soon for a page.
 func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string, brief []notification.Notice) {
 	if !p.started {
 		p.completeRecords(firing)
@@ -83,8 +88,10 @@ func (p *Pager) Step(firing []Problem, facts Facts, now time.Time) (due []string
 	return due, brief
 }
 
-// track notes which problems fire, and forgets those that have stayed away.
+// track updates the tracked problems from those that fire. It forgets a problem, and takes it off its page, once it has
+// not fired for Timing.Linger.
 func (p *Pager) track(firing []Problem, now time.Time) {
+	// Mark every problem as stopped. The next loop clears the mark of those that still fire.
 	for _, t := range p.problems {
 		if t.fires() {
 			t.stoppedAt = now
@@ -112,7 +119,9 @@ func (p *Pager) track(firing []Problem, now time.Time) {
 	}
 }
 
-// releaseLeftovers takes from the page of a pool or region the members and endpoints that have not come back with it.
+// releaseLeftovers handles the page of a pool or region that has recovered while some of its endpoints or members have
+// not. It takes those off the page, so that the page can be resolved and they can get their own. If the receiver has
+// accepted the page, that waits until the wider problems have been forgotten.
 func (pg *page) releaseLeftovers() {
 	if w := widthOf(pg.key); w != pool && w != region {
 		return
@@ -126,8 +135,11 @@ func (pg *page) releaseLeftovers() {
 	pg.sorted().filter((*tracked).isActive).moveTo(nil)
 }
 
-// compare notes whether a page's problems exceed what the receiver has accepted. An outage of a service is news for an
-// accepted page even if it is over, but the lost member of a region that has recovered is not.
+// compare sets staleSince according to whether the page's problems exceed what the receiver has accepted.
+//
+// Only active problems count, except that on an accepted page, the outage of a service is news even if it is already
+// over. Once all places on an accepted page about a place have recovered, nothing on it is news, such as a member that
+// is still lost. News that does not suit the page's severity is taken off the page, to get another.
 func (pg *page) compare(destination string, now time.Time) {
 	all := pg.sorted()
 	pg.inherit(all)
@@ -153,14 +165,17 @@ func (pg *page) compare(destination string, now time.Time) {
 	}
 }
 
-// suits reports whether a page may be sent for some problems. Once its critical ones have ended, a warning would look
-// critical on it, and needs its own. Its subject may have become a warning through a drain.
+// suits reports whether some problems may be sent under a page's severity, which is fixed once the page may have
+// arrived. After a page's critical problems have ended, a new warning would look critical on it, and so needs its own
+// page. The page's subject always suits it, because a drain may have turned that problem into a warning. The overflow
+// page suits everything.
 func (pg *page) suits(b batch) bool {
 	fits := func(t *tracked) bool { return t.Severity == pg.severity || t.Key == pg.subject }
 	return !pg.mayHaveArrived || pg.topic() == overflowKey || slices.ContainsFunc(b, fits)
 }
 
-// hasEscalated reports whether one of a page's former problems has become graver. The page then ends with that problem.
+// hasEscalated reports whether a problem that was on a milder page has become critical, or has moved to a critical
+// page. The milder page is then not resolved until that is over, because its resolution would read as a recovery.
 func (p *Pager) hasEscalated(pg *page) bool {
 	isCritical := func(key string) bool {
 		t := p.problems[key]
@@ -171,8 +186,8 @@ func (p *Pager) hasEscalated(pg *page) bool {
 		slices.ContainsFunc(append(pg.offered.Parts, pg.topic()), isCritical)
 }
 
-// Sent records that a notice may have reached the receiver, and whether that has accepted it. An event that resolves a
-// page's key, such as the removal of a member, ends the page too.
+// Sent records that a notice may have reached the receiver, and whether the receiver accepted it. Any accepted notice
+// that resolves a page's key ends that page, even an event such as the removal of a member.
 func (p *Pager) Sent(v notification.Notice, accepted bool) {
 	switch pg := p.pages[v.Key]; {
 	case pg == nil:
@@ -188,7 +203,8 @@ func (p *Pager) Sent(v notification.Notice, accepted bool) {
 	}
 }
 
-// Recovered passes on the latest notices. One that ends a problem has the text for its page's resolution.
+// Recovered gives the Pager the notices since the last step. If one of them resolves the subject of a page, its text is
+// kept for the page's resolution.
 func (p *Pager) Recovered(list []notification.Notice) {
 	for _, pg := range p.pages {
 		for i := range list {

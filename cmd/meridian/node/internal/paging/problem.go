@@ -1,7 +1,11 @@
 // Package paging decides what a person is told, and when. It turns the problems that fire into one page for each cause,
-// and keeps that page open until they have all stayed away.
+// and keeps that page open until all its problems have stayed away for a while.
 //
-// It reads no clock and sends nothing. Start reading at [Pager.Step].
+// A problem is one firing notice, such as that an endpoint is down. A page is one alert at a receiver, which may stand
+// for many problems. A place is an endpoint, a pool or a region. Pages are not queued: each step compares what fires
+// with what the receiver last accepted, and a page is due while the receiver lacks news.
+//
+// The package reads no clock and sends nothing. Start reading at [Pager.Step].
 package paging
 
 import (
@@ -15,12 +19,12 @@ import (
 
 // Timing holds the delays of a Pager.
 type Timing struct {
-	Gather   time.Duration // how long a failure waits for others with the same cause
-	Update   time.Duration // how long news about an open page waits for more
-	Standby  time.Duration // how long a place without clients must be in trouble
-	Together time.Duration // problems that begin at most this far apart fail together
-	Spread   time.Duration // for how long after its latest problem a page takes further places with the same cause
-	Linger   time.Duration // how long a problem must stay away to be over
+	Gather   time.Duration // how long a new problem waits for others with the same cause
+	Update   time.Duration // how long news about an accepted page waits for more news
+	Standby  time.Duration // how long a place without clients must be in trouble to get a page
+	Together time.Duration // problems that begin at most this far apart count as failing together
+	Spread   time.Duration // how long after its latest problem a page takes further places with the same cause
+	Linger   time.Duration // how long a problem must have stopped firing to be over
 }
 
 // DefaultTiming holds the delays that the manual states.
@@ -29,16 +33,17 @@ var DefaultTiming = Timing{
 	Together: 10 * time.Second, Spread: time.Minute, Linger: time.Minute,
 }
 
-// A Problem is a firing notice, with what it takes to group it.
+// A Problem is a firing notice, with what a Pager needs to group it with others.
 type Problem struct {
 	notification.Notice
-	Group string        // the same for problems with one cause
-	Age   time.Duration // how long it has lasted, if the Pager could not see it begin
-	Quiet bool          // it keeps its page open, but opens none
-	Parts []string      // as in Extent
+	Group string        // equal for all problems with one cause
+	Age   time.Duration // how long the problem has lasted, if the Pager could not see it begin
+	Quiet bool          // the problem keeps its page open, but opens no new page
+	Parts []string      // what is wrong with the object; a further part is news, as in Extent
 }
 
-// Facts answers the questions that cost too much to ask about every problem.
+// Facts answers the questions that cost too much to ask about every problem. A Pager asks them only when it decides on
+// a page or writes its text.
 type Facts interface {
 	// Name returns what people call the object with a key. The endpoints of a server that fail together have one name.
 	Name(key string) string
@@ -46,11 +51,12 @@ type Facts interface {
 	HasClients(place notification.Notice) bool
 	// Destinations lists where the clients of some places went, or returns "".
 	Destinations(places []notification.Notice) string
-	// Suspect returns the sentences about a revision that may have caused one of some problems, or "".
+	// Suspect returns the sentences about a revision that may have caused any of the problems, or "".
 	Suspect(problems []notification.Notice) string
 }
 
-// A width is the kind of object that a problem is about. A greater one stands for the lesser ones that fail with it.
+// A width is the kind of object that a problem is about. When several objects fail together, the widest stands for the
+// others, as a region does for its pools.
 type width int
 
 const (
@@ -62,27 +68,32 @@ const (
 	service
 )
 
+// widths maps the first part of a problem's key to its width.
 var widths = map[string]width{
 	"member": member, "endpoint": endpoint, "pool": pool, "region": region, "service": service,
 }
 
+// widthOf returns the width of a problem or page with a key such as "pool/web". An unlisted kind has the width other.
 func widthOf(key string) width {
 	kind, _, _ := strings.Cut(key, "/")
 	return widths[kind]
 }
 
-// isPlace reports whether clients can move away from an object.
+// isPlace reports whether the object is an endpoint, a pool or a region, from which clients can move away.
 func (w width) isPlace() bool { return w >= endpoint && w <= region }
 
-// isUrgent reports whether a problem leaves clients with nowhere to go, or has had to last before it fired.
+// isUrgent reports whether a problem is paged without waiting for others. A service's problem leaves its clients with
+// nowhere to go, and a problem of width other has already had to last before it fired.
 func (w width) isUrgent() bool { return w == service || w == other }
 
 // gravity returns a number that grows with a severity.
 func gravity(severity string) int { return slices.Index(notification.Severities, severity) }
 
-// Compare orders the notices of one cause so that the first stands for them all: the gravest, and of those the widest.
+// Compare orders the notices of one cause so that the first can stand for them all: the gravest first, then the widest,
+// and then by key.
 func Compare(a, b *notification.Notice) int { return compare(a, b, widthOf(a.Key), widthOf(b.Key)) }
 
+// compare is like Compare for notices whose widths are already known.
 func compare(a, b *notification.Notice, widthA, widthB width) int {
 	if a.Severity != b.Severity {
 		return gravity(b.Severity) - gravity(a.Severity)
@@ -90,23 +101,24 @@ func compare(a, b *notification.Notice, widthA, widthB width) int {
 	return cmp.Or(int(widthB-widthA), strings.Compare(a.Key, b.Key))
 }
 
-// A tracked is a problem that fires, or did so within Timing.Linger.
+// A tracked is a problem that fires, or that stopped firing less than Timing.Linger ago.
 type tracked struct {
 	Problem
 	width     width
-	began     time.Time // relapses keep it
-	stoppedAt time.Time // zero while it fires
-	page      *page     // nil until it has one
-	told      bool      // it has had a page or a mention
-	inherited bool      // an earlier leader sent it, and did not record to what extent
+	began     time.Time // when the problem began or became graver; a relapse does not reset it
+	stoppedAt time.Time // when the problem stopped firing; zero while it fires
+	page      *page     // nil while the problem is on no page
+	told      bool      // the problem has been paged, mentioned or explained, so it needs no mention
+	inherited bool      // an earlier leader sent the problem, but did not record its extent
 }
 
 func (t *tracked) fires() bool { return t.stoppedAt.IsZero() }
 
-// isActive reports whether a problem may open a page now.
+// isActive reports whether a problem fires and is not quiet, so that it may open a page.
 func (t *tracked) isActive() bool { return t.fires() && !t.Quiet }
 
-// update records that the problem fires. If it has become graver than its page, it waits for another.
+// update records that the problem fires. A problem that has become graver than its page leaves that page and waits for
+// a new one, because an update of the old page would wake nobody.
 func (t *tracked) update(v Problem, now time.Time) {
 	switch {
 	case t.page != nil && gravity(v.Severity) > gravity(t.page.severity):
@@ -122,7 +134,8 @@ func (t *tracked) update(v Problem, now time.Time) {
 	t.stoppedAt = time.Time{}
 }
 
-// moveTo takes a problem from its page, and adds it to another unless that is nil. Either way, it needs no mention.
+// moveTo takes a problem off its page, and puts it on the page to unless that is nil. In both cases the problem counts
+// as told, so it gets no mention as a short failure when it ends.
 func (t *tracked) moveTo(to *page) {
 	if t.page != nil {
 		delete(t.page.problems, t.Key)
@@ -136,6 +149,7 @@ func (t *tracked) moveTo(to *page) {
 	}
 }
 
+// byImportance orders problems as Compare orders notices.
 func byImportance(a, b *tracked) int { return compare(&a.Notice, &b.Notice, a.width, b.width) }
 
 func byStart(a, b *tracked) int { return a.began.Compare(b.began) }

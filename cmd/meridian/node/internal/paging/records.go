@@ -11,22 +11,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
-// A record is how the next leader learns of a page that the receiver may have. Its lines are the page's key, its
-// severity, the keys of its problems, and a receipt in JSON. Below feature.Receipts there is no receipt, and the severity
-// is empty if the page must be sent again. Below feature.Pages, a record has only the key.
+// A record is a string in the replicated state, from which the next leader learns of a page that the receiver may have.
+// Its lines are the page's key, the page's severity, the keys of its problems with the subject first, and a receipt in
+// JSON.
+//
+// Below feature.Receipts there is no receipt, and the severity is empty if the page must be sent again. Below
+// feature.Pages, a record has only the key.
 
-// A receipt says what a receiver has of a page.
+// A receipt says what a receiver has accepted of a page, and at which destination. In a record, Accepted has at most
+// its severity if the lists are too long.
 type receipt struct {
-	Accepted    Extent `json:"accepted"` // in a record, it has only its severity if the rest is too long
+	Accepted    Extent `json:"accepted"`
 	Destination string `json:"destination,omitempty"`
 }
 
-// maxRecorded limits the problems in all records of a receiver. The next leader groups the others anew.
+// maxRecorded limits the problems in all records of one receiver, which bounds their size in the state. The next leader
+// groups the unrecorded problems anew.
 const maxRecorded = 1000
 
-// New returns a Pager that continues the pages in some records.
+// New returns a Pager that continues the pages in an earlier leader's records, so that it neither repeats those pages
+// nor forgets to resolve them.
 func New(timing Timing, records []string) *Pager {
 	p := &Pager{timing: timing, problems: map[string]*tracked{}, pages: map[string]*page{}}
+	// bare holds the pages whose records have only a key. Each is taken to be about the problem with that key.
 	var bare []*page
 	for _, record := range records {
 		record, encoded, _ := strings.Cut(record, "\n{")
@@ -50,13 +57,15 @@ func New(timing Timing, records []string) *Pager {
 		}
 	}
 
-	for _, pg := range slices.Backward(bare) { // a problem belongs to the latest page with its key
+	// If several pages have the same topic, the problem belongs to the latest.
+	for _, pg := range slices.Backward(bare) {
 		p.restore(pg, pg.topic())
 	}
 	return p
 }
 
-// restore adds a problem to a page. If it does not fire, it counts as gone from the first step.
+// restore puts the problem with a key on a recorded page, unless the problem is already tracked. If the problem does
+// not fire in the first step, it counts as having stopped then.
 func (p *Pager) restore(pg *page, key string) {
 	if p.problems[key] == nil {
 		p.problems[key] = &tracked{Problem: Problem{Notice: notification.Notice{Key: key}}, width: widthOf(key)}
@@ -65,7 +74,9 @@ func (p *Pager) restore(pg *page, key string) {
 	}
 }
 
-// inherit counts the inherited problems of a page as accepted, to the extent that they have when they first fire.
+// inherit adds the extent of a page's inherited problems to what the receiver has accepted. Their records had no
+// extent, so the receiver is assumed to know them as they are when they first fire under this leader. Otherwise every
+// new leader would send the page again.
 func (pg *page) inherit(all batch) {
 	if b := all.filter(func(t *tracked) bool { return t.inherited && pg.isAccepted() }); len(b) > 0 {
 		e := b.extent()
@@ -79,9 +90,11 @@ func (pg *page) inherit(all batch) {
 	}
 }
 
-// ageOf returns how long a tracked problem counts as having lasted. Records have no times, so a recent problem on a page
-// that an earlier leader sent may be a relapse. Such a problem is backdated. Otherwise it would seem to have begun
-// together with any new failure, which would then only update the old page.
+// ageOf returns how long a tracked problem counts as having lasted. That is normally v.Age.
+//
+// Records have no times, so a recent problem on a page that an earlier leader sent may be the relapse of an old one.
+// ageOf backdates such a problem. Otherwise it would seem to have begun together with any new failure, and that failure
+// would only update the old page instead of opening a new one.
 func (p *Pager) ageOf(v Problem) time.Duration {
 	recent := 2 * p.timing.Together // doubled to allow for the election
 	if t := p.problems[v.Key]; t.began.IsZero() && t.page != nil && t.page.isAccepted() && v.Age < recent {
@@ -90,8 +103,9 @@ func (p *Pager) ageOf(v Problem) time.Duration {
 	return v.Age
 }
 
-// completeRecords adds what the records left open, from the problems of the first step: the severity of a page, and the
-// problems that share the overflow page.
+// completeRecords fills in what records without a severity leave out, from the problems that fire in the first step.
+// Such a page gets the severity of its gravest problem, or critical if none fires. Such an overflow page also gets the
+// firing problems that are on no other page.
 func (p *Pager) completeRecords(firing []Problem) {
 	incomplete := map[*page]bool{}
 	for _, pg := range p.pages {
@@ -99,7 +113,8 @@ func (p *Pager) completeRecords(firing []Problem) {
 	}
 
 	for _, v := range firing {
-		recent := widthOf(v.Key).isUrgent() && v.Age < p.timing.Spread // it may have begun with the last leader's end
+		// A recent urgent problem may have begun as the last leader stopped, and so may never have been sent.
+		recent := widthOf(v.Key).isUrgent() && v.Age < p.timing.Spread
 		if pg := p.pages[overflowKey]; incomplete[pg] && !v.Quiet && !recent {
 			p.restore(pg, v.Key)
 		}
@@ -113,8 +128,9 @@ func (p *Pager) completeRecords(firing []Problem) {
 	}
 }
 
-// Records returns the sorted records for a feature level: of the pages that the receiver may have, and of those that are
-// about to be sent.
+// Records returns the sorted records to replicate, in the form of a feature level. There is one for each page that the
+// receiver may have, and for each page in sending. A page is recorded before it is sent, so that the next leader can
+// resolve it if this one stops in between.
 func (p *Pager) Records(sending []notification.Notice, level int) (records []string) {
 	for key, pg := range p.pages {
 		if pg.mayHaveArrived || slices.ContainsFunc(sending, func(v notification.Notice) bool { return v.Key == key }) {
@@ -126,7 +142,7 @@ func (p *Pager) Records(sending []notification.Notice, level int) (records []str
 	return records
 }
 
-// record returns a page's record with its subject, and up to limit other problems.
+// record returns a page's record for a feature level. It lists the page's subject, and up to limit other problems.
 func (pg *page) record(level, limit int) string {
 	lines := []string{pg.key, pg.severity}
 	if pg.problems[pg.subject] != nil {
@@ -138,6 +154,8 @@ func (pg *page) record(level, limit int) string {
 		lines = append(lines, t.Key)
 	}
 
+	// Without its lists, a receipt can only say that the receiver knows everything, by having a severity, or that the
+	// page must be sent again, by having none.
 	r := pg.receipt
 	if level < feature.Receipts || len(r.Accepted.Parts)+len(r.Accepted.Services) > limit {
 		r.Accepted = Extent{}

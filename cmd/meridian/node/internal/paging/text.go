@@ -15,9 +15,9 @@ import (
 
 // Limits on the text of a page.
 const (
-	maxServiceBytes = 400 // of the list of services
-	maxPlaceBytes   = 120 // of the list of further places
-	maxRemarks      = 2   // further problems that are quoted
+	maxServiceBytes = 400 // the most bytes in the list of services
+	maxPlaceBytes   = 120 // the most bytes in a shorter list, such as that of further places
+	maxRemarks      = 2   // the most further problems that are quoted
 )
 
 // sorted returns a page's problems, the most important first.
@@ -28,7 +28,8 @@ func (pg *page) header() *notification.Notice {
 	return &notification.Notice{Key: pg.key, Severity: pg.severity}
 }
 
-// Notice returns the notice that opens, updates or resolves a page that is due. Pass it to [Pager.Sent] before the next step.
+// Notice returns the notice that opens, updates or resolves a page that is due. The caller must report the attempt to
+// [Pager.Sent] before the next step, unless the notice cannot have arrived.
 func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Notice {
 	pg := p.pages[key]
 	if pg.isOver() {
@@ -40,7 +41,8 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 	switch {
 	case len(active) == 0:
 		active = all
-	case !pg.mayHaveArrived: // the receiver need not hear of what has ended or eased
+	// A first notice leaves out the problems that have ended, and has the severity of those that are left.
+	case !pg.mayHaveArrived:
 		all = active
 		pg.severity = active[0].Severity
 	}
@@ -76,7 +78,8 @@ func (pg *page) resolve(facts Facts, now time.Time) notification.Notice {
 	return withID(v, pg.staleSince, Extent{})
 }
 
-// mention returns a notice about a failure that was too short for a page. It neither fires nor resolves.
+// mention returns a notice about a failure that ended too soon for a page. The notice neither fires nor resolves, so it
+// opens nothing at the receiver.
 func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 	v := b[0].Notice
 	v.What = "was-down"
@@ -91,8 +94,9 @@ func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 	return withID(v, now, Extent{})
 }
 
-// describe returns the text of the first problem, followed by what the others add to it. affected lists the services of
-// the whole page, of which some may have recovered.
+// describe returns the text of a page. It begins with the text of the first problem, and adds what else is failing,
+// where the clients went, which services are affected, and any suspect revision. affected lists the services of the
+// whole page, of which some may have recovered.
 func (b batch) describe(affected []string, facts Facts) string {
 	first := b[0]
 	sentences := []string{strings.TrimSuffix(first.Text, ".")}
@@ -139,8 +143,9 @@ func (b batch) describe(affected []string, facts Facts) string {
 	return strings.Join(sentences, ". ")
 }
 
-// whoMoved names the clients that have left a batch's failed pools or regions. A failed server's other services may have
-// stayed in their pools.
+// whoMoved returns the subject of the sentence that says where clients went. That is "Clients", or "Clients of" and
+// some services if only those lost a whole pool or region. The other services lost single servers, so their clients may
+// have stayed in their pools.
 func (b batch) whoMoved() string {
 	moved := b.filter(func(t *tracked) bool { return t.width != endpoint }).extent().Services
 	if len(moved) == 0 || len(moved) == len(b.extent().Services) {
@@ -149,7 +154,8 @@ func (b batch) whoMoved() string {
 	return "Clients of " + Abridge(moved, maxPlaceBytes)
 }
 
-// remark returns a sentence about a further problem, without its first clause if that has been said.
+// remark returns the text of a further problem as a sentence that begins with "Also". It drops the text's first clause
+// if said, the text of the page's first problem, begins with the same clause.
 func remark(text, said string) string {
 	if clause, rest, ok := strings.Cut(text, "; "); ok && strings.HasPrefix(said, clause) {
 		text = rest
@@ -157,6 +163,7 @@ func remark(text, said string) string {
 	return "Also, " + strings.TrimSuffix(text, ".")
 }
 
+// describeServices returns the name of a single service, or else a count and as many names as fit.
 func describeServices(services []string) string {
 	if len(services) == 1 {
 		return services[0]
@@ -164,7 +171,8 @@ func describeServices(services []string) string {
 	return fmt.Sprintf("%d services: %s", len(services), Abridge(services, maxServiceBytes))
 }
 
-// Abridge lists the first name and those that fit into some bytes, and counts the rest.
+// Abridge lists as many names as fit into about room bytes, and counts the rest, as in "a, b and 3 more". It always
+// lists the first name, so names must not be empty.
 func Abridge(names []string, room int) string {
 	text := names[0]
 	for i := 1; i < len(names); i++ {
@@ -176,7 +184,8 @@ func Abridge(names []string, room int) string {
 	return text
 }
 
-// withID gives a notice an ID that only its retries share, because mail servers drop a second message with the same.
+// withID gives a notice an ID that its retries share, but that a notice with other news does not. Mail servers drop a
+// second message with the same ID.
 func withID(v notification.Notice, since time.Time, e Extent) notification.Notice {
 	sum := sha256.Sum256(fmt.Appendln(nil, v.Key, v.What, since.UnixNano(), e))
 	v.ID = hex.EncodeToString(sum[:12])
