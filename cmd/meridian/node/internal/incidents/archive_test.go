@@ -55,10 +55,14 @@ func TestRoutineEvictsNoOutage(t *testing.T) {
 }
 
 func TestRecordsOfRelease050Open(t *testing.T) {
-	const stored = `{"id":"i1","began":"%[1]sT03:00:00Z","until":"%[1]sT03:02:00Z","changes":["It began soon after alice changed pool a in revision 4"],
-"causes":[{"code":"down","why":"timeout","targets":["pool/a"],"began":"%[1]sT03:00:00Z","last":"%[1]sT03:00:00Z"}],"effects":[
-{"state":"fallback","moves":[{"from":"sa","to":"eu","countries":["BR"]}],"services":["www.example.com"],"began":"%[1]sT03:00:00Z","until":"%[1]sT03:02:00Z","lasted":89000000000},
-{"state":"down","services":["www.example.com"],"began":"%[1]sT03:00:10Z","until":"%[1]sT03:00:41Z","lasted":31000000000}]}`
+	const stored = `{"id":"i1","began":"%[1]sT03:00:00Z","until":"%[1]sT03:02:00Z",
+ "changes":["It began soon after alice changed pool a in revision 4"],
+"causes":[{"code":"down","why":"timeout","targets":["pool/a"],"began":"%[1]sT03:00:00Z","last":"%[1]sT03:00:00Z"}],
+ "effects":[
+{"state":"fallback","moves":[{"from":"sa","to":"eu","countries":["BR"]}],"services":["www.example.com"],
+ "began":"%[1]sT03:00:00Z","until":"%[1]sT03:02:00Z","lasted":89000000000},
+{"state":"down","services":["www.example.com"],"began":"%[1]sT03:00:10Z","until":"%[1]sT03:00:41Z",
+ "lasted":31000000000}]}`
 
 	simulate(t, stateOf(t, document), func(w *world) {
 		for _, node := range []string{"ns2", "ns3"} {
@@ -79,7 +83,7 @@ func TestRecordsOfRelease050Open(t *testing.T) {
 			"down for 31s", "alice", "lasted 2m0s")
 		w.wantReports(0)
 		if v := w.newest(); v.Id != "i1" || len(v.Effects) != 2 {
-			w.Errorf("%s has the effects %+v", v.Id, v.Effects)
+			w.Errorf("got incident %s with the effects %+v, want i1 with two", v.Id, v.Effects)
 		}
 
 		v, _ := w.AvailabilityBetween(w.Context(), www, time.Now().Add(-3*day), time.Now().Add(-time.Hour))

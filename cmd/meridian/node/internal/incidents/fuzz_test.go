@@ -33,11 +33,16 @@ func checkSegment(t *testing.T, seg *segment) {
 
 // FuzzSegment takes a segment's JSON as its input, because no mutation of the compressed form would pass the checksum.
 func FuzzSegment(f *testing.F) {
-	f.Add([]byte(`{"name":"a","node":"ns1","version":3,"head":{"watches":[{"from":1000000000,"to":90000000000}],"until":90000000000,"changed":2},"periods":[
-{"kind":"failure","from":9000000000,"to":50000000000,"code":"down","why":"timeout","first":5000000000,"since":9000000000,"whole":true,"targets":["endpoint/a/x"],"services":["www.example.com"]},
-{"kind":"effect","from":9000000000,"to":50000000000,"state":"fallback","moves":"sa\teu\tBR\nus\teu","services":["www.example.com"],"changes":[{"number":4,"text":"alice changed pool a"}]},
-{"kind":"cached","from":9000000000,"to":19000000000,"onset":true,"reason":"verdict","index":7,"decided":9000000000,"ttl":10,"targets":["endpoint/a/x"],"services":["www.example.com"]}]}`))
-	f.Add([]byte(`{"name":"b","periods":[{"kind":"effect","from":1,"to":2,"behind":true,"state":"down","incident":"i1","lasted":1,"services":["s"]},
+	f.Add([]byte(`{"name":"a","node":"ns1","version":3,"head":{"watches":[{"from":1000000000,"to":90000000000}],
+ "until":90000000000,"changed":2},"periods":[
+{"kind":"failure","from":9000000000,"to":50000000000,"code":"down","why":"timeout","first":5000000000,
+ "since":9000000000,"whole":true,"targets":["endpoint/a/x"],"services":["www.example.com"]},
+{"kind":"effect","from":9000000000,"to":50000000000,"state":"fallback","moves":"sa\teu\tBR\nus\teu",
+ "services":["www.example.com"],"changes":[{"number":4,"text":"alice changed pool a"}]},
+{"kind":"cached","from":9000000000,"to":19000000000,"onset":true,"reason":"verdict","index":7,"decided":9000000000,
+ "ttl":10,"targets":["endpoint/a/x"],"services":["www.example.com"]}]}`))
+	f.Add([]byte(`{"name":"b","periods":[{"kind":"effect","from":1,"to":2,"behind":true,"state":"down",
+ "incident":"i1","lasted":1,"services":["s"]},
 {"kind":"served","from":1,"to":9,"targets":["pool/a","region/eu"]}]}`))
 	f.Add([]byte(`{"name":"c","periods":[null]}`))
 
@@ -65,10 +70,13 @@ func FuzzSegment(f *testing.F) {
 
 // FuzzLegacyRecord checks that any record of release 0.5.0 converts to a valid segment.
 func FuzzLegacyRecord(f *testing.F) {
-	f.Add([]byte(`{"id":"i1","began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z","changes":["alice changed pool a"],
+	f.Add([]byte(`{"id":"i1","began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z",
+ "changes":["alice changed pool a"],
 "causes":[{"code":"down","why":"timeout","targets":["pool/a"],"began":"2026-12-01T03:00:00Z"}],"effects":[
-{"state":"fallback","moves":[{"from":"sa","to":"eu","countries":["BR"]}],"services":["www.example.com"],"began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z","lasted":89000000000},
-{"state":"down","services":["www.example.com"],"began":"2026-12-01T03:00:10Z","until":"2026-12-01T03:00:41Z","lasted":31000000000}]}`))
+{"state":"fallback","moves":[{"from":"sa","to":"eu","countries":["BR"]}],"services":["www.example.com"],
+ "began":"2026-12-01T03:00:00Z","until":"2026-12-01T03:02:00Z","lasted":89000000000},
+{"state":"down","services":["www.example.com"],"began":"2026-12-01T03:00:10Z","until":"2026-12-01T03:00:41Z",
+ "lasted":31000000000}]}`))
 	f.Add([]byte(`{"id":"i2","open":true,"alone":true,"causes":[{}],"effects":[{}]}`))
 
 	f.Fuzz(func(t *testing.T, text []byte) {

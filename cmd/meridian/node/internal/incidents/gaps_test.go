@@ -49,7 +49,7 @@ func TestPoolThatFailsUnobservedKeptNoClients(t *testing.T) {
 		w.pass(20)
 
 		if text := drill.Markdown(w.wantReports(1)); strings.Contains(text, "of the same pool") {
-			w.Error(text)
+			w.Errorf("the report says that clients stayed in their pool, although all of it failed:\n%s", text)
 		}
 	})
 }
@@ -79,7 +79,7 @@ func TestCostIsALowerBoundIfTheRecordBreaksOff(t *testing.T) {
 		w.pass(3)
 
 		if v, _ := w.Availability(www, day); !v.Total.Failovers.AtLeast {
-			w.Errorf("the cost is given as exact: %+v", v.Total.Failovers)
+			w.Errorf("got the exact cost %+v, want a lower bound", v.Total.Failovers)
 		}
 	})
 }
@@ -147,7 +147,8 @@ func TestDeadStandbyIsNotAServicesOwnIncident(t *testing.T) {
 }
 
 func TestOutageDuringAnUpgradeIsToldOnce(t *testing.T) {
-	const stored = `{"id":"i1","began":%[1]q,"until":%[2]q,"open":true,"causes":[{"code":"down","targets":["pool/a"],"began":%[1]q}],
+	const stored = `{"id":"i1","began":%[1]q,"until":%[2]q,"open":true,"causes":[{"code":"down","targets":["pool/a"],
+ "began":%[1]q}],
 "effects":[{"state":"down","services":["www.example.com"],"began":%[1]q,"until":%[2]q,"lasted":50000000000}]}`
 
 	simulate(t, stateOf(t, document), func(w *world) {

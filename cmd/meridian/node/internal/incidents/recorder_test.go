@@ -116,7 +116,7 @@ func TestFirstFailureOfAPoolIsNoRelapse(t *testing.T) {
 			"Servers x (192.0.2.11) and z (192.0.2.12) went down")
 		for _, e := range w.newest().Timeline {
 			if e.Kind == "relapse" {
-				t.Errorf("the timeline says: %s", e.Text)
+				t.Errorf("the timeline has the relapse %q, want none", e.Text)
 			}
 		}
 	})
@@ -137,7 +137,7 @@ func TestSecondFailureOfAPoolIsOneRelapse(t *testing.T) {
 	const z = "endpoint/a/z"
 	list := failuresIn([]*period{failed(first, false, x), failed(last, true, z), failed(again, true, x, z)})
 	if len(list) != 4 || !list[2].relapse || !list[3].relapse {
-		t.Error("the endpoints of a pool that fails again do not all relapse")
+		t.Errorf("got %d failures, want 4, of which the last two are relapses", len(list))
 	}
 }
 
@@ -198,7 +198,7 @@ func TestIncidentSurvivesCrash(t *testing.T) {
 		time.Sleep(91 * day)
 		w.pass(1)
 		if files, _ := os.ReadDir(w.path("")); len(files) > 1 {
-			w.Errorf("after 91 days, these files are left: %v", files)
+			w.Errorf("after 91 days the files %v are left, want only the head", files)
 		}
 	})
 }
@@ -232,7 +232,7 @@ func TestLoadsAreAssessedOnlyIfTheyOverload(t *testing.T) {
 		for _, load := range []float64{10, 20, 160} {
 			w.edit(func(s *policy.State) { s.Loads.Set("pool/b", feed.Load{Target: "pool/b", Value: load}) })
 			if got := w.outdatedBy(w.snap); got != (load > 100) {
-				w.Errorf("a load of %v causes an assessment: %v", load, got)
+				w.Errorf("outdatedBy = %v after a load of %v, want %v", got, load, load > 100)
 			}
 			w.pass(1)
 		}
@@ -262,8 +262,10 @@ func TestRelapseJoinsItsIncidentAndTimeline(t *testing.T) {
 		w.wantText(kinds, "probe verdict effect answers caches recovery probe relapse effect answers recovery end")
 
 		s := v.Servers[0]
-		if v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" || v.Headline != "2 servers went down" {
-			w.Errorf("%q has the servers %+v", v.Headline, v.Servers)
+		if v.ServerCount != 2 || s.Failures != 2 || s.Error != "connection refused" ||
+			v.Headline != "2 servers went down" {
+			w.Errorf("got the headline %q and the servers %+v, want 2 servers, the first refused and failed twice",
+				v.Headline, v.Servers)
 		}
 	})
 }

@@ -84,7 +84,7 @@ func TestLargeFailoverHasOneReportWithTimings(t *testing.T) {
 
 		w.wantIncidents(unfiltered, 1)
 		if o := drill.OutageOf(w.wantReports(1)); o.AtLeast || o.Caches == nil || *o.Publication != 16*time.Second {
-			w.Errorf("the report has the timings %+v", o)
+			w.Errorf("got the timings %+v, want exact ones with caches and a publication of 16s", o)
 		}
 	})
 }

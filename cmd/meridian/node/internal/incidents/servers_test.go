@@ -16,8 +16,10 @@ const shared = `
 regions: [{name: sa}, {name: eu}]
 monitors: [{name: m, tcp: {port: 80}}]
 pools:
-  - {name: www, region: sa, monitor: m, endpoints: [{name: server-1, address: 192.0.2.1}, {name: big, address: 192.0.2.2}]}
-  - {name: shop, region: sa, monitor: m, endpoints: [{name: server-1, address: 192.0.2.1}, {name: server-2, address: 192.0.2.2}]}
+  - {name: www, region: sa, monitor: m,
+     endpoints: [{name: server-1, address: 192.0.2.1}, {name: big, address: 192.0.2.2}]}
+  - {name: shop, region: sa, monitor: m,
+     endpoints: [{name: server-1, address: 192.0.2.1}, {name: server-2, address: 192.0.2.2}]}
   - {name: eu, region: eu, monitor: m, endpoints: [{name: server-1, address: 192.0.2.3}]}
 services:
   - {name: www.example.com, steer: {geo: [{match: {countries: [BR]}, pool: www}], default: {pool: eu}}}
