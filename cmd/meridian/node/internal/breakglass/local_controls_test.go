@@ -60,12 +60,12 @@ func TestBreakGlassToken(t *testing.T) {
 
 	token := strings.TrimSpace(string(text))
 	if st, err := os.Stat(file); err != nil || st.Mode().Perm() != 0o600 || len(token) != 47 {
-		t.Errorf("%v %v, %d characters", st.Mode(), err, len(token))
+		t.Errorf("the token file has mode %v (error %v) and %d characters, want 0600 and 47", st.Mode(), err, len(token))
 	}
 
 	again := newTestController(t, dir)
 	if !g.Is(token) || !again.Is(token) || g.Is("") || g.Is(token+"x") || newTestController(t, t.TempDir()).Is(token) {
-		t.Error("the token is not this node's, or not this node's alone")
+		t.Error("Is must accept the stored token, also after a restart, and reject empty, longer and other nodes' tokens")
 	}
 }
 
@@ -74,7 +74,7 @@ func TestBreakGlassDrain(t *testing.T) {
 	g := newTestController(t, dir)
 	g.leaderLabel = "ns2"
 	if _, err := g.drain("endpoint/web/a", 0); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "leader (ns2)") {
-		t.Errorf("with a leader: %v", err)
+		t.Errorf("a drain with a leader returned %v, want a conflict that names ns2", err)
 	}
 
 	g.leaderLabel = ""
@@ -88,20 +88,21 @@ func TestBreakGlassDrain(t *testing.T) {
 		{"pool/web", 0, apierr.Unsafe}, // the only pool
 	} {
 		if _, err := g.drain(c.target, c.lasts); apierr.KindOf(err) != c.kind {
-			t.Errorf("%s for %v: %v, want %s", c.target, c.lasts, err, c.kind)
+			t.Errorf("draining %s for %v returned %v, want an error of kind %s", c.target, c.lasts, err, c.kind)
 		}
 	}
 
 	if _, err := g.Drain(t.Context(), policy.Control{Target: "endpoint/web/a", Reason: " "}, 0); apierr.KindOf(err) != apierr.Invalid {
-		t.Errorf("without a reason: %v", err)
+		t.Errorf("a drain without a reason returned %v, want it refused as invalid", err)
 	}
 	if len(g.Controls()) != 0 || g.published != nil {
-		t.Fatal("what is refused is in force")
+		t.Fatalf("after only refused drains, %+v are in force and %+v published, want none", g.Controls(), g.published)
 	}
 
 	first, err := g.drain("endpoint/web/a", 0)
 	if err != nil || !first.Local() || first.ExpiresAt != g.at.Add(time.Hour).UnixNano() || len(g.published) != 1 {
-		t.Fatalf("%+v %v", first, err)
+		t.Fatalf("Drain returned %+v and error %v, with %d published; want one local drain that lasts an hour",
+			first, err, len(g.published))
 	}
 
 	second, err := g.drain("endpoint/web/b", units.Duration(2*time.Hour))
@@ -111,28 +112,32 @@ func TestBreakGlassDrain(t *testing.T) {
 
 	// Earlier drains count: a third would remove the last endpoint.
 	if _, err := g.drain("endpoint/web/c", 0); apierr.KindOf(err) != apierr.Unsafe {
-		t.Errorf("the last: %v", err)
+		t.Errorf("draining the last endpoint returned %v, want it refused as unsafe", err)
 	}
 	if w := g.Warnings(); len(w) != 2 || !strings.Contains(w[0], "endpoint/web/a") {
-		t.Errorf("%q", w)
+		t.Errorf("got the warnings %q, want two, the first about endpoint/web/a", w)
 	}
 
 	// The drains survive a restart, and the first expires after an hour.
 	g = newTestController(t, dir)
 	if got := g.Controls(); len(got) != 2 || !reflect.DeepEqual(got[0], first) {
-		t.Fatalf("after a restart: %+v", got)
+		t.Fatalf("after a restart the drains are %+v, want two, beginning with %+v", got, first)
 	}
 
 	g.at = g.at.Add(time.Hour)
 	g.RemoveExpired(t.Context())
 	if got := g.Controls(); len(got) != 1 || !reflect.DeepEqual(got[0], second) || len(g.published) != 1 {
-		t.Errorf("after an hour: %+v", got)
+		t.Errorf("after an hour the drains are %+v, with %d published; want only %+v", got, len(g.published), second)
 	}
 
-	nodetest.Eventually(t, "what has expired leaves the disk", func() bool { return len(newTestController(t, dir).controls) == 1 })
+	nodetest.Eventually(t, "the expired drain was removed from the file", func() bool {
+		return len(newTestController(t, dir).controls) == 1
+	})
+
 	g.leaderLabel = "ns2" // drains can be lifted even with a leader
 	if err := g.Lift(t.Context(), second.ID); err != nil || len(g.published) != 0 || g.Lift(t.Context(), second.ID) == nil {
-		t.Errorf("%v %+v", err, g.published)
+		t.Errorf("Lift returned %v and left %+v published; want no error, no drains, and a second Lift to fail",
+			err, g.published)
 	}
 }
 
@@ -154,14 +159,14 @@ func TestBreakGlassWhileTheDiskHangs(t *testing.T) {
 		g.RemoveExpired(t.Context())
 		over.Store(len(g.Warnings()) == 0)
 	}()
-	nodetest.Eventually(t, "the pulse goes on", over.Load)
+	nodetest.Eventually(t, "RemoveExpired returned and cleared the warnings while the disk hung", over.Load)
 
 	f, err := os.Open(next)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	nodetest.Eventually(t, "it was written", g.diskMu.TryLock)
+	nodetest.Eventually(t, "the write ended once the disk responded", g.diskMu.TryLock)
 }
 
 func TestBreakGlassWithADamagedFile(t *testing.T) {
@@ -170,7 +175,7 @@ func TestBreakGlassWithADamagedFile(t *testing.T) {
 		t.Fatal(err)
 	}
 	if g := newTestController(t, dir); len(g.Controls()) != 0 {
-		t.Error("drains of nothing")
+		t.Errorf("loaded the drains %+v from a damaged file, want none", g.Controls())
 	}
 }
 
@@ -189,7 +194,7 @@ func TestDamagedDrain(t *testing.T) {
 
 	for range 2 { // the second start finds a repaired file
 		if got := newTestController(t, dir).Controls(); len(got) != 1 || got[0].Target != first.Target {
-			t.Errorf("in force are %+v", got)
+			t.Errorf("loaded the drains %+v, want only the intact one of %s", got, first.Target)
 		}
 	}
 
@@ -203,7 +208,8 @@ func TestRepeatedDrainIsCreatedOnce(t *testing.T) {
 	want := policy.Control{ID: policy.LocalID("retried"), Target: "endpoint/web/a", Reason: "cut off"}
 	for range 2 {
 		if got, err := g.Drain(t.Context(), want, 0); err != nil || got.ID != want.ID || len(g.published) != 1 {
-			t.Fatalf("drain %q, with %d published: %v", got.ID, len(g.published), err)
+			t.Fatalf("Drain returned the ID %q and error %v, with %d published; want %q and one",
+				got.ID, err, len(g.published), want.ID)
 		}
 	}
 }

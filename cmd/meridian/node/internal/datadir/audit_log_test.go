@@ -16,12 +16,13 @@ func TestAuditLogRotation(t *testing.T) {
 	a := NewAuditLog(t.TempDir())
 	for i := range 6000 {
 		if i%1000 != 0 { // bypass fsync, which is slow
-			conn := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n", i, strings.Repeat("x", 400))
+			line := fmt.Sprintf(`{"at":"2026-01-02T03:04:05Z","kind":"refused","call":"GET /%d","text":"%s"}`+"\n",
+				i, strings.Repeat("x", 400))
 			f, err := os.OpenFile(filepath.Join(a.directory, AuditFile), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o600)
 			if err != nil {
 				t.Fatal(err)
 			}
-			f.WriteString(conn)
+			f.WriteString(line)
 			f.Close()
 			continue
 		}
@@ -40,12 +41,12 @@ func TestAuditLogRotation(t *testing.T) {
 	f.Close()
 	list, err := a.Acts()
 	if err != nil || len(list) != maxAuditEntries || list[0].Call != "GET /5999" {
-		t.Fatalf("%d, %v", len(list), err)
+		t.Fatalf("Acts returned %d entries and error %v, want %d with GET /5999 first", len(list), err, maxAuditEntries)
 	}
 
 	files, _ := filepath.Glob(filepath.Join(a.directory, "*"))
 	if len(files) != 2 {
-		t.Errorf("%q", files)
+		t.Errorf("after rotation the directory has the files %q, want two", files)
 	}
 	if err := a.Note(auditlog.LocalEntry{At: time.Unix(1, 0), Kind: auditlog.LocalBreakGlass, Call: "POST /controls"}); err != nil {
 		t.Fatal(err)
