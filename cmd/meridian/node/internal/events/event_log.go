@@ -19,7 +19,7 @@ type Log struct {
 
 	mu             sync.Mutex
 	seq            uint64
-	ring           []notification.Event             // oldest first; only the last backlog entries are served
+	ring           []notification.Event             // oldest first; Since returns only the last maxEvents of these
 	added          chan struct{}                    // closed when an event is added
 	verdictChanges map[string][]policy.VerdictEvent // recent verdict changes by check, newest first
 
@@ -32,21 +32,29 @@ const maxChangesPerCheck = 8
 // New returns an empty log for the node with the given label.
 func New(node string) *Log {
 	// Sequence numbers keep growing across restarts, so a subscriber that reconnects misses no new event.
-	return &Log{node: node, seq: uint64(time.Now().UnixMilli()) << 10, added: make(chan struct{}), verdictChanges: map[string][]policy.VerdictEvent{}}
+	return &Log{
+		node:           node,
+		seq:            uint64(time.Now().UnixMilli()) << 10,
+		added:          make(chan struct{}),
+		verdictChanges: map[string][]policy.VerdictEvent{},
+	}
 }
 
 // Emit adds an event, setting its sequence number, time and node.
 func (log *Log) Emit(ev notification.Event) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
+
 	log.seq++
 	ev.Seq = log.seq
 	ev.At = time.Now()
 	ev.Node = log.node
+
 	log.ring = append(log.ring, ev)
 	if len(log.ring) >= 2*maxEvents { // trim rarely, so that a storm of verdicts does not copy it each time
 		log.ring = append(log.ring[:0:0], log.ring[len(log.ring)-maxEvents:]...)
 	}
+
 	close(log.added)
 	log.added = make(chan struct{})
 }
@@ -55,7 +63,9 @@ func (log *Log) Emit(ev notification.Event) {
 func (log *Log) Since(seq uint64) ([]notification.Event, <-chan struct{}) {
 	log.mu.Lock()
 	defer log.mu.Unlock()
-	i, first := len(log.ring), max(0, len(log.ring)-maxEvents)
+
+	i := len(log.ring)
+	first := max(0, len(log.ring)-maxEvents)
 	for i > first && log.ring[i-1].Seq > seq {
 		i--
 	}

@@ -129,11 +129,11 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 
 	m.useIdentity(identity)
 	if m.Token == "" && m.Notify != nil {
-		conn := "The admin token is in " + m.Dir.Path(datadir.TokenFile)
+		notice := "The admin token is in " + m.Dir.Path(datadir.TokenFile)
 		if m.Terminal {
-			conn = fmt.Sprintf("admin token (kept in %s): %s", m.Dir.Path(datadir.TokenFile), token)
+			notice = fmt.Sprintf("admin token (kept in %s): %s", m.Dir.Path(datadir.TokenFile), token)
 		}
-		m.Notify(conn)
+		m.Notify(notice)
 	}
 
 	member := m.ownRecord()
@@ -141,8 +141,14 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 	return &change.Change{
 		Request: "init-" + clusterID, Actor: "node/" + m.Config.Node, Clock: time.Now().UnixNano(),
 		Body: change.InitCluster{
-			Cluster: policy.Cluster{ID: clusterID, CA: authority.Certificate, CAKey: sealedCA, JoinKeys: map[string][]byte{record.ID: joinKey}, Geolocation: policy.GeolocationSubdivisions},
-			Member:  member, Token: record, Feature: feature.Latest,
+			Cluster: policy.Cluster{
+				ID:          clusterID,
+				CA:          authority.Certificate,
+				CAKey:       sealedCA,
+				JoinKeys:    map[string][]byte{record.ID: joinKey},
+				Geolocation: policy.GeolocationSubdivisions,
+			},
+			Member: member, Token: record, Feature: feature.Latest,
 		},
 	}, nil
 }
