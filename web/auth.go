@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // actorKey is the gin context key of the authenticated actor.
@@ -36,7 +37,7 @@ const tokenHint = "send the header \"Authorization: Bearer TOKEN\", or set MERID
 // rejects requests without valid credentials, unless the route is public.
 func (s *server) authenticate(c *gin.Context) {
 	path := c.FullPath()
-	if publicPaths[path] || publicRoutes[routeOf(c)] || (path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/")) || (path == "/metrics" && !s.cfg.MetricsNeedToken && isLocalRequest(c.Request)) {
+	if publicPaths[path] || publicRoutes[routeOf(c)] || (path == "" && !strings.HasPrefix(c.Request.URL.Path, "/api/")) || (path == "/metrics" && !s.cfg.MetricsNeedToken && origin.IsLocal(c.Request)) {
 		return
 	}
 
@@ -81,7 +82,7 @@ func (s *server) authenticate(c *gin.Context) {
 
 // authenticateBreakGlass accepts the node's break-glass token, but only in a request from this machine.
 func (s *server) authenticateBreakGlass(c *gin.Context) {
-	if !isLocalRequest(c.Request) {
+	if !origin.IsLocal(c.Request) {
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "the break-glass token (for emergency access) works only on the node itself, without a proxy; log in to that machine and connect to the socket %s in the node's data directory (curl --unix-socket)", policy.SocketName))
 		return
 	}
@@ -142,7 +143,7 @@ func (s *server) denyAccess(c *gin.Context, refusal *apierr.Error) {
 	if routeOf(c) != "GET /session" || c.GetHeader("Authorization") != "" {
 		s.refusals.record(c.Request, c.GetString(actorKey), refusal)
 	}
-	if !s.failures.allow(rateLimitKey(c.Request)) {
+	if !s.failures.allow(origin.LimitKey(c.Request)) {
 		refusal = apierr.Errorf(apierr.TooMany, "too many requests without a valid token from this address; wait, then retry with a valid token")
 	}
 	s.writeError(c, refusal)

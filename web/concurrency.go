@@ -6,6 +6,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // Requests also need memory while they wait, so their number is limited.
@@ -41,7 +42,7 @@ func (s *server) limitConcurrency(c *gin.Context) {
 	case c.FullPath() == "/healthz", c.FullPath() == "/readyz", c.FullPath() == "/metrics":
 		return
 	default:
-		from := "peer/" + rateLimitKey(c.Request)
+		from := "peer/" + origin.LimitKey(c.Request)
 		if !admit(from, maxAnonymousPerPeer) {
 			return
 		}

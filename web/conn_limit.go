@@ -10,6 +10,8 @@ import (
 	"sync/atomic"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // maxConns bounds the memory used by connections, and still allows for every event stream and long poll.
@@ -92,7 +94,7 @@ func (l *connLimiter) add(c net.Conn) (_ *trackedConn, surplus net.Conn) {
 	defer l.mu.Unlock()
 
 	l.clock++
-	t := &trackedConn{client: rateLimitKey(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
+	t := &trackedConn{client: origin.LimitKey(&http.Request{RemoteAddr: c.RemoteAddr().String()}), since: l.clock}
 	if len(l.conns) >= l.limit {
 		surplus = l.victim()
 		if surplus == nil {

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // claimedUserPattern matches the account names that the audit log takes from X-Local-User.
@@ -19,7 +20,7 @@ var claimedUserPattern = regexp.MustCompile(`^[\w.@%$+-]{1,128}$`)
 // isLocalAdmin reports whether a request has the node's local token, and came directly to its Unix socket. Anywhere
 // else that token is as unknown as any other.
 func (s *server) isLocalAdmin(c *gin.Context, presented string) bool {
-	return s.cfg.LocalToken != "" && isSocketRequest(c.Request) && isLocalRequest(c.Request) &&
+	return s.cfg.LocalToken != "" && origin.IsSocket(c.Request) && origin.IsLocal(c.Request) &&
 		subtle.ConstantTimeCompare([]byte(presented), []byte(s.cfg.LocalToken)) == 1
 }
 

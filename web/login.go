@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // Rate limits for failed logins, counted on each node. The limit per account and address stops guessing from one place,
@@ -76,7 +77,7 @@ func errBadCredentials() *apierr.Error {
 // equally long for an unknown user.
 func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 	l := s.logins
-	pair := name + "\x00" + rateLimitKey(c.Request)
+	pair := name + "\x00" + origin.LimitKey(c.Request)
 	if !l.guesses.allow(pair) || !l.account.allow(name) {
 		refusal := apierr.Errorf(apierr.TooMany, "too many failed log-ins for this user; wait a minute")
 		s.refusals.record(c.Request, "", refusal)

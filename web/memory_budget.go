@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 	"github.com/meridian-gtm/meridian/web/internal/queue"
 )
 
@@ -219,7 +220,7 @@ func (s *server) limitMemory(c *gin.Context) {
 
 	b := &requestBudget{
 		ctx: c.Request.Context(), memory: s.memory, lease: bodies.Lease(), arrived: time.Now(),
-		state: s.cfg.Node.State, caller: cmp.Or(c.GetString(actorKey), "peer/"+rateLimitKey(c.Request)), route: routeOf(c),
+		state: s.cfg.Node.State, caller: cmp.Or(c.GetString(actorKey), "peer/"+origin.LimitKey(c.Request)), route: routeOf(c),
 	}
 	defer b.lease.Release()
 	defer b.release()

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -17,14 +18,13 @@ import (
 
 	"github.com/gin-gonic/gin"
 
-	"cmp"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // idempotencyKeyKey is the gin context key of a write's Idempotency-Key.
@@ -44,7 +44,7 @@ var idempotencyKeyPattern = regexp.MustCompile(`^[A-Za-z0-9._:-]{1,128}$`)
 func (s *server) newChange(c *gin.Context, ifMatch, key string, content []byte) (change.Change, error) {
 	reason, err := singleHeader(c, "X-Reason")
 	ch := change.Change{
-		Actor: c.GetString(actorKey), Person: callerOf(c).person, From: cmp.Or(callerOf(c).from, clientAddress(c.Request)),
+		Actor: c.GetString(actorKey), Person: callerOf(c).person, From: cmp.Or(callerOf(c).from, origin.Address(c.Request)),
 		Scopes: callerOf(c).scopes, Reason: strings.TrimSpace(reason),
 	}
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 	"github.com/meridian-gtm/meridian/web/routes"
 )
@@ -100,7 +101,9 @@ func New(cfg Config) *Handler {
 	if cfg.SigningTime == nil {
 		cfg.SigningTime = cfg.Now
 	}
-	return &Handler{withTrustedProxies(cfg.Proxies, withCompression(escapeEndpointSlashes(newServer(cfg).newRouter()))), cfg.Log}
+
+	h := withCompression(escapeEndpointSlashes(newServer(cfg).newRouter()))
+	return &Handler{origin.WithTrustedProxies(cfg.Proxies, h), cfg.Log}
 }
 
 func newServer(cfg Config) *server {
@@ -125,7 +128,7 @@ func newServer(cfg Config) *server {
 func (s *server) newRouter() *gin.Engine {
 	gin.SetMode(gin.ReleaseMode)
 	e := gin.New()
-	_ = e.SetTrustedProxies(nil) // cannot fail for nil; withTrustedProxies handles X-Forwarded-For (S-13)
+	_ = e.SetTrustedProxies(nil) // cannot fail for nil; origin.WithTrustedProxies handles X-Forwarded-For (S-13)
 	e.HandleMethodNotAllowed = true
 	e.RedirectTrailingSlash, e.RedirectFixedPath = false, false
 	e.UseEscapedPath, e.UnescapePathValues = true, false // gin's unescaping turns a plus sign into a space
@@ -191,7 +194,7 @@ func NewServer(h *Handler) *http.Server {
 		HTTP2:             &http.HTTP2Config{MaxConcurrentStreams: 100},
 		ErrorLog:          slog.NewLogLogger(h.log.Handler(), slog.LevelDebug),
 		BaseContext:       func(net.Listener) context.Context { return ctx },
-		ConnContext:       withConnOwner,
+		ConnContext:       origin.WithConnOwner,
 	}
 
 	srv.RegisterOnShutdown(cancel)

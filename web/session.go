@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // sessionTouchInterval is how far a session's last use in the state may lag behind before it is updated.
@@ -25,7 +26,7 @@ const sessionTouchInterval = policy.SessionIdle / 6
 // prefix only with Secure, and so only over TLS, which a proxy may provide. Plain HTTP from this machine gets a cookie
 // without the prefix.
 func sessionCookieName(r *http.Request) (name string, secure bool) {
-	if r.TLS == nil && isLoopbackHost(r.Host) && isLocalRequest(r) {
+	if r.TLS == nil && origin.IsLoopbackHost(r.Host) && origin.IsLocal(r) {
 		return "meridian", false
 	}
 	return "__Host-meridian", true

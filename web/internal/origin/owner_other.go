@@ -1,6 +1,6 @@
 //go:build !linux
 
-package web
+package origin
 
 import "net/netip"
 

@@ -1,4 +1,6 @@
-package web
+// Package origin tells where an HTTP request came from: the client's address, also behind a trusted proxy, and whether
+// the client is on this machine.
+package origin
 
 import (
 	"context"
@@ -11,12 +13,12 @@ import (
 	"sync"
 )
 
-// originKey is the type of the context keys that describe where a request came from.
-type originKey int
+// contextKey is the type of the context keys that describe where a request came from.
+type contextKey int
 
 const (
-	proxiedKey originKey = iota // bool: the request came from an address in api.trustedProxies
-	ownerKey                    // func() string: the account that owns the connection's other end
+	proxiedKey contextKey = iota // bool: the request came from an address in api.trustedProxies
+	ownerKey                     // func() string: the account that owns the connection's other end
 )
 
 // proxyAccounts lists the system accounts under which distributions run web servers and proxies.
@@ -25,9 +27,9 @@ var proxyAccounts = []string{
 	"haproxy", "caddy", "traefik", "envoy", "varnish", "vcache", "squid", "proxy", "cloudflared",
 }
 
-// withConnOwner adds to a connection's context a function that returns the account of the local process at its other
+// WithConnOwner adds to a connection's context a function that returns the account of the local process at its other
 // end. The function asks the kernel once, and only when called.
-func withConnOwner(ctx context.Context, c net.Conn) context.Context {
+func WithConnOwner(ctx context.Context, c net.Conn) context.Context {
 	return context.WithValue(ctx, ownerKey, sync.OnceValue(func() string {
 		from, err := netip.ParseAddrPort(c.RemoteAddr().String())
 		to, err2 := netip.ParseAddrPort(c.LocalAddr().String())
@@ -38,9 +40,9 @@ func withConnOwner(ctx context.Context, c net.Conn) context.Context {
 	}))
 }
 
-// withTrustedProxies replaces a request's RemoteAddr with the client from X-Forwarded-For, but only for requests from
+// WithTrustedProxies replaces a request's RemoteAddr with the client from X-Forwarded-For, but only for requests from
 // the given proxies (S-13).
-func withTrustedProxies(proxies []netip.Prefix, next http.Handler) http.Handler {
+func WithTrustedProxies(proxies []netip.Prefix, next http.Handler) http.Handler {
 	if len(proxies) == 0 {
 		return next
 	}
@@ -68,10 +70,10 @@ func withTrustedProxies(proxies []netip.Prefix, next http.Handler) http.Handler 
 	})
 }
 
-// isLocalRequest reports whether a request was made on this machine and not forwarded by a proxy. The Unix socket
+// IsLocal reports whether a request was made on this machine and not forwarded by a proxy. The Unix socket
 // proves that. Over TCP, any sign of a proxy disqualifies it: an address in api.trustedProxies, a forwarding header,
 // nginx's style of request, a Host header for another site, or a web server's account.
-func isLocalRequest(r *http.Request) bool {
+func IsLocal(r *http.Request) bool {
 	if proxied, _ := r.Context().Value(proxiedKey).(bool); proxied {
 		return false
 	}
@@ -82,7 +84,7 @@ func isLocalRequest(r *http.Request) bool {
 		}
 	}
 
-	if isSocketRequest(r) {
+	if IsSocket(r) {
 		return true
 	}
 
@@ -101,8 +103,8 @@ func isLocalRequest(r *http.Request) bool {
 	return !ok || !slices.Contains(proxyAccounts, account())
 }
 
-// isSocketRequest reports whether a request came through the node's Unix socket.
-func isSocketRequest(r *http.Request) bool {
+// IsSocket reports whether a request came through the node's Unix socket.
+func IsSocket(r *http.Request) bool {
 	_, ok := r.Context().Value(http.LocalAddrContextKey).(*net.UnixAddr)
 	return ok
 }
@@ -122,11 +124,11 @@ func hostMatchesPort(r *http.Request, port int) bool {
 		}
 		return named == strconv.Itoa(port)
 	}
-	return named == strconv.Itoa(port) || isLoopbackHost(r.Host)
+	return named == strconv.Itoa(port) || IsLoopbackHost(r.Host)
 }
 
-// isLoopbackHost reports whether a Host header names localhost or a loopback address.
-func isLoopbackHost(host string) bool {
+// IsLoopbackHost reports whether a Host header names localhost or a loopback address.
+func IsLoopbackHost(host string) bool {
 	if ap, err := netip.ParseAddrPort(host); err == nil {
 		return ap.Addr().IsLoopback()
 	}
@@ -135,9 +137,9 @@ func isLoopbackHost(host string) bool {
 	return name == "localhost" || (err == nil && a.IsLoopback())
 }
 
-// clientAddress returns the client's IP address: the connection's peer, or the client that a trusted proxy names
+// Address returns the client's IP address: the connection's peer, or the client that a trusted proxy names
 // (S-13).
-func clientAddress(r *http.Request) string {
+func Address(r *http.Request) string {
 	ap, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return ""
@@ -145,8 +147,8 @@ func clientAddress(r *http.Request) string {
 	return ap.Addr().Unmap().String()
 }
 
-// rateLimitKey returns the client's address as limits count it: the IPv4 address, or the /64 of an IPv6 address.
-func rateLimitKey(r *http.Request) string {
+// LimitKey returns the client's address as limits count it: the IPv4 address, or the /64 of an IPv6 address.
+func LimitKey(r *http.Request) string {
 	ap, err := netip.ParseAddrPort(r.RemoteAddr)
 	if err != nil {
 		return ""
