@@ -16,6 +16,15 @@ import (
 // actorKey is the gin context key of the authenticated actor.
 const actorKey = "actor"
 
+// Rate limits for writes per token and for failed authentications per client address. They apply only to the API, never
+// to DNS.
+const (
+	writesPerSecond   = 1000
+	writesBurst       = 5000
+	failuresPerSecond = 5
+	failuresBurst     = 50
+)
+
 // publicPaths lists the paths that need no token. Apart from publicRoutes, everything else under the API's prefix needs
 // one, even unknown paths.
 var publicPaths = map[string]bool{
@@ -87,7 +96,7 @@ func (s *server) authenticateBreakGlass(c *gin.Context) {
 		return
 	}
 	s.authorize(c, caller{actor: "break-glass/" + s.cfg.Local.Node(), name: "the break-glass token", role: policy.RoleViewer, breakGlass: true})
-	if !c.IsAborted() && s.breakGlassReads.allow("") && c.Request.Method == http.MethodGet {
+	if !c.IsAborted() && s.breakGlassReads.Allow("") && c.Request.Method == http.MethodGet {
 		s.auditBreakGlass(c, "the token is in use")
 	}
 }
@@ -143,7 +152,7 @@ func (s *server) denyAccess(c *gin.Context, refusal *apierr.Error) {
 	if routeOf(c) != "GET /session" || c.GetHeader("Authorization") != "" {
 		s.refusals.record(c.Request, c.GetString(actorKey), refusal)
 	}
-	if !s.failures.allow(origin.LimitKey(c.Request)) {
+	if !s.failures.Allow(origin.LimitKey(c.Request)) {
 		refusal = apierr.Errorf(apierr.TooMany, "too many requests without a valid token from this address; wait, then retry with a valid token")
 	}
 	s.writeError(c, refusal)
@@ -155,7 +164,7 @@ func (s *server) limitWrites(c *gin.Context) {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return
 	}
-	if !s.writes.allow(c.GetString(actorKey)) {
+	if !s.writes.Allow(c.GetString(actorKey)) {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
 	}
 }

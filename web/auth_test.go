@@ -14,6 +14,7 @@ import (
 	"github.com/getkin/kin-openapi/openapi3"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -165,7 +166,7 @@ func TestMetricsAreOpenToLoopbackOnly(t *testing.T) {
 func TestTokenGuessingIsLimited(t *testing.T) {
 	now := webtest.Start
 	s := newTestServer()
-	s.failures = newRateLimiter(failuresPerSecond, failuresBurst, func() time.Time { return now })
+	s.failures = limits.NewRate(failuresPerSecond, failuresBurst, func() time.Time { return now })
 	e := s.newRouter()
 
 	try := func(peer, forwarded, token string) int {
@@ -202,7 +203,7 @@ func TestTokenGuessingIsLimited(t *testing.T) {
 
 func TestWritesAreLimited(t *testing.T) {
 	s := newTestServer()
-	s.writes = newRateLimiter(1, 2, s.cfg.Now)
+	s.writes = limits.NewRate(1, 2, s.cfg.Now)
 	e := s.newRouter()
 	var codes []int
 	for range 3 {
@@ -215,22 +216,6 @@ func TestWritesAreLimited(t *testing.T) {
 
 	if !slices.Equal(codes, []int{404, 404, 429}) {
 		t.Errorf("the writes were answered %v", codes)
-	}
-}
-
-func TestRateLimiterBoundsItsBuckets(t *testing.T) {
-	now := webtest.Start
-	l := newRateLimiter(1, 1, func() time.Time { return now })
-	if !l.allow("a") || l.allow("a") {
-		t.Error("a bucket of one gave none or two")
-	}
-
-	for i := range maxBuckets * 2 {
-		l.allow(string(rune(0x4e00 + i)))
-	}
-
-	if len(l.buckets) > maxBuckets {
-		t.Errorf("%d buckets", len(l.buckets))
 	}
 }
 

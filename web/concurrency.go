@@ -6,6 +6,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -29,7 +30,7 @@ func (s *server) limitConcurrency(c *gin.Context) {
 
 	switch actor := c.GetString(actorKey); {
 	case actor != "":
-		markAuthenticated(c.Request.Context())
+		limits.MarkAuthenticated(c.Request.Context())
 		key, limit := actor+" "+classOf(c).what, maxRequests
 		if isHeld(c) {
 			key, limit = actor, maxHeldRequests

@@ -6,6 +6,8 @@ import (
 	"reflect"
 
 	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 )
 
 // longList is the number of items above which a list is encoded as it is sent. Encoding a whole response takes three
@@ -37,7 +39,7 @@ func streamList(c *gin.Context, status int, response any, items reflect.Value) {
 
 	c.Header("Content-Type", mediaJSON)
 	c.Status(status)
-	w := bufio.NewWriterSize(c.Writer, paceBytes) // keeps its first error
+	w := bufio.NewWriterSize(c.Writer, limits.PaceBytes) // keeps its first error
 	w.Write(head)
 	w.WriteString(start)
 

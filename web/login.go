@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -27,8 +28,8 @@ const (
 // loginState holds the password hasher, rate limits, metrics and OIDC caches that the login routes share.
 type loginState struct {
 	hasher   *passwordHasher
-	guesses  *rateLimiter // by account and client address
-	account  *rateLimiter // by account
+	guesses  *limits.Rate // by account and client address
+	account  *limits.Rate // by account
 	attempts *prometheus.CounterVec
 	replay   *replayGuard // OIDC state values that have been used
 	oidc     oidcCache
@@ -36,7 +37,10 @@ type loginState struct {
 
 func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginState {
 	l := &loginState{
-		hasher: newPasswordHasher(), guesses: newRateLimiter(guessesPerSecond, guessesBurst, now), account: newRateLimiter(accountPerSecond, accountBurst, now), replay: &replayGuard{},
+		hasher:  newPasswordHasher(),
+		guesses: limits.NewRate(guessesPerSecond, guessesBurst, now),
+		account: limits.NewRate(accountPerSecond, accountBurst, now),
+		replay:  &replayGuard{},
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "meridian_api_logins_total", Help: "Attempts to log in. The method is `password`, `token` or `oidc`, and the outcome is `ok`, `refused`, `limited` or `failed`.",
 		}, []string{"method", "outcome"}),
@@ -78,7 +82,7 @@ func errBadCredentials() *apierr.Error {
 func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 	l := s.logins
 	pair := name + "\x00" + origin.LimitKey(c.Request)
-	if !l.guesses.allow(pair) || !l.account.allow(name) {
+	if !l.guesses.Allow(pair) || !l.account.Allow(name) {
 		refusal := apierr.Errorf(apierr.TooMany, "too many failed log-ins for this user; wait a minute")
 		s.refusals.record(c.Request, "", refusal)
 		s.writeError(c, refusal)
@@ -110,8 +114,8 @@ func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 		return false
 	}
 
-	l.guesses.refund(pair)
-	l.account.refund(name)
+	l.guesses.Refund(pair)
+	l.account.Refund(name)
 	return true
 }
 

@@ -14,13 +14,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/budget"
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 	"github.com/meridian-gtm/meridian/web/internal/queue"
 )
 
 const (
-	budgetKey  = "budget" // gin context key of the requestBudget
-	budgetWait = 20 * time.Second
+	budgetKey = "budget" // gin context key of the requestBudget
 
 	assumedMemory = 4 << 30 // if the system does not report its memory
 
@@ -39,7 +39,7 @@ type memoryBudget struct {
 	urgentBodies *budget.Pool
 	objects      objectCounter
 	controls     controlsInProgress
-	waiting      waitingRequests
+	waiting      limits.Waiters
 }
 
 // newMemoryBudget returns the budget of a process that may use memory bytes. Zero means unknown.
@@ -85,7 +85,7 @@ func budgetError(c *gin.Context) error {
 // await calls wait with a context that ends when the request has waited too long, and reports whether wait succeeded.
 func (b *requestBudget) await(wait func(context.Context) error) bool {
 	start := time.Now()
-	ctx, leave := b.memory.waiting.join(b.ctx, b.arrived)
+	ctx, leave := b.memory.waiting.Join(b.ctx, b.arrived)
 	defer leave()
 	err := wait(ctx)
 	b.waited += time.Since(start)
@@ -127,7 +127,7 @@ func (b *requestBudget) move(ctx context.Context, class *routeClass) (err error)
 	return err
 }
 
-// admit is like move, but waits up to budgetWait.
+// admit is like move, but waits up to limits.MemoryWait.
 func (b *requestBudget) admit(class *routeClass) (err error) {
 	if class == planClass { // only plans are shed, as large bodies are
 		b.await(func(ctx context.Context) error {
@@ -137,7 +137,7 @@ func (b *requestBudget) admit(class *routeClass) (err error) {
 		return err
 	}
 
-	ctx, cancel := context.WithTimeout(b.ctx, budgetWait)
+	ctx, cancel := context.WithTimeout(b.ctx, limits.MemoryWait)
 	defer cancel()
 
 	start := time.Now()
@@ -154,11 +154,11 @@ func (b *requestBudget) release() {
 	}
 }
 
-// holdsMemory reports whether others might have to wait for the request.
-func (b *requestBudget) holdsMemory() bool { return b.class != nil || b.lease.Size() > budget.Small }
+// HoldsMemory reports whether others might have to wait for the request.
+func (b *requestBudget) HoldsMemory() bool { return b.class != nil || b.lease.Size() > budget.Small }
 
-// blocking reports whether others are waiting for the request.
-func (b *requestBudget) blocking() bool {
+// Blocking reports whether others are waiting for the request.
+func (b *requestBudget) Blocking() bool {
 	return b.lease.Blocking() || (b.class != nil && b.memory.queueOf(b.class).Waiting() > 0)
 }
 
@@ -167,15 +167,15 @@ func noteRefusal(c *gin.Context, status int) {
 	v, _ := c.Get(budgetKey)
 	b, ok := v.(*requestBudget)
 	if ok && b.lease.Size() > budget.Small && (status == http.StatusRequestEntityTooLarge || status == http.StatusUnprocessableEntity) {
-		b.memory.waiting.shed(time.Since(b.arrived) - b.waited)
+		b.memory.waiting.Shed(time.Since(b.arrived) - b.waited)
 	}
 }
 
 // charge adds to the memory that the request uses. It waits if other requests hold the budget.
 func (b *requestBudget) charge(n int64) error { return b.grow(b.lease.Grow, n) }
 
-// grow calls one of the lease's methods to reserve n bytes. If the pool is busy, it waits up to budgetWait and tries
-// once more.
+// grow calls one of the lease's methods to reserve n bytes. If the pool is busy, it waits up to limits.MemoryWait and
+// tries once more.
 func (b *requestBudget) grow(grow func(int64) error, n int64) error {
 	if b.err != nil {
 		return b.err
@@ -226,10 +226,14 @@ func (s *server) limitMemory(c *gin.Context) {
 	defer b.release()
 
 	c.Set(budgetKey, b)
-	w := paceRequest(c, b)
-	if s.admit(c, class) {
-		c.Next()
-		w.finish()
+	w := limits.Pace(c, b, c.GetString(actorKey) != "")
+	if !s.admit(c, class) {
+		return
+	}
+
+	c.Next()
+	if w.Size() >= minCompressed {
+		w.Finish()
 	}
 }
 

@@ -208,7 +208,7 @@ func setFlowCookie(c *gin.Context, value string, age time.Duration) {
 
 // BeginOIDC starts an OIDC login by redirecting the browser to the provider.
 func (s *server) BeginOIDC(c *gin.Context) {
-	if !s.logins.account.allow("oidc\x00" + origin.LimitKey(c.Request)) {
+	if !s.logins.account.Allow("oidc\x00" + origin.LimitKey(c.Request)) {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "too many log-ins from this address; retry shortly"))
 		return
 	}

@@ -24,6 +24,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -137,7 +138,8 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 
 	// A client that disconnects does not cancel its write. The node gives up when the write stops making progress.
 	out, err := s.cfg.Node.Propose(context.WithoutCancel(c.Request.Context()), ch)
-	_ = http.NewResponseController(c.Writer).SetWriteDeadline(time.Now().Add(maxDownloadTime)) // fails only for a test's ResponseRecorder
+	deadline := time.Now().Add(limits.MaxDownloadTime)
+	_ = http.NewResponseController(c.Writer).SetWriteDeadline(deadline) // fails only for a test's ResponseRecorder
 	if err == nil {
 		s.acknowledged.add(policy.Position{Epoch: s.cfg.Node.State().Epoch, Index: out.Index})
 	}
@@ -154,7 +156,7 @@ func (s *server) checkScopes(c *gin.Context, ch change.Change) error {
 		return nil
 	}
 
-	ctx, cancel := context.WithTimeout(c.Request.Context(), budgetWait)
+	ctx, cancel := context.WithTimeout(c.Request.Context(), limits.MemoryWait)
 	defer cancel()
 
 	leave, err := budgetOf(c).enter(ctx, scopeClass)

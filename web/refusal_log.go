@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 )
 
 // refusalLog records rejected and unauthenticated requests in this node's log and local audit log, never through Raft.
@@ -16,13 +17,13 @@ type refusalLog struct {
 	log     *slog.Logger
 	local   Local
 	now     func() time.Time
-	limiter *rateLimiter
+	limiter *limits.Rate
 	mu      sync.Mutex
 	skipped int
 }
 
 func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusalLog {
-	return &refusalLog{log: log, local: local, now: now, limiter: newRateLimiter(1, 20, now)}
+	return &refusalLog{log: log, local: local, now: now, limiter: limits.NewRate(1, 20, now)}
 }
 
 // record logs a rejected request, or only counts it if the rate limit is exceeded.
@@ -30,7 +31,7 @@ func (l *refusalLog) record(r *http.Request, actor string, refusal *apierr.Error
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
-	if !l.limiter.allow("") {
+	if !l.limiter.Allow("") {
 		l.skipped++
 		return
 	}

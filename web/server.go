@@ -21,6 +21,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 	"github.com/meridian-gtm/meridian/web/internal/status"
 	"github.com/meridian-gtm/meridian/web/routes"
@@ -65,12 +66,12 @@ type Config struct {
 // server implements routes.ServerInterface and the routes of configuration objects.
 type server struct {
 	cfg             Config
-	writes          *rateLimiter // by token
-	failures        *rateLimiter // failed authentications, by client address
+	writes          *limits.Rate // by token
+	failures        *limits.Rate // failed authentications, by client address
 	refusals        *refusalLog
 	logins          *loginState
 	sessions        *sessionActivity // last use of each session
-	breakGlassReads *rateLimiter     // limits audit entries for reads with the break-glass token
+	breakGlassReads *limits.Rate     // limits audit entries for reads with the break-glass token
 	streams         atomic.Int64
 	longPolls       atomic.Int64 // long polls in progress
 	answerMaps      answerMapCache
@@ -112,12 +113,13 @@ func newServer(cfg Config) *server {
 	}
 
 	return &server{
-		cfg:      cfg,
-		writes:   newRateLimiter(writesPerSecond, writesBurst, cfg.Now),
-		failures: newRateLimiter(failuresPerSecond, failuresBurst, cfg.Now),
-		refusals: newRefusalLog(cfg.Log, cfg.Now, cfg.Local),
-		logins:   newLoginState(cfg.Registry, cfg.Now), sessions: &sessionActivity{seen: map[string]int64{}},
-		breakGlassReads: newRateLimiter(1./60, 1, cfg.Now),
+		cfg:             cfg,
+		writes:          limits.NewRate(writesPerSecond, writesBurst, cfg.Now),
+		failures:        limits.NewRate(failuresPerSecond, failuresBurst, cfg.Now),
+		refusals:        newRefusalLog(cfg.Log, cfg.Now, cfg.Local),
+		logins:          newLoginState(cfg.Registry, cfg.Now),
+		sessions:        &sessionActivity{seen: map[string]int64{}},
+		breakGlassReads: limits.NewRate(1./60, 1, cfg.Now),
 		memory:          newMemoryBudget(cfg.Memory),
 		reporter:        status.Reporter{Shared: cfg.Tracer},
 		inProgress:      requestCounter{count: map[string]int{}},
@@ -199,6 +201,17 @@ func NewServer(h *Handler) *http.Server {
 
 	srv.RegisterOnShutdown(cancel)
 	return srv
+}
+
+// ConnLimit returns the number of connections that the API may hold: at most a quarter of the file descriptor limit, so
+// that DNS, probes, Raft and files keep the rest.
+func ConnLimit() int { return limits.MaxConns() }
+
+// LimitConns makes a server hold at most limit TCP connections. At the limit, a new connection displaces one that has
+// not authenticated, or else an idle one; failing that, it is closed. Unix sockets are exempt, so that break-glass
+// access always works.
+func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
+	limits.Conns(srv, limit, registry)
 }
 
 // handleHealthz responds with 200 whenever the process is serving HTTP.

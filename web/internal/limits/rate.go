@@ -1,22 +1,15 @@
-package web
+package limits
 
 import (
 	"sync"
 	"time"
 )
 
-// Rate limits for writes per token and for failed authentications per client address. They apply only to the API, never
-// to DNS.
-const (
-	writesPerSecond   = 1000
-	writesBurst       = 5000
-	failuresPerSecond = 5
-	failuresBurst     = 50
-	maxBuckets        = 4096 // keys that one limiter tracks at once
-)
+// maxBuckets is the number of keys that one Rate tracks at once.
+const maxBuckets = 4096
 
-// rateLimiter keeps a token bucket for each of a bounded number of keys.
-type rateLimiter struct {
+// Rate keeps a token bucket for each of a bounded number of keys.
+type Rate struct {
 	rate, burst float64
 	now         func() time.Time
 
@@ -24,18 +17,19 @@ type rateLimiter struct {
 	buckets map[string]tokenBucket
 }
 
-// tokenBucket holds the remaining allowance of one key of a rateLimiter.
+// tokenBucket holds the remaining allowance of one key of a Rate.
 type tokenBucket struct {
 	tokens float64 // tokens available at the time at
 	at     time.Time
 }
 
-func newRateLimiter(rate, burst float64, now func() time.Time) *rateLimiter {
-	return &rateLimiter{rate: rate, burst: burst, now: now, buckets: map[string]tokenBucket{}}
+// NewRate returns a limiter that gives each key rate tokens per second, and saves at most burst of them.
+func NewRate(rate, burst float64, now func() time.Time) *Rate {
+	return &Rate{rate: rate, burst: burst, now: now, buckets: map[string]tokenBucket{}}
 }
 
-// allow takes a token from key's bucket and reports whether there was one.
-func (l *rateLimiter) allow(key string) bool {
+// Allow takes a token from key's bucket and reports whether there was one.
+func (l *Rate) Allow(key string) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 
@@ -57,8 +51,8 @@ func (l *rateLimiter) allow(key string) bool {
 	return allowed
 }
 
-// refund returns a token to key's bucket, for an attempt that should not count.
-func (l *rateLimiter) refund(key string) {
+// Refund returns a token to key's bucket, for an attempt that should not count.
+func (l *Rate) Refund(key string) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if b, ok := l.buckets[key]; ok {
@@ -68,7 +62,7 @@ func (l *rateLimiter) refund(key string) {
 }
 
 // evict frees space if the bucket table is full. It drops full buckets, which equal new ones, and then arbitrary ones.
-func (l *rateLimiter) evict(now time.Time) {
+func (l *Rate) evict(now time.Time) {
 	if len(l.buckets) < maxBuckets {
 		return
 	}

@@ -1,4 +1,4 @@
-package web
+package limits
 
 import (
 	"cmp"
@@ -17,9 +17,9 @@ import (
 // maxConns bounds the memory used by connections, and still allows for every event stream and long poll.
 const maxConns = 10_000
 
-// ConnLimit returns the number of connections that the API may hold: at most a quarter of the file descriptor limit, so
+// MaxConns returns the number of connections that the API may hold: at most a quarter of the file descriptor limit, so
 // that DNS, probes, Raft and files keep the rest.
-func ConnLimit() int { return int(min(maxConns, descriptorLimit()/4)) }
+func MaxConns() int { return int(min(maxConns, descriptorLimit()/4)) }
 
 // connKey is the context key of a connection's trackedConn.
 type connKey struct{}
@@ -44,10 +44,10 @@ type trackedConn struct {
 	since         uint64
 }
 
-// LimitConns makes a server hold at most limit TCP connections. At the limit, a new connection displaces one that has
+// Conns makes a server hold at most limit TCP connections. At the limit, a new connection displaces one that has
 // not authenticated, or else an idle one; failing that, it is closed. Unix sockets are exempt, so that break-glass
 // access always works.
-func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
+func Conns(srv *http.Server, limit int, registry prometheus.Registerer) {
 	l := &connLimiter{limit: limit, conns: map[net.Conn]*trackedConn{}, clients: map[string]*int{}, dropped: prometheus.NewCounter(prometheus.CounterOpts{
 		Name: "meridian_api_connections_dropped_total", Help: "API connections closed because the node was at its limit.",
 	})}
@@ -81,8 +81,8 @@ func LimitConns(srv *http.Server, limit int, registry prometheus.Registerer) {
 	}
 }
 
-// markAuthenticated records that a request's connection has carried valid credentials.
-func markAuthenticated(ctx context.Context) {
+// MarkAuthenticated records that a request's connection has carried valid credentials.
+func MarkAuthenticated(ctx context.Context) {
 	if c, ok := ctx.Value(connKey{}).(*trackedConn); ok {
 		c.authenticated.Store(true)
 	}
