@@ -1,4 +1,4 @@
-package web
+package apidocs
 
 import (
 	"html/template"
@@ -66,7 +66,7 @@ func (e specNode) text() string {
 	return e.Value
 }
 
-// The parts of the OpenAPI document that docs.html shows.
+// The parts of the OpenAPI document that page.html shows.
 type (
 	docsContract struct {
 		Title, Summary, Description string
@@ -117,6 +117,7 @@ func readContract(doc specNode) docsContract {
 
 // readOperation converts one method of one path to the template's data.
 func readOperation(doc, path, method specNode) docsOperation {
+	basePath := doc.at("servers").items()[0].at("url").Value
 	call := docsOperation{
 		ID: method.at("operationId").Value, Method: strings.ToUpper(method.Key), Path: basePath + path.Key,
 		Summary: method.at("summary").Value, Description: method.at("description").Value,
