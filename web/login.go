@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/limits"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
+	"github.com/meridian-gtm/meridian/web/internal/passwords"
 )
 
 // Rate limits for failed logins, counted on each node. The limit per account and address stops guessing from one place,
@@ -27,7 +28,7 @@ const (
 
 // loginState holds the password hasher, rate limits, metrics and OIDC caches that the login routes share.
 type loginState struct {
-	hasher   *passwordHasher
+	hasher   *passwords.Hasher
 	guesses  *limits.Rate // by account and client address
 	account  *limits.Rate // by account
 	attempts *prometheus.CounterVec
@@ -37,7 +38,7 @@ type loginState struct {
 
 func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginState {
 	l := &loginState{
-		hasher:  newPasswordHasher(),
+		hasher:  passwords.NewHasher(),
 		guesses: limits.NewRate(guessesPerSecond, guessesBurst, now),
 		account: limits.NewRate(accountPerSecond, accountBurst, now),
 		replay:  &replayGuard{},
@@ -104,7 +105,7 @@ func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
 		password = ""
 	}
 
-	ok, err := l.hasher.matches(c.Request.Context(), phc, password)
+	ok, err := l.hasher.Matches(c.Request.Context(), phc, password)
 	switch {
 	case err != nil:
 		s.writeError(c, err)
@@ -192,7 +193,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 		err = apierr.Errorf(apierr.Conflict, "%s has no password to change", who.name)
 	}
 	if err == nil {
-		err = validatePassword("/new", in.New)
+		err = passwords.Validate("/new", in.New)
 	}
 	if err != nil {
 		s.writeError(c, err)
@@ -213,7 +214,7 @@ func (s *server) SetOwnPassword(c *gin.Context) {
 // sealPassword hashes a password and encrypts the hash, so that Raft's log and snapshots hold nothing that could be
 // attacked offline.
 func (s *server) sealPassword(c *gin.Context, name, password string) ([]byte, error) {
-	phc, err := s.logins.hasher.hash(c.Request.Context(), password)
+	phc, err := s.logins.hasher.Hash(c.Request.Context(), password)
 	if err != nil {
 		return nil, err
 	}

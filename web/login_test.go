@@ -13,7 +13,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/testutil"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -262,44 +261,6 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 		if got := testutil.ToFloat64(s.logins.attempts.WithLabelValues("password", outcome)); got != want {
 			t.Errorf("%s: counted %v, want %v", outcome, got, want)
 		}
-	}
-}
-
-// TestPasswordHasher checks, among other things, that a login costs the same for unknown and known users.
-func TestPasswordHasher(t *testing.T) {
-	h := newPasswordHasher()
-	if ok, err := h.matches(t.Context(), "", "nobody's"); ok || err != nil {
-		t.Errorf("%v %v: the hash of nobody lets somebody in", ok, err)
-	}
-
-	real, err := h.hash(t.Context(), annaPassword)
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	cost := func(phc string) string { return strings.Join(strings.Split(phc, "$")[:4], "$") }
-	if cost(real) != "$argon2id$v=19$m=19456,t=2,p=1" || cost(h.dummyHash) != cost(real) {
-		t.Errorf("%s and %s", cost(real), cost(h.dummyHash))
-	}
-	if ok, _ := h.matches(t.Context(), real, annaPassword); !ok {
-		t.Error("the right password")
-	}
-	if ok, _ := h.matches(t.Context(), real, annaPassword+"x"); ok {
-		t.Error("the wrong password")
-	}
-
-	for _, damaged := range []string{"x", "$argon2i$v=19$m=1,t=1,p=1$c2FsdA$c3Vt", strings.Replace(real, "m=19456", "m=999999999", 1), strings.Replace(real, "p=1", "p=0", 1), real[:len(real)-30]} {
-		if ok, err := h.matches(t.Context(), damaged, annaPassword); ok || err == nil {
-			t.Errorf("%s: %v %v", damaged, ok, err)
-		}
-	}
-
-	for range maxConcurrentHashes {
-		h.slots <- struct{}{}
-	}
-
-	if _, err := h.hash(t.Context(), annaPassword); apierr.KindOf(err) != apierr.TooMany {
-		t.Errorf("with all slots taken: %v", err)
 	}
 }
 

@@ -11,20 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
-func TestPasswordLengthIgnoresSpaces(t *testing.T) {
-	for password, want := range map[string]string{
-		strings.Repeat(" ", 20):     "is blank",
-		"\u00a0\t" + "            ": "is blank",
-		"      short      ":         "(5 characters",
-		"correct horse battery":     "",
-	} {
-		err := validatePassword("/password", password)
-		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
-			t.Errorf("%q: %v", password, err)
-		}
-	}
-}
-
 // The advice in a 403 response depends on whether the caller is a token, a user or an OIDC login.
 func TestRoleAdviceDependsOnCaller(t *testing.T) {
 	for actor, want := range map[string]string{

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/passwords"
 )
 
 // ListUsers responds with all users, without their password hashes.
@@ -66,7 +67,7 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 	}
 
 	if in.Password != nil {
-		if err = validatePassword("/password", *in.Password); err != nil {
+		if err = passwords.Validate("/password", *in.Password); err != nil {
 			return
 		}
 	}
@@ -84,7 +85,7 @@ func (s *server) readUser(c *gin.Context, name, key string) (in userWrite, ch ch
 func (s *server) CreateUser(c *gin.Context, params api.CreateUserParams) {
 	in, ch, scopes, sealed, err := s.readUser(c, "", params.IdempotencyKey)
 	if err == nil && in.Password == nil {
-		err = validatePassword("/password", "")
+		err = passwords.Validate("/password", "")
 	}
 	if err != nil {
 		s.writeError(c, err)

@@ -1,4 +1,5 @@
-package web
+// Package passwords checks the length of users' passwords, and hashes and verifies them with argon2id.
+package passwords
 
 import (
 	"context"
@@ -27,18 +28,22 @@ const (
 	hashWait            = 2 * time.Second
 )
 
-// passwordHasher hashes and verifies passwords, at most maxConcurrentHashes at a time.
-type passwordHasher struct {
+// Hasher hashes and verifies passwords, at most maxConcurrentHashes at a time.
+type Hasher struct {
 	slots     chan struct{}
 	dummyHash string // compared for an unknown user, so that the check takes equally long
 }
 
-func newPasswordHasher() *passwordHasher {
-	return &passwordHasher{slots: make(chan struct{}, maxConcurrentHashes), dummyHash: formatPHC(make([]byte, hashSalt), make([]byte, hashSize))}
+// NewHasher returns a Hasher with all of its slots free.
+func NewHasher() *Hasher {
+	return &Hasher{
+		slots:     make(chan struct{}, maxConcurrentHashes),
+		dummyHash: formatPHC(make([]byte, hashSalt), make([]byte, hashSize)),
+	}
 }
 
-// validatePassword checks the length of a new password. at is its JSON pointer.
-func validatePassword(at, password string) error {
+// Validate checks the length of a new password. at is its JSON pointer.
+func Validate(at, password string) error {
 	var p apierr.Problems
 	switch n := utf8.RuneCountInString(strings.TrimSpace(password)); {
 	case n == 0 && password != "":
@@ -52,7 +57,7 @@ func validatePassword(at, password string) error {
 }
 
 // acquire waits up to hashWait for a hashing slot.
-func (h *passwordHasher) acquire(ctx context.Context) error {
+func (h *Hasher) acquire(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, hashWait)
 	defer cancel()
 	select {
@@ -64,10 +69,10 @@ func (h *passwordHasher) acquire(ctx context.Context) error {
 }
 
 // release frees a slot for hashing.
-func (h *passwordHasher) release() { <-h.slots }
+func (h *Hasher) release() { <-h.slots }
 
-// hash returns the hash of password with a new salt, as a PHC string.
-func (h *passwordHasher) hash(ctx context.Context, password string) (string, error) {
+// Hash returns the hash of password with a new salt, as a PHC string.
+func (h *Hasher) Hash(ctx context.Context, password string) (string, error) {
 	if err := h.acquire(ctx); err != nil {
 		return "", err
 	}
@@ -88,9 +93,9 @@ func formatPHC(salt, sum []byte) string {
 	return fmt.Sprintf("$argon2id$v=%d$m=%d,t=%d,p=%d$%s$%s", argon2.Version, hashMemory, hashPasses, hashThreads, b64(salt), b64(sum))
 }
 
-// matches reports whether password matches a PHC string. An empty phc stands for an unknown user: it takes equally long
+// Matches reports whether password matches a PHC string. An empty phc stands for an unknown user: it takes equally long
 // and never matches.
-func (h *passwordHasher) matches(ctx context.Context, phc, password string) (bool, error) {
+func (h *Hasher) Matches(ctx context.Context, phc, password string) (bool, error) {
 	if err := h.acquire(ctx); err != nil {
 		return false, err
 	}

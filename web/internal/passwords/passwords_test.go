@@ -1,0 +1,62 @@
+package passwords
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+)
+
+const password = "correct horse battery"
+
+// TestHasher checks, among other things, that a login costs the same for unknown and known users.
+func TestHasher(t *testing.T) {
+	h := NewHasher()
+	if ok, err := h.Matches(t.Context(), "", "nobody's"); ok || err != nil {
+		t.Errorf("%v %v: the hash of nobody lets somebody in", ok, err)
+	}
+
+	real, err := h.Hash(t.Context(), password)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	cost := func(phc string) string { return strings.Join(strings.Split(phc, "$")[:4], "$") }
+	if cost(real) != "$argon2id$v=19$m=19456,t=2,p=1" || cost(h.dummyHash) != cost(real) {
+		t.Errorf("%s and %s", cost(real), cost(h.dummyHash))
+	}
+	if ok, _ := h.Matches(t.Context(), real, password); !ok {
+		t.Error("the right password")
+	}
+	if ok, _ := h.Matches(t.Context(), real, password+"x"); ok {
+		t.Error("the wrong password")
+	}
+
+	for _, damaged := range []string{"x", "$argon2i$v=19$m=1,t=1,p=1$c2FsdA$c3Vt", strings.Replace(real, "m=19456", "m=999999999", 1), strings.Replace(real, "p=1", "p=0", 1), real[:len(real)-30]} {
+		if ok, err := h.Matches(t.Context(), damaged, password); ok || err == nil {
+			t.Errorf("%s: %v %v", damaged, ok, err)
+		}
+	}
+
+	for range maxConcurrentHashes {
+		h.slots <- struct{}{}
+	}
+
+	if _, err := h.Hash(t.Context(), password); apierr.KindOf(err) != apierr.TooMany {
+		t.Errorf("with all slots taken: %v", err)
+	}
+}
+
+func TestPasswordLengthIgnoresSpaces(t *testing.T) {
+	for password, want := range map[string]string{
+		strings.Repeat(" ", 20):     "is blank",
+		"\u00a0\t" + "            ": "is blank",
+		"      short      ":         "(5 characters",
+		"correct horse battery":     "",
+	} {
+		err := Validate("/password", password)
+		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
+			t.Errorf("%q: %v", password, err)
+		}
+	}
+}
