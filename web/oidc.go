@@ -27,6 +27,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/oidcclaims"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -337,26 +338,26 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token belongs to another log-in (its nonce does not match); log in again")
 	}
 
-	claims := oidcClaims{}
+	claims := oidcclaims.Claims{}
 	if err := id.Claims(&claims); err != nil {
 		return session, apierr.Errorf(unauthenticated, "the provider's ID token cannot be read")
 	}
 
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
 	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", "email_verified", claim)
-	email, advice := claims.verifiedEmail(cfg, missing)
+	email, advice := claims.VerifiedEmail(cfg, missing)
 	_, domain, _ := strings.Cut(email, "@")
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
 		return session, apierr.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
 	}
 
-	role, ok := cfg.Match(email, claims.values(claim))
+	role, ok := cfg.Match(email, claims.Values(claim))
 	if !ok {
-		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; %s%s%s", claim, claims.groupsAdvice(claim), advice, missing)
+		return session, apierr.Errorf(forbidden, "none of your groups (claim %s) has a role in Meridian; %s%s%s", claim, claims.GroupsAdvice(claim), advice, missing)
 	}
 
-	if trusted, _ := claims.verifiedEmail(cfg, ""); trusted != email { // a failure of UserInfo must not widen anybody's rights
-		if usual, _ := cfg.Match(trusted, claims.values(claim)); !grantsAllOf(usual, role) {
+	if trusted, _ := claims.VerifiedEmail(cfg, ""); trusted != email { // a failure of UserInfo must not widen anybody's rights
+		if usual, _ := cfg.Match(trusted, claims.Values(claim)); !grantsAllOf(usual, role) {
 			return session, apierr.Errorf(forbidden, "your role depends on your email address%s%s", advice, missing)
 		}
 	}
@@ -371,8 +372,10 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	return session, nil
 }
 
-// userInfoFailed is the result of addUserInfoClaims if UserInfo gives no usable response.
-const userInfoFailed = "; the request to the provider's UserInfo endpoint for more claims failed (see the node's log)"
+// grantsAllOf reports whether one role mapping allows everything that another does.
+func grantsAllOf(a, b policy.OIDCRole) bool {
+	return policy.RolePermits(a.Role, b.Role) && (len(a.Limits) == 0 || slices.Equal(a.Limits, b.Limits))
+}
 
 // addUserInfoClaims fills in claims from the provider's UserInfo endpoint if the ID token lacks any of wanted. In the
 // code flow, that is where the claims of scopes are returned (OpenID Connect Core 1.0, section 5.4). The ID token's
@@ -380,12 +383,12 @@ const userInfoFailed = "; the request to the provider's UserInfo endpoint for mo
 //
 // A failure does not block a user who needs no more claims. The result describes it, for the error shown to a user who
 // does.
-func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims oidcClaims, wanted ...string) (missing string) {
-	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims.find(name) == nil }) {
+func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider, token *oauth2.Token, subject string, claims oidcclaims.Claims, wanted ...string) (missing string) {
+	if provider.UserInfoEndpoint() == "" || !slices.ContainsFunc(wanted, func(name string) bool { return claims.Find(name) == nil }) {
 		return ""
 	}
 
-	more := oidcClaims{}
+	more := oidcclaims.Claims{}
 	info, err := provider.UserInfo(ctx, oauth2.StaticTokenSource(token))
 	if err == nil {
 		err = info.Claims(&more)
@@ -394,12 +397,12 @@ func (s *server) addUserInfoClaims(ctx context.Context, provider *oidc.Provider,
 	switch {
 	case err != nil:
 		s.cfg.Log.Warn("OIDC UserInfo request failed", "error", err)
-		return userInfoFailed
+		return oidcclaims.UserInfoFailed
 	case info.Subject != subject: // section 5.3.2: the response must not be used
 		return "; the provider's UserInfo endpoint returned a different user (sub)"
 	}
 
-	claims.merge(more)
+	claims.Merge(more)
 	return ""
 }
 

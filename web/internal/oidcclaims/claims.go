@@ -1,4 +1,5 @@
-package web
+// Package oidcclaims reads what an OIDC provider says about a user, and advises when that is too little to log in.
+package oidcclaims
 
 import (
 	"fmt"
@@ -9,29 +10,32 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// UserInfoFailed says why claims are missing if UserInfo gives no usable response.
+const UserInfoFailed = "; the request to the provider's UserInfo endpoint for more claims failed (see the node's log)"
+
 // maxQuotedNames limits the groups or claims that a refusal lists.
 const maxQuotedNames = 20
 
-// oidcClaims holds what a provider says about a user.
-type oidcClaims map[string]any
+// Claims holds what a provider says about a user.
+type Claims map[string]any
 
-// find returns a claim, or nil. Unless a claim has the whole name, dots lead into nested claims.
-func (c oidcClaims) find(name string) any {
+// Find returns a claim, or nil. Unless a claim has the whole name, dots lead into nested claims.
+func (c Claims) Find(name string) any {
 	if v := c[name]; v != nil {
 		return v
 	}
 
 	for i, r := range name {
 		if inner, ok := c[name[:i]].(map[string]any); ok && r == '.' {
-			return oidcClaims(inner).find(name[i+1:])
+			return Claims(inner).Find(name[i+1:])
 		}
 	}
 	return nil
 }
 
-// values returns the values of a claim that is a string or a list of strings.
-func (c oidcClaims) values(name string) (list []string) {
-	switch v := c.find(name).(type) {
+// Values returns the values of a claim that is a string or a list of strings.
+func (c Claims) Values(name string) (list []string) {
+	switch v := c.Find(name).(type) {
 	case string:
 		return []string{v}
 	case []any:
@@ -45,14 +49,14 @@ func (c oidcClaims) values(name string) (list []string) {
 	return list
 }
 
-func (c oidcClaims) email() string {
+func (c Claims) email() string {
 	email, _ := c["email"].(string)
 	return email
 }
 
-// merge adds the claims from UserInfo that the ID token lacks. email_verified stays with the address that it came with,
+// Merge adds the claims from UserInfo that the ID token lacks. email_verified stays with the address that it came with,
 // except that "unverified" counts even without one.
-func (c oidcClaims) merge(info oidcClaims) {
+func (c Claims) Merge(info Claims) {
 	switch {
 	case c["email"] == nil:
 		delete(c, "email_verified")
@@ -78,14 +82,14 @@ func addMissingClaims(to, from map[string]any) {
 }
 
 // verified reports whether email_verified is true. Some providers send it as text.
-func (c oidcClaims) verified() bool {
+func (c Claims) verified() bool {
 	return c["email_verified"] == true || c["email_verified"] == "true"
 }
 
-// verifiedEmail returns the user's address if the provider has verified it, since users may be able to enter any.
-// Otherwise advice says why not. With TrustEmail, an address also counts if the provider says nothing. missing is the
-// result of addUserInfoClaims: a failure there may hide that the address is unverified.
-func (c oidcClaims) verifiedEmail(cfg *policy.OIDC, missing string) (email, advice string) {
+// VerifiedEmail returns the user's address if the provider has verified it, since users may be able to enter any.
+// Otherwise advice says why not. With TrustEmail, an address also counts if the provider says nothing. missing says why
+// UserInfo added no claims, if it failed: that may hide that the address is unverified.
+func (c Claims) VerifiedEmail(cfg *policy.OIDC, missing string) (email, advice string) {
 	switch {
 	case c.email() == "":
 		return "", "; the provider sent no email address"
@@ -93,9 +97,9 @@ func (c oidcClaims) verifiedEmail(cfg *policy.OIDC, missing string) (email, advi
 		return c.email(), ""
 	case c["email_verified"] != nil:
 		return "", "; the provider has not verified your address"
-	case missing == userInfoFailed && cfg.TrustEmailWithoutUserInfo:
+	case missing == UserInfoFailed && cfg.TrustEmailWithoutUserInfo:
 		return c.email(), ""
-	case missing == userInfoFailed:
+	case missing == UserInfoFailed:
 		return "", "; your address cannot be checked, so try again: if UserInfo never works, as with AD FS, " +
 			"and users cannot choose their own address, an admin can set trustEmail and trustEmailWithoutUserInfo"
 	case missing != "":
@@ -106,26 +110,21 @@ func (c oidcClaims) verifiedEmail(cfg *policy.OIDC, missing string) (email, advi
 	return "", "; the provider does not report whether your address is verified (email_verified): if users cannot choose their own address there, an admin can set trustEmail: true"
 }
 
-// grantsAllOf reports whether one role mapping allows everything that another does.
-func grantsAllOf(a, b policy.OIDCRole) bool {
-	return policy.RolePermits(a.Role, b.Role) && (len(a.Limits) == 0 || slices.Equal(a.Limits, b.Limits))
-}
-
-// groupsAdvice says which groups arrived in a claim, or why none did, and what an admin can do.
-func (c oidcClaims) groupsAdvice(name string) string {
-	if groups := c.values(name); len(groups) > 0 {
+// GroupsAdvice says which groups arrived in a claim, or why none did, and what an admin can do.
+func (c Claims) GroupsAdvice(name string) string {
+	if groups := c.Values(name); len(groups) > 0 {
 		return "the provider sent " + quoteNames(groups) + ": ask an admin to add one to the OIDC settings, spelled exactly so"
 	}
 
-	if c.find("_claim_names."+name) != nil || (name == "groups" && c["hasgroups"] != nil) {
+	if c.Find("_claim_names."+name) != nil || (name == "groups" && c["hasgroups"] != nil) {
 		return "the provider left your groups out, as Entra ID does when there are too many: " +
 			"ask an admin to have it send only the groups that are assigned to the application, or to use app roles"
 	}
 	return "the provider sent no groups there: ask an admin to check groupsClaim and scopes; the claims are " + quoteNames(c.names())
 }
 
-// names returns the names of the claims, as find accepts them. Lists come first, because they may hold groups.
-func (c oidcClaims) names() []string {
+// names returns the names of the claims, as Find accepts them. Lists come first, because they may hold groups.
+func (c Claims) names() []string {
 	var lists, others []string
 	var walk func(prefix string, claims map[string]any)
 	walk = func(prefix string, claims map[string]any) {
