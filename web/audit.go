@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/auditedits"
 )
 
 // mediaNDJSON is the media type of newline-delimited JSON.
@@ -84,7 +85,7 @@ func (s *server) auditFilter(p api.ListAuditParams) entryFilter {
 		request, _, _ := strings.Cut(e.Request, "#")
 		return (p.Before == 0 || e.Seq < p.Before) && (p.Actor == "" || e.Actor == p.Actor || e.Actor == "user/"+p.Actor || s.actorName(e.Actor) == p.Actor) && (p.Kind == "" || e.Kind == p.Kind) &&
 			(p.Request == "" || request == p.Request) && (p.Since.IsZero() || !at.Before(p.Since)) && (p.Until.IsZero() || at.Before(p.Until)) &&
-			(p.Refused == nil || (e.Refused != "") == *p.Refused) && (p.Object == "" || entryAffects(e, p.Object) || changesEndpoint(e, after, p.Object))
+			(p.Refused == nil || (e.Refused != "") == *p.Refused) && (p.Object == "" || entryAffects(e, p.Object) || auditedits.ChangesEndpoint(e, after, p.Object))
 	}
 }
 
@@ -131,7 +132,7 @@ func (s *server) exportAudit(c *gin.Context, state *policy.State, wanted entryFi
 
 // renderAuditEntry converts an audit entry to its API form. after holds the new values of the edited objects.
 func (s *server) renderAuditEntry(state *policy.State, r auditlog.Record, e auditlog.Entry, after map[string]json.RawMessage) api.AuditEntry {
-	e, after = withPoolEdits(e, after)
+	e, after = auditedits.ByPool(e, after)
 	request, _, _ := strings.Cut(e.Request, "#")
 	summary := s.summarizeEntry(state, e, after)
 	entry := api.AuditEntry{

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/auditedits"
 )
 
 // ListRevisions responds with a page of revisions, newest first.
@@ -54,14 +55,14 @@ func oldestRevision(state *policy.State) uint64 {
 
 // renderRevision converts the audit entry that created a revision to its API form.
 func (s *server) renderRevision(state *policy.State, e auditlog.Entry, after map[string]json.RawMessage) api.Revision {
-	e, after = withPoolEdits(e, after)
+	e, after = auditedits.ByPool(e, after)
 	summary := s.summarizeEntry(state, e, after)
 	return api.Revision{
 		Revision: e.Revision, At: time.Unix(0, e.Clock).UTC(), Actor: e.Actor, ActorName: s.actorName(e.Actor), Kind: e.Kind, Object: e.Object,
 		Reason: summary.reason, Objects: max(len(e.Edits), e.Omitted), Rollback: e.Omitted == 0, Seq: e.Seq,
 		Undo:       e.Revision > oldestRevision(state) && slices.ContainsFunc(e.Edits, change.Undoable),
 		ObjectName: summary.objectName, Action: summary.action, Target: summary.target, Scheduled: summary.scheduled, Practice: summary.practice,
-		Summary: summarizeEdits(e, after),
+		Summary: auditedits.Summarize(e, after),
 	}
 }
 

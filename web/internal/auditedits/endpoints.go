@@ -1,4 +1,4 @@
-package web
+package auditedits
 
 import (
 	"encoding/json"
@@ -10,9 +10,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
-// withPoolEdits returns an audit entry and its new values as the API shows them. The edits of single endpoints become
+// ByPool returns an audit entry and its new values as the API shows them. The edits of single endpoints become
 // one edit for each pool, as if it had no other endpoints.
-func withPoolEdits(e auditlog.Entry, after map[string]json.RawMessage) (auditlog.Entry, map[string]json.RawMessage) {
+func ByPool(e auditlog.Entry, after map[string]json.RawMessage) (auditlog.Entry, map[string]json.RawMessage) {
 	rest := e.Edits
 	e.Edits, after = nil, maps.Clone(after)
 	for len(rest) > 0 {
@@ -44,8 +44,8 @@ func poolOfEndpoints(list []json.RawMessage) json.RawMessage {
 	return pool
 }
 
-// changesEndpoint reports whether object is the ID of an endpoint that an entry changed by writing its whole pool.
-func changesEndpoint(e auditlog.Entry, after map[string]json.RawMessage, object string) bool {
+// ChangesEndpoint reports whether object is the ID of an endpoint that an entry changed by writing its whole pool.
+func ChangesEndpoint(e auditlog.Entry, after map[string]json.RawMessage, object string) bool {
 	pool, name, ok := auditlog.Edit{Object: object}.Endpoint()
 	if !ok {
 		return false

@@ -1,4 +1,6 @@
-package web
+// Package auditedits prepares the edits of an audit entry for the API: it groups those of endpoints by pool, and
+// summarizes them in one line.
+package auditedits
 
 import (
 	"encoding/json"
@@ -20,9 +22,9 @@ const (
 	maxSummaryValue   = 40 // bytes
 )
 
-// summarizeEdits says in one line what an audit entry changed in the configuration and the zones. It returns "" if it
+// Summarize says in one line what an audit entry changed in the configuration and the zones. It returns "" if it
 // changed neither.
-func summarizeEdits(e auditlog.Entry, after map[string]json.RawMessage) string {
+func Summarize(e auditlog.Entry, after map[string]json.RawMessage) string {
 	wholeZones := map[string]bool{} // those that were created or deleted
 	for _, edit := range e.Edits {
 		if zone, ok := strings.CutPrefix(edit.Object, "zone/"); ok {
