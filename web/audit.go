@@ -185,3 +185,27 @@ func renderAuditEdit(edit auditlog.Edit, after json.RawMessage) []api.Edit {
 	}
 	return []api.Edit{e}
 }
+
+// ListNodeAudit responds with this node's local audit log.
+func (s *server) ListNodeAudit(c *gin.Context) {
+	f, ok := s.readListFilter(c)
+	if !ok {
+		return
+	}
+
+	acts, err := s.cfg.Local.Acts()
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	acts, more := firstMatches(acts, f.limit, nil)
+	list := api.NodeAudit{Items: []api.NodeAct{}, More: more}
+	for _, a := range acts {
+		list.Items = append(list.Items, api.NodeAct{
+			At: a.At.Truncate(time.Millisecond), Kind: api.NodeActKind(a.Kind), Actor: a.Actor, ActorName: s.actorName(a.Actor),
+			Call: a.Call, Peer: a.Peer, Text: a.Text, Missed: a.Missed,
+		})
+	}
+	s.writeJSON(c, http.StatusOK, list)
+}

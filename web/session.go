@@ -15,7 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
@@ -176,51 +175,4 @@ func (s *server) createSession(c *gin.Context, session policy.Session) (id strin
 
 	setSessionCookie(c, value)
 	return session.ID, true
-}
-
-// writeSession responds with a session's identity, role and expiry.
-func (s *server) writeSession(c *gin.Context, status int, id string) {
-	who, session, refusal := s.sessionCaller(id)
-	if refusal != nil {
-		s.writeError(c, refusal)
-		return
-	}
-
-	ends := time.Unix(0, session.ExpiresAt(s.stateClock())).UTC()
-	s.writeJSON(c, status, api.Session{
-		Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes,
-		ExpiresAt: time.Unix(0, session.CreatedAt+int64(policy.SessionLife)).UTC(), IdleUntil: ends,
-	})
-}
-
-// GetSession responds with the caller's identity and role, for a session or a token.
-func (s *server) GetSession(c *gin.Context) {
-	who := callerOf(c)
-	if who.session != "" {
-		s.writeSession(c, http.StatusOK, who.session)
-		return
-	}
-
-	resp := api.Session{Actor: who.actor, ActorName: s.actorName(who.actor), Role: api.Role(who.role), Scopes: who.scopes}
-	if t, ok := s.cfg.Node.State().Tokens.Get(who.actor); ok && t.ExpiresAt != 0 {
-		resp.ExpiresAt = time.Unix(0, t.ExpiresAt).UTC()
-	}
-	s.writeJSON(c, http.StatusOK, resp)
-}
-
-// EndSession logs the caller out.
-func (s *server) EndSession(c *gin.Context) {
-	who := callerOf(c)
-	if who.session == "" {
-		s.writeError(c, apierr.Errorf(apierr.Conflict, "this request used a token, so there is no session to end; to revoke the token, use DELETE %s/tokens/%s", basePath, who.actor))
-		return
-	}
-
-	out, ok := s.proposeOrAbort(c, change.Change{Actor: who.actor, Body: change.DeleteSession{ID: who.session}})
-	if !ok {
-		return
-	}
-
-	setSessionCookie(c, "")
-	s.writeJSON(c, http.StatusOK, s.awaitPublication(c, out))
 }

@@ -2,9 +2,6 @@ package web
 
 import (
 	"context"
-	"net/http"
-
-	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -72,36 +69,4 @@ func renderWindow(w policy.Window) api.Window {
 		})
 	}
 	return out
-}
-
-// ListWindows responds with the endpoints that recently left answers, and their TTL windows.
-func (s *server) ListWindows(c *gin.Context) {
-	f, ok := s.readListFilter(c)
-	if !ok {
-		return
-	}
-
-	d := s.cfg.Node.Departures(c.Request.Context())
-	now := s.cfg.Now()
-	items, more := firstMatches(d.Items, f.limit, func(v *policy.Departure) bool {
-		return !f.open || v.ClosesAt.After(now) || len(v.Secondaries.Zones()) > 0
-	})
-
-	list := api.DepartureList{Items: make([]api.Departure, 0, len(items)), More: more, Missing: append([]string{}, d.Missing...)}
-	for _, v := range items {
-		out := api.Departure{
-			Service: v.Service, Endpoint: v.Endpoint, Cause: v.Cause, By: v.By, Index: v.Index,
-			DecidedAt: apiTime(v.DecidedAt), CommittedAt: apiTime(v.CommittedAt), PublishedAt: apiTime(v.PublishedAt),
-			MaxTTL: int(v.MaxTTL), ClosesAt: apiTime(v.ClosesAt), LastAnswerAt: apiTime(v.LastAnswer), Nodes: make([]api.NodeDeparture, 0, len(v.Nodes)),
-		}
-
-		out.Unconfirmed, out.AwaitedZones = d.Unconfirmed(&v), v.Secondaries.Zones()
-		for _, n := range v.Nodes {
-			out.Nodes = append(out.Nodes, api.NodeDeparture{
-				Node: n.Node, Index: n.Index, PublishedAt: apiTime(n.PublishedAt), MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer),
-			})
-		}
-		list.Items = append(list.Items, out)
-	}
-	s.writeJSON(c, http.StatusOK, list)
 }
