@@ -257,7 +257,7 @@ func TestEveryResponseHasSecurityHeaders(t *testing.T) {
 			}
 		}
 		if !strings.Contains(h.Get("Content-Security-Policy"), "default-src 'none'") {
-			t.Errorf("%s: %v", path, h)
+			t.Errorf("GET %s: the headers are %v, want a Content-Security-Policy with default-src 'none'", path, h)
 		}
 	}
 }
@@ -270,7 +270,7 @@ func TestPanicReturns500(t *testing.T) {
 	r.Header.Set("Authorization", "Bearer x")
 	w := serve(s, r)
 	if w.Code != 500 || w.Header().Get("Content-Type") != "application/problem+json" || strings.Contains(w.Body.String(), "nil pointer") {
-		t.Errorf("%d %s", w.Code, w.Body)
+		t.Errorf("after a panic: status %d, want a problem with status 500 that hides the cause: %s", w.Code, w.Body)
 	}
 }
 

@@ -66,7 +66,7 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 		s := newTestServer()
 		s.cfg.Registry, s.cfg.Local = nil, local
 		if w := serve(s, httptest.NewRequest("GET", basePath+"/tokens", nil)); w.Code != http.StatusUnauthorized {
-			t.Fatal(w.Code)
+			t.Fatalf("GET /tokens without a token: status %d, want 401", w.Code)
 		}
 
 		ctx, cancel := shortContext(t)
@@ -80,7 +80,7 @@ func TestBreakGlassOnEveryRoute(t *testing.T) {
 
 		allowed := reads || call == "POST /controls"
 		if (w.Code == http.StatusForbidden) == allowed {
-			t.Errorf("%s: %d %s", call, w.Code, w.Body)
+			t.Errorf("%s with the break-glass token: status %d, want allowed=%v: %s", call, w.Code, allowed, w.Body)
 		}
 		if s.cfg.Node.(*webtest.Node).Applied() != 3 { // the three changes that created the cluster
 			t.Errorf("%s went into Raft", call)
@@ -101,7 +101,8 @@ func TestBreakGlassIsLocalOnly(t *testing.T) {
 		s := newTestServer()
 		s.cfg.Local = &fakeLocal{}
 		if w := breakGlassCall(s, c.peer, "GET", "/tokens", "", c.header...); w.Code != c.want {
-			t.Errorf("%+v: %d %s", c, w.Code, w.Body)
+			t.Errorf("the break-glass token from %s with headers %q: status %d, want %d: %s",
+				c.peer, c.header, w.Code, c.want, w.Body)
 		}
 	}
 }
@@ -114,7 +115,7 @@ func TestBreakGlassDrains(t *testing.T) {
 	const me = "127.0.0.1:9"
 
 	if w := callAs(s, webtest.Token, "POST", "/tokens", `{"name":"eu","role":"operator","scopes":["region/eu-central"]}`); w.Code != 201 {
-		t.Fatal(w.Body)
+		t.Fatalf("POST /tokens: status %d, want 201: %s", w.Code, w.Body)
 	} else if err := json.Unmarshal(w.Body.Bytes(), &limited); err != nil {
 		t.Fatal(err)
 	}
@@ -126,12 +127,12 @@ func TestBreakGlassDrains(t *testing.T) {
 
 	w := breakGlassCall(s, me, "POST", "/controls", `{"target":"region/us-east","action":"drain","reason":"cut off"}`)
 	if w.Code != 201 || !strings.Contains(w.Body.String(), `"local": true`) || !strings.Contains(w.Body.String(), `"actor": "break-glass/ns1"`) {
-		t.Fatalf("%d %s", w.Code, w.Body)
+		t.Fatalf("POST /controls: status %d, want 201 and a local drain by break-glass/ns1: %s", w.Code, w.Body)
 	}
 
 	for _, path := range []string{"/controls", "/controls/local-abc"} {
 		if w := callAs(s, webtest.Token, "GET", path, ""); !strings.Contains(w.Body.String(), `"local": true`) {
-			t.Errorf("%s: %s", path, w.Body)
+			t.Errorf("GET %s does not show the local drain: %s", path, w.Body)
 		}
 	}
 

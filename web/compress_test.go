@@ -17,12 +17,12 @@ func gunzip(t *testing.T, a response) []byte {
 	t.Helper()
 	z, err := gzip.NewReader(bytes.NewReader(a.body))
 	if err != nil {
-		t.Fatalf("%s: %v", a.request, err)
+		t.Fatalf("%s: the response has no gzip header: %v", a.request, err)
 	}
 
 	got, err := io.ReadAll(z)
 	if err != nil {
-		t.Fatalf("%s: %v", a.request, err)
+		t.Fatalf("%s: cannot decompress the response: %v", a.request, err)
 	}
 	return got
 }
@@ -81,6 +81,7 @@ func TestEventsAreNotCompressed(t *testing.T) {
 
 	first := make([]byte, 7)
 	if _, err := io.ReadFull(res.Body, first); err != nil || string(first) != "retry: " || res.Header.Get("Content-Encoding") != "" {
-		t.Errorf("%q %v %v", first, err, res.Header)
+		t.Errorf("the event stream begins with %q (error %v, headers %v), want an uncompressed retry field",
+			first, err, res.Header)
 	}
 }

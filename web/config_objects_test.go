@@ -69,7 +69,8 @@ func TestInvalidObjectsAreRefused(t *testing.T) {
 	} {
 		p := r.send("PUT", c.path, c.body).wantProblem(422, "invalid")
 		if len(p.Problems) == 0 || p.Problems[0].Pointer != c.pointer || !strings.Contains(p.Problems[0].Message, c.text) {
-			t.Errorf("%s %s: %+v", c.path, c.body, p.Problems)
+			t.Errorf("PUT %s %s: the problems are %+v, want the first at %q to mention %q",
+				c.path, c.body, p.Problems, c.pointer, c.text)
 		}
 		if c.pointer != "" && c.pointer != "/name" && p.Problems[0].Line != 1 {
 			t.Errorf("%s %s: on line %d", c.path, c.body, p.Problems[0].Line)
@@ -80,7 +81,7 @@ func TestInvalidObjectsAreRefused(t *testing.T) {
 		"/pools/web-eu": "service/www.example.com", "/regions/us-east": "pool/web-us-east", "/monitors/web": "pool/web-eu, pool/web-us-east",
 	} {
 		if p := r.call("DELETE", path, "").wantProblem(409, "conflict"); !strings.Contains(p.Detail, by) {
-			t.Errorf("%s: %s", path, p.Detail)
+			t.Errorf("DELETE %s is refused with %q, want it to name %s", path, p.Detail, by)
 		}
 	}
 
@@ -108,7 +109,7 @@ func TestObjectsInBatches(t *testing.T) {
 
 	p := post(`{"changes":[{"deleteObject":{"object":"pool/sa"}},{"putObject":{"pool":{"name":"web-eu","region":"mars","endpoints":[]}}}]}`).wantProblem(422, "invalid")
 	if len(p.Problems) == 0 || p.Problems[0].Pointer != "/changes/1/putObject/pool/region" || p.Problems[0].Line == 0 {
-		t.Errorf("%+v", p.Problems)
+		t.Errorf("the problems are %+v, want the first at the second change's region, with a line", p.Problems)
 	}
 
 	for body, pointer := range map[string]string{
@@ -118,7 +119,7 @@ func TestObjectsInBatches(t *testing.T) {
 		`{"changes":[{"config":{"merge":true,"document":{"pools":[{"name":"x","endpoints":[{"name":"a","address":"192.0.2.1","records":{"TXT":["\"open"]}}]}]}}}]}`: "/changes/0/config/document/pools/0/endpoints/0/records/TXT/0",
 	} {
 		if p := post(body).wantProblem(422, "invalid"); p.Problems[0].Pointer != pointer {
-			t.Errorf("%s: %+v", body, p.Problems)
+			t.Errorf("batch %s: the problems are %+v, want the first at %s", body, p.Problems, pointer)
 		}
 	}
 	post(`{"changes":[{"deleteObject":{"object":"region/sa"}}]}`).wantProblem(409, "conflict")
@@ -152,7 +153,7 @@ func TestObjectsAreRead(t *testing.T) {
 	for _, path := range []string{"/regions", "/monitors", "/pools", "/services", "/health", "/cluster", "/controls", "/secrets", "/zones", "/providers", "/templates", "/safety-rules", "/places"} {
 		a := r.call("GET", path, "").wantStatus(200)
 		if a.header.Get("X-Index") == "" || a.header.Get("Content-Type") != "application/json" {
-			t.Errorf("%s: %v", path, a.header)
+			t.Errorf("GET %s: the headers are %v, want an X-Index and the type application/json", path, a.header)
 		}
 		r.call("GET", path+"?limits=1", "").wantProblem(400, "bad-request")
 	}

@@ -70,10 +70,11 @@ func TestAuditFiltersAndHashChain(t *testing.T) {
 
 	e := list("request=k1")
 	if len(e) != 1 || e[0].Kind != "control.put" || e[0].Object != "region/us-east" || e[0].Reason != "maintenance" || e[0].From != "127.0.0.1" || e[0].ActorName != "bootstrap" || e[0].Revision == 0 {
-		t.Errorf("%+v", e)
+		t.Errorf("request k1 has the entries %+v, want only bootstrap's drain of us-east, with reason, address and revision",
+			e)
 	}
 	if e := list("refused=true"); len(e) != 1 || e[0].Object != "control/c9999" || e[0].Refused == "" || e[0].Revision != 0 {
-		t.Errorf("%+v", e)
+		t.Errorf("the refused entries are %+v, want only that for control/c9999, with a refusal and no revision", e)
 	}
 
 	for query, some := range map[string]bool{

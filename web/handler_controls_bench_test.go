@@ -26,7 +26,7 @@ func BenchmarkStaticWarnings(b *testing.B) {
 	c := policy.Control{Target: "pool/web", Action: policy.Drain}
 	for b.Loop() {
 		if list := staticWarnings(s, c); len(list) != 1 {
-			b.Fatal(list)
+			b.Fatalf("the warnings are %q, want one", list)
 		}
 	}
 }

@@ -157,7 +157,8 @@ func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 
 	if s := r.dnssec(); s.Keys[0].SignsKeys || !s.Keys[2].SignsKeys || !s.Keys[2].Published || len(s.Ds) != 2 || len(s.Warnings) > 0 {
-		t.Errorf("%+v", s)
+		t.Errorf("after the emergency rollover the status is %+v, want only the new KSK signing, two DS and no warning",
+			s)
 	}
 }
 
@@ -183,6 +184,6 @@ func TestSigningPolicyTakesDays(t *testing.T) {
 	r := newLoadedRig(t)
 	r.call("PUT", "/config?merge=true", "signingPolicies: [{name: example.com, kskLifetime: 90d, validity: 1d12h}]", "Content-Type", "application/yaml").wantStatus(200)
 	if p := r.dnssec().Policy; p.KskLifetime != "2160h0m0s" || p.Validity != "36h0m0s" {
-		t.Errorf("%+v", p)
+		t.Errorf("the policy is %+v, want a KSK lifetime of 2160h and a validity of 36h", p)
 	}
 }

@@ -30,7 +30,7 @@ func (r *rig) readEvents(ctx context.Context, last string, want int) (ids, types
 	defer res.Body.Close()
 
 	if res.StatusCode != 200 || res.Header.Get("Content-Type") != "text/event-stream" {
-		r.t.Fatalf("%d %v", res.StatusCode, res.Header)
+		r.t.Fatalf("GET /events: status %d with headers %v, want 200 and text/event-stream", res.StatusCode, res.Header)
 	}
 
 	lines := bufio.NewScanner(res.Body)

@@ -55,7 +55,7 @@ func TestExplainForEachKindOfClient(t *testing.T) {
 	}
 	for client, endpoints := range map[string]int{"city/Seattle": 1, "city/US/boston": 2, "country/US": 2} {
 		if x := decode[api.Explanation](explain(client).wantStatus(200)); len(x.Distribution) != endpoints {
-			t.Errorf("%s: %+v", client, x.Distribution)
+			t.Errorf("client %s gets the distribution %+v, want %d endpoints", client, x.Distribution, endpoints)
 		}
 	}
 

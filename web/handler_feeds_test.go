@@ -117,10 +117,10 @@ func TestLatencyIsRefusedWithPointers(t *testing.T) {
 		t.Errorf("the mistakes are at %q, want %q", pointersOf(p), want)
 	}
 	if m := p.Problems[4]; m.Line != 6 || !strings.Contains(m.Message, "such as 192.0.2.1/32") {
-		t.Errorf("%+v", m)
+		t.Errorf("the fifth problem is %+v, want it on line 6 with an example of a prefix", m)
 	}
 	if m := p.Problems[6].Message; !strings.Contains(m, `there is no region "mars"; there are `) || !strings.Contains(m, "us-east") {
-		t.Errorf("%q", m)
+		t.Errorf("the seventh problem says %q, want it to refuse mars and list the regions", m)
 	}
 	if l, _ := r.node.State().Latencies.Get("asn/1"); l.Regions[0].Ms != 5 {
 		t.Errorf("a refused write left %+v", l)
@@ -169,7 +169,7 @@ func TestPostBeacon(t *testing.T) {
 	index := r.node.State().Index
 	taken := decode[api.BeaconTaken](r.send("POST", "/beacons", `{"client":"91.10.3.77","measurements":[{"region":"us-east","ms":43.2},{"region":"eu-central","ms":8}]}`).wantStatus(202))
 	if taken.Client != "91.10.3.77" || taken.Measurements != 2 {
-		t.Errorf("%+v", taken)
+		t.Errorf("POST /beacons took %+v, want two measurements of 91.10.3.77", taken)
 	}
 
 	r.send("POST", "/beacons", `{"client":"2a02:8100::1","measurements":[{"region":"us-east","ms":1}]}`).wantStatus(202)
@@ -183,7 +183,7 @@ func TestPostBeacon(t *testing.T) {
 	// This request comes from loopback, which is not a public address.
 	p := r.send("POST", "/beacons", `{"measurements":[{"region":"us-east","ms":1}]}`).wantProblem(422, "invalid")
 	if !slices.Equal(pointersOf(p), []string{"/client"}) || !strings.Contains(p.Problems[0].Message, "source address, 127.0.0.1, is not publicly routable") {
-		t.Errorf("%+v", p)
+		t.Errorf("a beacon from loopback is refused with %+v, want only that /client is not publicly routable", p)
 	}
 
 	for _, client := range []string{"10.1.2.3", "fd00::1", "::ffff:192.168.1.1", "64:ff9b::10.0.0.1", "fe80::1%eth0", "91.10.0.0/16", "nobody"} {
@@ -215,6 +215,6 @@ func TestFeedsNeedTokenAndFeatureLevel(t *testing.T) {
 	old := policy.NewState()
 	old.Members.Set("m", policy.Member{Node: "ns9", Feature: feature.Steering - 1})
 	if err := change.CheckProposal(old, change.PutLoad{}); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "ns9 supports only level 2; upgrade") {
-		t.Errorf("%v", err)
+		t.Errorf("a load report with an old member: got %v, want a conflict that asks to upgrade ns9", err)
 	}
 }

@@ -31,7 +31,7 @@ func TestListPoints(t *testing.T) {
 
 	points := decode[api.PointList](got).Items
 	if len(points) != 2 || points[0] != (api.RegionPoint{Region: "a"}) || points[1].Region != "b" || int(points[1].Lat) != 50 || int(points[1].Lon) != 8 {
-		t.Errorf("%s", got.body)
+		t.Errorf("the points are %s, want region a without one, and region b at 50, 8", got.body)
 	}
 	if want := r.call("GET", "/regions", "").header.Get("ETag"); got.header.Get("ETag") != want {
 		t.Errorf("the ETag is %s and that of the regions %s", got.header.Get("ETag"), want)
@@ -44,16 +44,16 @@ func TestLookupPlace(t *testing.T) {
 	w := decode[api.Where](r.call("GET", "/geo/lookup?address=91.10.0.1", "").wantStatus(200))
 	if w.Address != "91.10.0.1" || w.Country != "DE" || w.Continent != "EU" || w.Point == nil || w.Asn != 0 || w.Override != "" ||
 		w.Database.Kind != "country" || w.Database.Link != "https://db-ip.com" || w.AsnDatabase.Name != "" {
-		t.Errorf("%+v", w)
+		t.Errorf("91.10.0.1 is located as %+v, want a point in DE, EU from DB-IP's country database alone", w)
 	}
 	if p, err := netip.ParsePrefix(w.Network); err != nil || !p.Contains(netip.MustParseAddr("91.10.0.1")) {
 		t.Errorf("the network is %q", w.Network)
 	}
 	if w := decode[api.Where](r.call("GET", "/geo/lookup?address=2002:5b0a:1::1", "").wantStatus(200)); w.Country != "DE" { // 6to4 of 91.10.0.1
-		t.Errorf("%+v", w)
+		t.Errorf("the 6to4 address of 91.10.0.1 is located as %+v, want DE", w)
 	}
 	if w := decode[api.Where](r.call("GET", "/geo/lookup?address=10.0.0.1", "").wantStatus(200)); w.Country != "" || w.Point != nil {
-		t.Errorf("%+v", w)
+		t.Errorf("a private address is located as %+v, want no country and no point", w)
 	}
 
 	for _, query := range []string{"", "?address=", "?address=Berlin", "?address=91.10.0.0/24", "?address=fe80::1%25eth0", "?address=91.10.0.1&client=x"} {

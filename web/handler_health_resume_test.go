@@ -14,7 +14,7 @@ func TestResume(t *testing.T) {
 	conf := r.node.State().Config()
 	conf.Monitors[0].Resume = monitor.ResumeManual
 	if out, err := r.node.Apply(change.Change{Body: change.PutConfig{Config: *conf, Merge: true}}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("setting the monitor to resume manually: error %v, refusal %v", err, out.Refused)
 	}
 
 	post := func(path, body string, headers ...string) response {
@@ -33,7 +33,7 @@ func TestResume(t *testing.T) {
 			t.Errorf("before %s: %+v", path, v)
 		}
 		if w := decode[api.WriteResult](post(path, why).wantStatus(200)); len(w.Nodes) != 3 || w.Revision == 0 {
-			t.Errorf("%s: %+v", path, w)
+			t.Errorf("POST %s: the result is %+v, want a revision and three nodes", path, w)
 		}
 
 		h = decode[api.EndpointHealth](r.call("GET", "/health/web-eu/a", "").wantStatus(200))

@@ -111,7 +111,7 @@ func TestHealthRejectsBadParameters(t *testing.T) {
 		"?state=sick": `"sick"`, "?limit=-1": "1 to 1000", "?limit=1001": "1 to 1000", "?after=many": "endpoint/web-us-east/a", "?limit=x": "limit",
 	} {
 		if p := r.call("GET", "/health"+query, "").wantProblem(400, "bad-request"); !strings.Contains(p.Detail, says) {
-			t.Errorf("%s: %s", query, p.Detail)
+			t.Errorf("GET /health%s is refused with %q, want it to mention %q", query, p.Detail, says)
 		}
 	}
 	r.call("GET", "/health?after=endpoint/many/gone", "").wantProblem(404, "not-found")
@@ -128,7 +128,8 @@ func TestPoolHealth(t *testing.T) {
 
 	if len(many) != 2 || many[0].Region != "us-east" || many[0].Counts != (api.HealthCounts{Up: 2, Down: 1}) ||
 		many[1].Region != "eu-central" || many[1].Counts != (api.HealthCounts{Drained: 1, Unknown: 1}) || many[1].Unchecked != 0 {
-		t.Errorf("%+v", many)
+		t.Errorf("the pools are %+v, want us-east with two up and one down, then eu-central with one drained and one unknown",
+			many)
 	}
 
 	r.call("PUT", "/pools/bare", `{"name":"bare","endpoints":[{"name":"a","address":"192.0.2.200"}]}`, "Content-Type", "application/json").wantStatus(201)
@@ -160,7 +161,8 @@ func TestHealthHistory(t *testing.T) {
 		h := decode[api.EndpointHistory](r.call("GET", path+"?step=1m", "").wantStatus(200))
 		if h.Endpoint != "endpoint/web-eu/a" || h.Step != "1m0s" || len(h.Checks) != 1 || len(h.Checks[0].Timeline) != 6 || h.Checks[0].Timeline[5].Status != "down" ||
 			h.Checks[0].Vantages[0].Points[0].Latency != "20ms" || h.To.Sub(h.From) != 24*time.Hour {
-			t.Errorf("%s: %+v", path, h)
+			t.Errorf("GET %s: the history is %+v, want 24h of web-eu/a in steps of 1m, and one check that ends down",
+				path, h)
 		}
 	}
 
@@ -184,7 +186,8 @@ func TestHealthOfOneEndpoint(t *testing.T) {
 		h := decode[api.EndpointHealth](r.call("GET", path, "").wantStatus(200))
 		if h.Endpoint != "endpoint/web-eu/a" || h.Measured != "down" || h.Effective != "down" || len(h.Checks) != 1 || len(h.Checks[0].Verdict.Ballots) != 3 || h.Checks[0].Circuit != "open" ||
 			len(h.Checks[0].Samples) != 3 || h.Checks[0].Samples[0].Samples[0].Cause != "refused" || h.Checks[0].Samples[1].Error == "" || len(h.Checks[0].History) != 1 {
-			t.Errorf("%s: %+v", path, h)
+			t.Errorf("GET %s: the health is %+v, want web-eu/a down by one open check with three ballots and samples",
+				path, h)
 		}
 	}
 
@@ -203,7 +206,7 @@ func TestProbeNow(t *testing.T) {
 	for _, path := range []string{"/health/web-us-east/b/probe", "/health/web-us-east%2Fb/probe", "/health/endpoint/web-us-east/b/probe"} {
 		p := decode[api.ProbeResult](post(path, `{"vantage":"ns1","monitor":"web"}`).wantStatus(200))
 		if p.Endpoint != "endpoint/web-us-east/b" || !p.Evidence.Ok || p.Evidence.Phases.Connect != "4ms" {
-			t.Errorf("%s: %+v", path, p)
+			t.Errorf("POST %s: the result is %+v, want a passed probe of web-us-east/b that connected in 4ms", path, p)
 		}
 	}
 

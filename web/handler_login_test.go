@@ -29,7 +29,7 @@ func newServerWithUser(t *testing.T) *server {
 
 	w := callAs(s, webtest.Token, "POST", "/users", `{"name":"anna","role":"editor","scopes":["zone/example.com"],"password":"`+annaPassword+`"}`)
 	if w.Code != http.StatusCreated {
-		t.Fatal(w.Body)
+		t.Fatalf("POST /users: status %d, want 201: %s", w.Code, w.Body)
 	}
 
 	_ = registry
@@ -44,12 +44,14 @@ func TestSessionLifecycle(t *testing.T) {
 	w := b.logIn("anna", annaPassword)
 	var resp api.Session
 	if w.Code != 201 || json.Unmarshal(w.Body.Bytes(), &resp) != nil || resp.Actor != "user/anna" || resp.Role != "editor" || len(resp.Scopes) != 1 || resp.ExpiresAt.Sub(resp.IdleUntil) != 11*time.Hour {
-		t.Fatalf("%d %s", w.Code, w.Body)
+		t.Fatalf("logging in: status %d, want 201 and a 12-hour session of the editor anna with one scope: %s",
+			w.Code, w.Body)
 	}
 
 	k := b.cookies["meridian"]
 	if k == nil || !k.HttpOnly || k.SameSite != http.SameSiteStrictMode || k.Path != "/" || k.Domain != "" || len(k.Value) != 43 {
-		t.Fatalf("%+v", b.cookies)
+		t.Fatalf("the cookies are %+v, want an HttpOnly, strict meridian for this host's /, with 43 characters",
+			b.cookies)
 	}
 
 	applied := node.Applied()
@@ -67,10 +69,10 @@ func TestSessionLifecycle(t *testing.T) {
 	other.cookies = b.cookies
 	other.expect(200, "GET", "/session", "")
 	if w := callAs(s, webtest.Token, "PATCH", "/users/anna", `{"role":"viewer"}`); w.Code != 200 {
-		t.Fatal(w.Body)
+		t.Fatalf("PATCH /users/anna: status %d, want 200: %s", w.Code, w.Body)
 	}
 	if w := other.expect(200, "GET", "/session", ""); strings.Contains(w.Body.String(), "scopes") || !strings.Contains(w.Body.String(), "viewer") {
-		t.Errorf("%s", w.Body)
+		t.Errorf("after the change of role the session is %s, want a viewer without scopes", w.Body)
 	}
 
 	// A cookie does not work as a token, nor a token as a cookie.
@@ -116,7 +118,7 @@ func TestSessionEnds(t *testing.T) {
 			s := newServerWithUser(t)
 			b := newBrowser(t, s)
 			if w := b.logIn("anna", annaPassword); w.Code != 201 {
-				t.Fatal(w.Body)
+				t.Fatalf("logging in: status %d, want 201: %s", w.Code, w.Body)
 			}
 			b.expect(200, "GET", "/session", "")
 			end(t, s, b)
@@ -153,13 +155,13 @@ func TestTokenSession(t *testing.T) {
 
 	b.expect(200, "GET", "/tokens", "")
 	if w := callAs(s, "second", "DELETE", "/tokens/testtoke", ""); w.Code != 200 {
-		t.Fatal(w.Body)
+		t.Fatalf("revoking the session's token: status %d, want 200: %s", w.Code, w.Body)
 	}
 
 	b.expect(401, "GET", "/tokens", "")
 	for _, bad := range []string{webtest.Token, "", "joiner"} {
 		if w := newBrowser(t, s).do("POST", "/session/token", `{"token":"`+bad+`"}`); w.Code != 401 && w.Code != 403 {
-			t.Errorf("%q: %d", bad, w.Code)
+			t.Errorf("logging in with the token %q: status %d, want 401 or 403", bad, w.Code)
 		}
 	}
 }
@@ -196,7 +198,8 @@ func TestCrossSiteRequestsAndCookieSecurity(t *testing.T) {
 
 		k := b.cookies[c.name]
 		if k == nil || len(b.cookies) != 1 || k.Secure != (c.name != "meridian") {
-			t.Errorf("%+v: %v", c, b.cookies)
+			t.Errorf("logging in as %+v sets the cookies %v, want only %s, Secure if it has the prefix",
+				c, b.cookies, c.name)
 			continue
 		}
 
@@ -227,7 +230,8 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 	for _, c := range [][2]string{{"anna", "wrong"}, {"anna", ""}, {"anna", strings.Repeat("x", 5000)}, {"nobody", annaPassword}, {"gone", annaPassword}, {"no such name!", annaPassword}, {"", ""}} {
 		w := attacker.logIn(c[0], c[1])
 		if w.Code != 401 || (lastBody != "" && lastBody != w.Body.String()) || len(attacker.cookies) > 0 {
-			t.Errorf("%q: %d %s", c, w.Code, w.Body)
+			t.Errorf("logging in as %q: status %d, want the same 401 as for other failures, and no cookie: %s",
+				c, w.Code, w.Body)
 		}
 		lastBody = w.Body.String()
 	}
@@ -248,7 +252,7 @@ func TestPasswordGuessingIsLimited(t *testing.T) {
 
 	for range 2 * guessesBurst { // successful logins do not count
 		if w := newBrowser(t, s).logIn("anna", annaPassword); w.Code != 201 {
-			t.Fatal(w.Code)
+			t.Fatalf("logging in repeatedly with the right password: status %d, want 201", w.Code)
 		}
 	}
 
@@ -312,17 +316,17 @@ func TestUsers(t *testing.T) {
 		want int
 	}{{`{"scopes":["zone/*"]}`, 422}, {`{"name":"bert"}`, 422}, {`{"disabled":true}`, 200}, {`{"disabled":false}`, 200}} {
 		if w := callAs(s, webtest.Token, "PATCH", "/users/anna", c.body); w.Code != c.want {
-			t.Errorf("%s: %d %s", c.body, w.Code, w.Body)
+			t.Errorf("PATCH /users/anna %s: status %d, want %d: %s", c.body, w.Code, c.want, w.Body)
 		}
 	}
 
 	newBrowser(t, s).logIn("anna", annaPassword)
 	w := callAs(s, webtest.Token, "GET", "/users", "")
 	if !strings.Contains(w.Body.String(), `"sessions": 1`) || !strings.Contains(w.Body.String(), `"createdBy": "testtoke"`) || strings.Contains(w.Body.String(), `assword":`) {
-		t.Errorf("%s", w.Body)
+		t.Errorf("the users are %s, want one session, the creator testtoke and no password", w.Body)
 	}
 	if w := callAs(s, webtest.Token, "DELETE", "/users/nobody", ""); w.Code != 404 {
-		t.Errorf("%d", w.Code)
+		t.Errorf("DELETE /users/nobody: status %d, want 404", w.Code)
 	}
 }
 
@@ -337,7 +341,7 @@ func TestCredentialsAreNotStoredOrLogged(t *testing.T) {
 	b.logIn("anna", "the wrong canary")
 
 	if w := b.logIn("anna", annaPassword); w.Code != 201 {
-		t.Fatal(w.Body)
+		t.Fatalf("logging in: status %d, want 201: %s", w.Code, w.Body)
 	}
 
 	b.expect(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`)

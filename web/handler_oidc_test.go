@@ -163,11 +163,11 @@ func newServerWithOIDC(t *testing.T, p *mockProvider) *server {
 	s := newTestServer()
 	s.cfg.Registry = nil
 	if w := callAs(s, webtest.Token, "PUT", "/secrets/oidc", `{"value":"the client's secret"}`); w.Code != 201 {
-		t.Fatal(w.Body)
+		t.Fatalf("PUT /secrets/oidc: status %d, want 201: %s", w.Code, w.Body)
 	}
 	if w := callAs(s, webtest.Token, "PUT", "/access/oidc", `{"issuer":"`+p.server.URL+`","clientID":"meridian","clientSecret":{"secret":"oidc"},"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback",
 		"domains":["example.com"],"roles":[{"email":"boss@example.com","role":"admin"},{"group":"dns-team","role":"editor","limits":["zone/example.com"]}]}`); w.Code != 200 {
-		t.Fatal(w.Body)
+		t.Fatalf("PUT /access/oidc: status %d, want 200: %s", w.Code, w.Body)
 	}
 
 	return s
@@ -188,7 +188,7 @@ func (b *browser) authorizeAtProvider() string {
 	res.Body.Close()
 	_, path, ok := strings.Cut(res.Header.Get("Location"), basePath)
 	if !ok {
-		b.t.Fatal(res.Header)
+		b.t.Fatalf("the provider responds with the headers %v, want a redirect to the API", res.Header)
 	}
 	return path
 }
@@ -202,7 +202,7 @@ func TestOIDCLogin(t *testing.T) {
 	b := newBrowser(t, s)
 	callback := b.authorizeAtProvider()
 	if k := b.cookies["meridian-login"]; k == nil || !k.HttpOnly || k.SameSite != http.SameSiteLaxMode || k.MaxAge != 600 {
-		t.Fatalf("%v", b.cookies)
+		t.Fatalf("the cookies are %v, want an HttpOnly, lax meridian-login that lasts 600 s", b.cookies)
 	}
 	// Another node, which has not seen the login, completes it.
 	other := newBrowser(t, newServer(Config{Node: s.cfg.Node, Log: s.cfg.Log, Now: s.cfg.Now}))
@@ -210,10 +210,11 @@ func TestOIDCLogin(t *testing.T) {
 	flow := *b.cookies["meridian-login"]
 	w := other.expect(302, "GET", callback, "", crossSiteHeaders...)
 	if k := other.cookies["meridian"]; w.Header().Get("Location") != "/" || k == nil || k.SameSite != http.SameSiteStrictMode || other.cookies["meridian-login"] != nil {
-		t.Fatalf("%v %v", w.Header(), other.cookies)
+		t.Fatalf("the callback sets headers %v and cookies %v, want a redirect to / and only a strict session cookie",
+			w.Header(), other.cookies)
 	}
 	if w := other.expect(200, "GET", "/session", ""); !strings.Contains(w.Body.String(), `"actor": "oidc/anna@example.com"`) || !strings.Contains(w.Body.String(), "zone/example.com") {
-		t.Errorf("%s", w.Body)
+		t.Errorf("the session is %s, want oidc/anna@example.com with the scope zone/example.com", w.Body)
 	}
 	other.expect(403, "DELETE", "/zones/example.org", "")
 	other.expect(403, "GET", "/users", "")
@@ -234,7 +235,7 @@ func TestOIDCLogin(t *testing.T) {
 	}
 	// Changing the OIDC settings ends the sessions created under the old ones.
 	if w := callAs(s, webtest.Token, "DELETE", "/access/oidc", ""); w.Code != 200 {
-		t.Fatal(w.Body)
+		t.Fatalf("DELETE /access/oidc: status %d, want 200: %s", w.Code, w.Body)
 	}
 	other.expect(401, "GET", "/session", "")
 	b.expect(404, "GET", "/auth/oidc/login", "")
@@ -369,7 +370,7 @@ func TestOIDCUserInfoClaims(t *testing.T) {
 				settings := fmt.Sprintf(`{"trustEmail": %v, "groupsClaim": %q,`, c.trust, c.groupsClaim)
 				text := callAs(s, webtest.Token, "GET", "/access/oidc", "").Body.String()
 				if w := callAs(s, webtest.Token, "PUT", "/access/oidc", strings.Replace(text, "{", settings, 1)); w.Code != 200 {
-					t.Fatal(w.Body)
+					t.Fatalf("PUT /access/oidc: status %d, want 200: %s", w.Code, w.Body)
 				}
 			}
 
@@ -411,7 +412,7 @@ func TestOIDCWithoutUserInfo(t *testing.T) {
 		settings := fmt.Sprintf(`{"issuer":%q,"clientID":"meridian","clientSecret":{"secret":"oidc"},"trustEmail":true,%s,
 			"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback"}`, p.server.URL, c.settings)
 		if w := callAs(s, webtest.Token, "PUT", "/access/oidc", settings); w.Code != 200 {
-			t.Fatal(w.Body)
+			t.Fatalf("PUT /access/oidc: status %d, want 200: %s", w.Code, w.Body)
 		}
 
 		b := newBrowser(t, s)
@@ -502,7 +503,7 @@ func TestOIDCSubjectIsOnePerson(t *testing.T) {
 	settings := `{"issuer":"` + p.server.URL + `","clientID":"meridian","clientSecret":{"secret":"oidc"},
 		"redirectURL":"http://127.0.0.1:8080/api/v1/auth/oidc/callback","roles":[{"group":"dns-team","role":"admin"}]}`
 	if w := callAs(s, webtest.Token, "PUT", "/access/oidc", settings); w.Code != 200 {
-		t.Fatal(w.Body)
+		t.Fatalf("PUT /access/oidc: status %d, want 200: %s", w.Code, w.Body)
 	}
 
 	logIn := func(subject, email string) *browser {

@@ -23,12 +23,12 @@ func TestQueries(t *testing.T) {
 
 	q := decode[api.QuerySample](r.call("GET", "/queries?limit=2&wait=20s", "").wantStatus(200))
 	if len(q.Items) != 2 || q.Items[0].Client != "91.10.3.0/24" || q.Sampled != 3 { // sampled by the PUT, the first read and the read after the wait
-		t.Errorf("%+v", q)
+		t.Errorf("the sample is %+v, want two of three sampled queries, the first from 91.10.3.0/24", q)
 	}
 
 	for body, at := range map[string]string{`{"sample":"1/0"}`: "/sample", `{"sample":"1/2000000"}`: "/sample", `{"sample":"10"}`: "/sample", `{"sample":"1/10","for":"2h"}`: "/for", `{}`: "/sample"} {
 		if p := r.sendUnchecked("PUT", "/queries", body).wantProblem(422, "invalid"); len(p.Problems) != 1 || p.Problems[0].Pointer != at {
-			t.Errorf("%s: %+v", body, p)
+			t.Errorf("PUT /queries %s is refused with %+v, want one problem, at %s", body, p, at)
 		}
 	}
 

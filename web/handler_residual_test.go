@@ -40,10 +40,11 @@ func TestResidual(t *testing.T) {
 
 	list := decode[api.ResidualList](r.call("GET", "/residual?control="+c.Id, "").wantStatus(200))
 	if !list.Since.Equal(closes) || list.Total != 2 || len(list.Items) != 2 || list.Items[0].Client != "91.10.3.0/24" || list.Items[1].Client != "2003:a:b:cd00::/56" || list.Items[0].Count != 3 {
-		t.Errorf("%+v", list)
+		t.Errorf("the residual clients are %+v, want 91.10.3.0/24 three times, then 2003:a:b:cd00::/56, since %v",
+			list, closes)
 	}
 	if list := decode[api.ResidualList](r.call("GET", "/residual?target=region/us-east&since="+now.Add(time.Hour).Format(time.RFC3339), "").wantStatus(200)); list.Total != 0 {
-		t.Errorf("%+v", list)
+		t.Errorf("the residual clients since a time in the future are %+v, want none", list)
 	}
 
 	for query, want := range map[string]int{
@@ -66,14 +67,15 @@ func TestObservationsAreChecked(t *testing.T) {
 	} {
 		a := r.call("PUT", "/observations", c.body, "Content-Type", "application/json")
 		if a.status < 400 || a.status > 499 || !strings.Contains(string(a.body), c.pointer) {
-			t.Errorf("%s: %d %s", c.body, a.status, a.body)
+			t.Errorf("PUT /observations %s: status %d, want a 4xx that mentions %q: %s",
+				c.body, a.status, c.pointer, a.body)
 		}
 	}
 
 	lines := "{\"client\":\"192.0.2.1\",\"endpoint\":\"192.0.2.1\"}\n\n{\"client\":\"192.0.2.0/23\",\"service\":\"www.example.com\"}\n"
 	a := r.call("PUT", "/observations", lines, "Content-Type", "application/x-ndjson")
 	if a.status != http.StatusAccepted || (!strings.Contains(string(a.body), `"observations": 2`) && !strings.Contains(string(a.body), `"observations":2`)) {
-		t.Errorf("%d %s", a.status, a.body)
+		t.Errorf("PUT /observations as NDJSON: status %d, want 202 and two observations: %s", a.status, a.body)
 	}
 }
 

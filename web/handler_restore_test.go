@@ -48,7 +48,7 @@ func (r *rig) checkSecret(name, want string) {
 func TestBackupRecordsVersionAndCluster(t *testing.T) {
 	h, err := format.Check(strings.NewReader(newLoadedRig(t).takeBackup("")))
 	if err != nil || h.Version != "v0.7.0" || h.Cluster != "test" {
-		t.Errorf("%+v, %v", h, err)
+		t.Errorf("the backup's header is %+v (error %v), want version v0.7.0 and cluster test", h, err)
 	}
 }
 
@@ -77,7 +77,8 @@ func TestRestoreDryRun(t *testing.T) {
 	r.restore("", backup, "If-Match", `"1"`).wantProblem(412, "stale")
 	done := decode[api.ConfigResult](r.restore("", backup, "If-Match", plan.header.Get("ETag")).wantStatus(200))
 	if done.Revision != before.Revision+1 || !r.node.State().Services.Has("www.example.com") || r.node.State().Controls.Len() != 1 {
-		t.Errorf("%+v", done)
+		t.Errorf("the restore returned %+v, want revision %d, with the service and one control",
+			done, before.Revision+1)
 	}
 	r.node.SetFeature(feature.Drill)
 	r.restore("", backup).wantProblem(409, "conflict")
@@ -102,7 +103,7 @@ func TestRestoreCredentials(t *testing.T) {
 	n := newRig(t) // another cluster
 	n.restore("", backup, "X-Passphrase", "correct house battery").wantProblem(422, "invalid")
 	if p := n.restore("", backup).wantProblem(409, "conflict"); !strings.Contains(p.Detail, "cannot decrypt the backup's secrets probe: they are protected by a passphrase") {
-		t.Error(p.Detail)
+		t.Errorf("a restore without the passphrase is refused with %q, want it to name the protected secret", p.Detail)
 	}
 	if n.node.State().Zones.Len() != 0 {
 		t.Error("a refused restore has left something")
@@ -128,7 +129,7 @@ func TestRestoreCredentials(t *testing.T) {
 		"empty": "", "truncated": backup[:len(backup)-9], "not a Meridian backup": strings.Repeat("regions: []\n", 20), "damaged": string(damaged),
 	} {
 		if p := n.restore("", bad).wantProblem(422, "invalid"); !strings.Contains(p.Detail, what) {
-			t.Errorf("%s: %s", what, p.Detail)
+			t.Errorf("a bad backup is refused with %q, want it to say %q", p.Detail, what)
 		}
 	}
 }

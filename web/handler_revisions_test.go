@@ -74,7 +74,8 @@ func TestRollbackOf100ChangesIsExact(t *testing.T) {
 
 	page := decode[api.RevisionPage](r.call("GET", "/revisions?limit=2", "").wantStatus(200))
 	if v := page.Items[0]; v.Kind != "revision.rollback" || v.Reason != "back to before" || v.ActorName != "bootstrap" || page.Next != page.Items[1].Revision {
-		t.Errorf("%+v", page)
+		t.Errorf("the revisions are %+v, want bootstrap's rollback first, with its reason, and Next at the second",
+			page)
 	}
 	if text := r.call("GET", fmt.Sprintf("/revisions/%d/config", rev), "", "Accept", mediaYAML).wantStatus(200).body; !strings.HasPrefix(before, string(text)) {
 		t.Errorf("the document of revision %d:\n%s", rev, text)
@@ -104,17 +105,17 @@ func TestRevisionDiffs(t *testing.T) {
 
 	diff := decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+1), "").wantStatus(200))
 	if diff.Revision.Reason != "slower" || len(diff.Changes) == 0 || diff.Changes[0].Object != "service/www.example.com" {
-		t.Errorf("%+v", diff)
+		t.Errorf("the diff is %+v, want a change of service/www.example.com with the reason \"slower\"", diff)
 	}
 
 	diff = decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d", first+2), "").wantStatus(200))
 	if want := (api.Edit{Op: "add", Object: "zone/example.com", Field: "n7.example.com A", New: "60 192.0.2.7 | 192.0.2.8"}); len(diff.Changes) != 1 || diff.Changes[0] != want {
-		t.Errorf("%+v", diff)
+		t.Errorf("the diff is %+v, want only the edit %+v", diff, want)
 	}
 
 	both := decode[api.RevisionDiff](r.call("GET", fmt.Sprintf("/revisions/%d?from=%d", first+2, first), "").wantStatus(200))
 	if len(both.Changes) < 2 || both.From != first || both.To != first+2 {
-		t.Errorf("%+v", both)
+		t.Errorf("the diff is %+v, want both changes, from revision %d to %d", both, first, first+2)
 	}
 
 	r.call("GET", "/revisions/9999", "").wantProblem(404, "not-found")

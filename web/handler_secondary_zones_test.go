@@ -39,7 +39,7 @@ func TestTransferSettingsRepeatNoSteeringWarnings(t *testing.T) {
 		"/zone-transfers/copy":             `{"name":"copy","zones":["example.org"],"secondaries":["192.0.2.1"]}`,
 	} {
 		if got := r.send("PUT", path, body).wantStatus(201).body; strings.Contains(string(got), "slow.example.com") {
-			t.Errorf("%s: %s", path, got)
+			t.Errorf("PUT %s repeats the steering warning about slow.example.com: %s", path, got)
 		}
 	}
 }

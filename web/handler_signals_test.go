@@ -37,7 +37,7 @@ func TestSignalRoundTrip(t *testing.T) {
 
 	got := decode[api.Signal](r.call("GET", "/signals/billing-ok", "").wantStatus(200))
 	if got.Name != "billing-ok" || got.Status != "down" || got.Reason != "error budget is spent" || got.Actor == "" || got.MaxAge != "5m0s" || got.StaleAt.Sub(got.At) != 5*time.Minute {
-		t.Errorf("%+v", got)
+		t.Errorf("the signal is %+v, want billing-ok down, with its reason and actor, and stale after 5m", got)
 	}
 
 	w = decode[api.SignalWritten](r.send("PUT", "/signals/a", `{"status":"up"}`).wantStatus(200))
@@ -96,21 +96,21 @@ func TestSignalInHealth(t *testing.T) {
 	check := func() api.CheckHealth {
 		h := decode[api.EndpointHealth](r.call("GET", "/health/web-eu/a", "").wantStatus(200))
 		if len(h.Checks) != 1 || len(h.Checks[0].Reports) != 1 {
-			t.Fatalf("%+v", h)
+			t.Fatalf("the health of web-eu/a is %+v, want one check with one report", h)
 		}
 		return h.Checks[0]
 	}
 	if v := check().Reports[0]; v.Vantage != "signal/billing-ok" || v.Status != "unknown" || v.Fresh || v.Error != "never given; whenStale: down" {
-		t.Errorf("%+v", v)
+		t.Errorf("the report of a signal that was never given is %+v, want it unknown and stale, and saying so", v)
 	}
 
 	r.send("PUT", "/signals/billing-ok", `{"status":"up","reason":"all paid"}`).wantStatus(200)
 	r.node.RecordVerdicts(policy.VerdictChange{Verdict: policy.Verdict{Check: "web-eu/a@billing", Status: policy.Up, Ballots: []policy.Ballot{{Vantage: "signal/billing-ok", Status: policy.Up, Error: "all paid"}}, Ramp: 100}})
 	c2 := check()
 	if v := c2.Reports[0]; v.Status != "up" || !v.Fresh || v.Error != "all paid" {
-		t.Errorf("%+v", v)
+		t.Errorf("the signal's report is %+v, want it up and fresh, with the reason \"all paid\"", v)
 	}
 	if v := c2.Verdict; v.Status != "up" || len(v.Ballots) != 1 || v.Ballots[0].Vantage != "signal/billing-ok" || v.Ballots[0].Error != "all paid" {
-		t.Errorf("%+v", v)
+		t.Errorf("the verdict is %+v, want it up by the signal's ballot alone, with the reason \"all paid\"", v)
 	}
 }

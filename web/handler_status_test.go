@@ -292,7 +292,7 @@ func TestDrainWarnsOfUnreliableDestination(t *testing.T) {
 
 		got := r.drain(fmt.Sprintf(`{"target":%q,"action":"drain","reason":"r"}`, c.target)).wantStatus(201)
 		if strings.Contains(string(got.body), warning) != c.warns {
-			t.Errorf("%+v: %s", c, got.body)
+			t.Errorf("drain %+v: want warns=%v for %q, got %s", c, c.warns, warning, got.body)
 		}
 	}
 }

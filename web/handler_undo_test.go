@@ -116,7 +116,8 @@ func TestUndoExplainsConflicts(t *testing.T) {
 	r.drain(drainUSEast).wantStatus(201)
 	r.undo(r.node.State().Revision, "").wantStatus(409).mentions("only the configuration and zones")
 	if list := decode[api.RevisionPage](r.call("GET", "/revisions", "")).Items; list[0].Undo || !list[1].Undo {
-		t.Errorf("%+v", list[:2])
+		t.Errorf("the latest revisions are %+v, want an undo offered for the one before the drain, but not for the drain",
+			list[:2])
 	}
 	r.undo(0, "").wantProblem(404, "not-found")
 	r.undo(999, "").wantProblem(404, "not-found")
@@ -129,7 +130,7 @@ func TestUndoKeepsALaterSerial(t *testing.T) {
 	want.commit(zoneChange("example.com", 3, "b A 192.0.2.9\n"))
 	r.undo(rev, "").wantStatus(200)
 	if got := r.servedContent(); got != want.servedContent() {
-		t.Error(got)
+		t.Errorf("after the undo the node serves\n%s\nwant\n%s", got, want.servedContent())
 	}
 }
 
@@ -141,7 +142,7 @@ func TestUndoHonoursIfMatchAndRetries(t *testing.T) {
 	for _, replayed := range []bool{false, true} {
 		done := decode[api.ConfigResult](r.undo(rev, "", "If-Match", fmt.Sprint(rev), "Idempotency-Key", "k", "X-Reason", "typo").wantStatus(200))
 		if done.Replayed != replayed || done.Revision != rev+1 {
-			t.Errorf("%+v", done)
+			t.Errorf("the undo returned %+v, want revision %d and replayed=%v", done, rev+1, replayed)
 		}
 	}
 	r.call("GET", "/revisions?limit=1", "").mentions(fmt.Sprintf("undo revision %d: typo", rev))
@@ -163,7 +164,7 @@ func TestUndoCannotOverwriteAConcurrentWrite(t *testing.T) {
 
 		r.commit(c[1])
 		if out, _ := r.node.Apply(change.Change{Body: batch}); out.Refused == nil || out.Refused.Kind != apierr.Stale {
-			t.Errorf("%s: %+v", c[0], out)
+			t.Errorf("undoing %s after a concurrent write: the outcome is %+v, want it refused as stale", c[0], out)
 		}
 	}
 }

@@ -90,7 +90,8 @@ func TestForeignNameserverWarning(t *testing.T) {
 	} {
 		w := decode[api.WriteResult](r.call("PUT", "/zones/"+zone, "$TTL 60\n@ SOA a. b. 1 2 3 4 5\n"+c.servers, "Content-Type", "text/dns").wantStatus(201))
 		if got := strings.Contains(strings.Join(w.Warnings, "\n"), "which no other zone here uses"); got != c.warned {
-			t.Errorf("%s: %q", zone, w.Warnings)
+			t.Errorf("zone %s gets the warnings %q, want warned=%v about foreign nameservers",
+				zone, w.Warnings, c.warned)
 		}
 	}
 }

@@ -117,7 +117,7 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 			before := r.node.State()
 			res := r.sendUnchecked(method, ex.path, m.body)
 			if res.status >= 500 {
-				t.Errorf("%s: %d\n%s", m.what, res.status, res.body)
+				t.Errorf("%s: status %d, want no server error\n%s", m.what, res.status, res.body)
 				continue
 			}
 
@@ -133,7 +133,8 @@ func TestMutatedBodiesAreRefused(t *testing.T) {
 
 			var p api.Problem
 			if err := json.Unmarshal(res.body, &p); err != nil || res.header.Get("Content-Type") != "application/problem+json" || p.Kind == "" {
-				t.Errorf("%s: %v %s", m.what, res.header, res.body)
+				t.Errorf("%s: the response has headers %v and body %s, want a problem with a kind",
+					m.what, res.header, res.body)
 			}
 			if p.Status == 422 && len(p.Problems) == 0 && p.Detail == "" {
 				t.Errorf("%s: nothing says what is wrong: %s", m.what, res.body)

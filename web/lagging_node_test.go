@@ -31,7 +31,7 @@ func TestNodeThatIsBehindTellsTheTruth(t *testing.T) {
 		res := httptest.NewRecorder()
 		h.ServeHTTP(res, req)
 		if err := json.Unmarshal(res.Body.Bytes(), &reply); err != nil || res.Code != want {
-			t.Fatalf("%s %s: %d %s", method, path, res.Code, res.Body)
+			t.Fatalf("%s %s: status %d, want %d and JSON: %s", method, path, res.Code, want, res.Body)
 		}
 		return reply
 	}

@@ -23,7 +23,7 @@ func TestLocalRequestsNeedNoToken(t *testing.T) {
 		"GET /api/v1/tokens HTTP/1.1\r\nHost: " + api + "\r\nAuthorization: Bearer glass\r\n\r\n",
 	} {
 		if code := rawStatus(t, "tcp", api, request); code != 200 {
-			t.Errorf("%q: %d", request, code)
+			t.Errorf("the local request %q: status %d, want 200", request, code)
 		}
 	}
 

@@ -28,7 +28,7 @@ func getAsync(s *server, path string) <-chan *httptest.ResponseRecorder {
 func mustApply(t *testing.T, s *server, b change.Body) {
 	t.Helper()
 	if out, err := s.cfg.Node.Propose(t.Context(), change.Change{Body: b}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("proposing %T: error %v, refusal %v", b, err, out.Refused)
 	}
 }
 
@@ -132,13 +132,13 @@ func TestLongPollLimits(t *testing.T) {
 		} {
 			w := <-getAsync(s, "/config"+c.query)
 			if w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), c.text) {
-				t.Errorf("%s: %d %s", c.query, w.Code, w.Body)
+				t.Errorf("GET /config%s: status %d, want a 400 that mentions %q: %s", c.query, w.Code, c.text, w.Body)
 			}
 		}
 
 		for _, route := range []string{"/explain?name=a.&wait=1s&index=1", "/events?wait=1s&index=1"} { // routes that show no part of the state
 			if w := <-getAsync(s, route); w.Code != http.StatusBadRequest || !strings.Contains(w.Body.String(), "unknown parameter") {
-				t.Errorf("%s: %d %s", route, w.Code, w.Body)
+				t.Errorf("GET %s: status %d, want 400 for an unknown parameter: %s", route, w.Code, w.Body)
 			}
 		}
 

@@ -70,7 +70,7 @@ func TestRequestsOverTheMemoryBudgetAreRefused(t *testing.T) {
 	} {
 		a := r.callRaw(test.method, "/api/v1"+test.path, test.body, "Content-Type", test.media, "Authorization", "Bearer "+webtest.Token)
 		if p := a.wantProblem(413, "too-large"); !strings.Contains(p.Detail, "of its 32 MiB") {
-			t.Errorf("%s: %s", test.path, p.Detail)
+			t.Errorf("%s is refused with %q, want it to name the node's 32 MiB", test.path, p.Detail)
 		}
 	}
 
@@ -84,7 +84,7 @@ func TestGenerateCountsPerRequest(t *testing.T) {
 	body := strings.Replace(putZonesBody(3, "$GENERATE 1-65536 h$ 60 A 192.0.2.1\n"), "1-65536", "1-2", 1)
 	p := newLoadedRig(t).send("POST", "/changes/plan", body).wantProblem(422, "invalid")
 	if len(p.Problems) != 1 || p.Problems[0].Pointer != "/changes/1/putZone/text" {
-		t.Errorf("%+v", p.Problems)
+		t.Errorf("the problems are %+v, want only one, at the text of the second zone", p.Problems)
 	}
 }
 
@@ -131,7 +131,7 @@ func TestTemplatesCountPerRequest(t *testing.T) {
 	} {
 		a.wantProblem(422, "invalid")
 		if !strings.Contains(string(a.body), "templates would add") {
-			t.Errorf("%s", a.body)
+			t.Errorf("%s is refused with %s, want it to say what templates would add", a.request, a.body)
 		}
 	}
 	r.send("PUT", "/config?merge=true", doc(`{"template":"b"}`)).wantStatus(200) // these are compiled once

@@ -18,7 +18,7 @@ func TestMalformedParameters(t *testing.T) {
 		res := r.call("GET", path, "")
 		res.wantProblem(400, "bad-request")
 		if body := string(res.body); !strings.Contains(strings.ReplaceAll(body, `\"`, `"`), want) || strings.Contains(body, "strconv") {
-			t.Errorf("%s: %s", path, body)
+			t.Errorf("GET %s is refused with %s, want it to say %q without Go's own error", path, body, want)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func TestReasonIsOneLine(t *testing.T) {
 		res := r.call("DELETE", "/controls/none", "", "X-Reason", reason)
 		res.wantProblem(400, "bad-request")
 		if !strings.Contains(string(res.body), "one line") {
-			t.Errorf("%q: %s", reason, res.body)
+			t.Errorf("the reason %q is refused with %s, want it to ask for one line", reason, res.body)
 		}
 	}
 	r.call("DELETE", "/controls/none", "", "X-Reason", "für Anna").wantProblem(404, "not-found")

@@ -46,7 +46,7 @@ func TestBodiesAreReadStrictly(t *testing.T) {
 
 			a := r.call(method, path, body, "Content-Type", "application/json")
 			if a.status < 400 || a.status >= 500 || a.header.Get("Content-Type") != "application/problem+json" {
-				t.Errorf("%s %.60q: %d %s", route, body, a.status, a.body)
+				t.Errorf("%s %.60q: status %d, want a problem with a 4xx status: %s", route, body, a.status, a.body)
 			}
 			if route == "POST /controls" && want != 0 && a.status != want {
 				t.Errorf("%s %.60q: %d, want %d", route, body, a.status, want)

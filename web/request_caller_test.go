@@ -25,7 +25,8 @@ func TestRoleAdviceDependsOnCaller(t *testing.T) {
 		c.Request = httptest.NewRequest("PUT", basePath+"/pools/x", nil)
 		engine.HandleContext(c)
 		if got == nil || got.Kind != forbidden || !strings.Contains(got.Message, want) || (actor != "0a1b2c3d") == strings.Contains(got.Message, "meridian token") {
-			t.Errorf("%s: %v", actor, got)
+			t.Errorf("%s is refused with %v, want forbidden with the advice %q, and advice on tokens only for a token",
+				actor, got, want)
 		}
 	}
 }

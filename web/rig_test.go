@@ -136,7 +136,7 @@ func (a response) wantProblem(status int, kind string) api.Problem {
 func decode[T any](a response) (v T) {
 	a.t.Helper()
 	if err := json.Unmarshal(a.body, &v); err != nil {
-		a.t.Fatalf("%s: %v\n%s", a.request, err, a.body)
+		a.t.Fatalf("%s: cannot decode the response as %T: %v\n%s", a.request, v, err, a.body)
 	}
 	return v
 }

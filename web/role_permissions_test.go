@@ -29,7 +29,7 @@ func grantToken(t *testing.T, s *server, token, role string, life time.Duration)
 		body.JoinKey = []byte("key")
 	}
 	if out, err := s.cfg.Node.Propose(t.Context(), change.Change{Actor: "test", Body: body}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("storing the token: error %v, refusal %v", err, out.Refused)
 	}
 }
 
@@ -117,7 +117,8 @@ func TestTokens(t *testing.T) {
 	made := call(webtest.Token, "POST", "/tokens", `{"name":"ci","role":"viewer","expiresIn":"1h"}`, "Idempotency-Key", "k1")
 	var m api.TokenMade
 	if made.Code != http.StatusCreated || json.Unmarshal(made.Body.Bytes(), &m) != nil || !strings.HasPrefix(m.Token, "mer_") || len(m.Token) != 47 {
-		t.Fatalf("%d %s", made.Code, made.Body)
+		t.Fatalf("POST /tokens: status %d, want 201 and a token of 47 characters that begins with mer_: %s",
+			made.Code, made.Body)
 	}
 	if again := call(webtest.Token, "POST", "/tokens", `{"name":"ci","role":"viewer","expiresIn":"1h"}`, "Idempotency-Key", "k1"); again.Code != http.StatusConflict || !strings.Contains(again.Body.String(), "shown only once") {
 		t.Errorf("made again: %d %s", again.Code, again.Body)
@@ -168,12 +169,12 @@ func TestTokens(t *testing.T) {
 		t.Errorf("after its time: %d %s", w.Code, w.Body)
 	}
 	if w := call(webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"expired": true`) || strings.Contains(w.Body.String(), "hash") {
-		t.Errorf("%s", w.Body)
+		t.Errorf("the tokens are %s, want an expired one and no hash", w.Body)
 	}
 
 	grantToken(t, s, "second", policy.RoleAdmin, 0)
 	if w := call("second", "DELETE", "/tokens/testtoke", ""); w.Code != http.StatusOK {
-		t.Errorf("%d %s", w.Code, w.Body)
+		t.Errorf("revoking the first admin token with a second: status %d, want 200: %s", w.Code, w.Body)
 	}
 	if w := call(webtest.Token, "GET", "/regions", ""); w.Code != http.StatusUnauthorized {
 		t.Errorf("revoked, and it is good for %d", w.Code)

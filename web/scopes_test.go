@@ -35,23 +35,23 @@ func newScopedServer(t *testing.T, scopes ...string) *server {
 
 	for path, body := range map[string]string{"/zones/example.com": webtest.Zone} {
 		if w := callAs(s, webtest.Token, "PUT", path, body); w.Code != http.StatusCreated {
-			t.Fatal(w.Body)
+			t.Fatalf("PUT %s: status %d, want 201: %s", path, w.Code, w.Body)
 		}
 	}
 
 	if w := callAs(s, webtest.Token, "PUT", "/config", webtest.Document); w.Code != http.StatusOK {
-		t.Fatal(w.Body)
+		t.Fatalf("PUT /config: status %d, want 200: %s", w.Code, w.Body)
 	}
 
 	node := s.cfg.Node.(*webtest.Node)
 	if out, err := node.Apply(change.Change{Reason: "because", Body: change.PutControl{Target: "pool/web-eu", Action: policy.Drain}}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("draining pool/web-eu: error %v, refusal %v", err, out.Refused)
 	}
 	if out, err := node.Apply(change.Change{Body: change.PutSignal{Name: "billing", Status: policy.Up}}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("setting the signal billing: error %v, refusal %v", err, out.Refused)
 	}
 	if out, err := node.Apply(change.Change{Body: change.PutToken{Token: policy.Token{ID: "c1c1c1c1", Name: "ci", Hash: sha256Sum([]byte("ci")), Role: policy.RoleEditor, Scopes: scopes}}}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("storing the scoped token: error %v, refusal %v", err, out.Refused)
 	}
 
 	return s
@@ -177,6 +177,6 @@ func TestScopesAllowCoveredWrites(t *testing.T) {
 	}
 
 	if w := callAs(s, webtest.Token, "GET", "/tokens", ""); !strings.Contains(w.Body.String(), `"zone/example.com"`) {
-		t.Errorf("%s", w.Body)
+		t.Errorf("the tokens are %s, want the scope zone/example.com among them", w.Body)
 	}
 }

@@ -32,7 +32,7 @@ func TestTXTValuesAreNotSplit(t *testing.T) {
 
 	whole := `{"putZone":{"zone":"example.org","rrsets":[{"name":"example.org","type":"SOA","ttl":1,"records":["a. b. 1 2 3 4 5"]},{"name":"example.org","type":"NS","ttl":1,"records":["a."]},{"name":"example.org","type":"TXT","ttl":1,"records":["` + text + `"]}]}}`
 	if got := r.send("POST", "/changes", `{"changes":[`+whole+`]}`); got.status != 200 {
-		t.Errorf("%d %s", got.status, got.body)
+		t.Errorf("putting a whole zone with that TXT value: status %d, want 200: %s", got.status, got.body)
 	} else if rr := decode[api.RRset](r.call("GET", "/zones/example.org/rrsets/@/TXT", "").wantStatus(200)); strings.Join(rr.Records, "|") != `"`+text+`"` {
 		t.Errorf("the zone has %q", rr.Records)
 	}

@@ -58,7 +58,7 @@ func TestReasonFromRequestEditor(t *testing.T) {
 	_, client := startServer(t)
 	res, err := client.PutRegionWithResponse(t.Context(), "lab", &api.PutRegionParams{}, api.Region{Name: "lab"}, addHeader("X-Reason", "CHG-2"))
 	if err != nil || res.JSON201 == nil {
-		t.Errorf("%+v, %v", res, err)
+		t.Errorf("PUT /regions/lab with an X-Reason: got %+v and error %v, want 201", res, err)
 	}
 }
 
@@ -68,7 +68,7 @@ func TestSafetyRuleKeepsHealthy(t *testing.T) {
 		rule := api.SafetyRule{Name: "keep-one", AtLeastHealthy: healthy}
 		rule.AtLeast.Regions = 1
 		if res, err := client.PutSafetyRuleWithResponse(t.Context(), rule.Name, nil, rule); err != nil || res.StatusCode() >= 300 {
-			t.Fatalf("%+v, %v", res, err)
+			t.Fatalf("PUT /safety-rules/keep-one: got %+v and error %v, want success", res, err)
 		}
 
 		res, err := client.GetSafetyRuleWithResponse(t.Context(), rule.Name)

@@ -33,7 +33,7 @@ func TestAddress(t *testing.T) {
 		r.Header["X-Forwarded-For"] = c.forwarded
 		WithTrustedProxies(proxies, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { got = Address(r) })).ServeHTTP(httptest.NewRecorder(), r)
 		if got != c.want {
-			t.Errorf("%+v: %s", c, got)
+			t.Errorf("a request from %s forwarded for %q has the address %s, want %s", c.peer, c.forwarded, got, c.want)
 		}
 	}
 }

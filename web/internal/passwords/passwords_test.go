@@ -34,7 +34,7 @@ func TestHasher(t *testing.T) {
 
 	for _, damaged := range []string{"x", "$argon2i$v=19$m=1,t=1,p=1$c2FsdA$c3Vt", strings.Replace(real, "m=19456", "m=999999999", 1), strings.Replace(real, "p=1", "p=0", 1), real[:len(real)-30]} {
 		if ok, err := h.Matches(t.Context(), damaged, password); ok || err == nil {
-			t.Errorf("%s: %v %v", damaged, ok, err)
+			t.Errorf("matching the damaged hash %s returns %v, %v; want false and an error", damaged, ok, err)
 		}
 	}
 
@@ -56,7 +56,7 @@ func TestPasswordLengthIgnoresSpaces(t *testing.T) {
 	} {
 		err := Validate("/password", password)
 		if (err == nil) != (want == "") || (err != nil && !strings.Contains(err.Error(), want)) {
-			t.Errorf("%q: %v", password, err)
+			t.Errorf("validating %q returns %v, want an error with %q, or none if that is empty", password, err, want)
 		}
 	}
 }

@@ -76,7 +76,7 @@ func (r *rig) must(route, mediaType, body string) string {
 	r.t.Helper()
 	res := r.call(route, mediaType, body)
 	if res.Code >= 300 {
-		r.t.Fatalf("%s: %s", route, res.Body)
+		r.t.Fatalf("%s: status %d, want success: %s", route, res.Code, res.Body)
 	}
 	return res.Body.String()
 }
