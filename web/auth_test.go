@@ -30,7 +30,7 @@ var pathParameter = regexp.MustCompile(`:\w+`)
 func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 	e := newTestServer().newRouter()
 	without := map[string]bool{}     // public routes, as the router names them
-	for call := range publicRoutes { // login_test.go and oidc_test.go cover their errors
+	for call := range publicRoutes { // handler_login_test.go and handler_oidc_test.go cover their errors
 		_, path, _ := strings.Cut(call, " ")
 		without[call[:len(call)-len(path)]+basePath+path] = true
 	}

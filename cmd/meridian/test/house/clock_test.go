@@ -14,7 +14,7 @@ var wallReading = regexp.MustCompile(`\bNow\(\)\.UnixNano\(\)`)
 // ownClocks are the files that compare such readings with nothing in the state, or start the cluster's clock from one.
 var ownClocks = []string{
 	"cadence/next_tick.go", "breakglass/local_controls.go", "incidents/recorder.go", "membership/bootstrap.go",
-	"membership/recovery.go", "notify/send.go", "web/oidc.go", "webtest/fake_node.go",
+	"membership/recovery.go", "notify/send.go", "web/handler_oidc.go", "webtest/fake_node.go",
 }
 
 // The cluster's clock can be hours from the wall clock, so a deadline in the state must be judged by the former.
