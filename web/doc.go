@@ -9,8 +9,11 @@
 // The package opens no listeners, and must not know about Raft or the DNS
 // server.
 //
-// Start at server.go, which lists the middleware in order. auth.go and role_permissions.go
+// Start at server.go, which lists the middleware in order. The handlers of the
+// generated routes are in the files named handler_SUBJECT.go, and
+// config_objects.go serves every kind of configuration object. The other files
+// hold middleware and what handlers share: auth.go and role_permissions.go
 // decide who may use a route, propose.go turns a request into a change, and
-// problem_responses.go maps errors to statuses. Most other files hold the handlers of one
-// resource; config_objects.go serves every kind of configuration object.
+// problem_responses.go maps errors to statuses. Code that needs nothing of the
+// server is in the packages under internal. DESIGN.md says how to add a route.
 package web
