@@ -12,12 +12,14 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -26,6 +28,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/querystats"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
 // Token is the secret of the admin token that New creates.
@@ -240,13 +243,28 @@ func (n *Node) Settle(_ context.Context, index uint64) []policy.Publication {
 // next compilation reuses it: computing the client classes again would take most of a test's time.
 var snapshotCache sync.Map
 
-// emptySnapshot is what a new configuration is compiled from, so that all share one estimate of the population.
-var emptySnapshot = sync.OnceValues(func() (*snapshot.Snapshot, error) {
+// sampleSnapshot is what a new configuration is compiled from. It holds the sample data in a cluster from [New], so that
+// all configurations share one estimate of the population, and variants of [Document] also share its client classes.
+var sampleSnapshot = sync.OnceValues(func() (*snapshot.Snapshot, error) {
 	table, err := geo.Embedded()
 	if err != nil {
 		return nil, err
 	}
-	return snapshot.Compile(nil, policy.NewState(), snapshot.Local{Geo: table})
+
+	zone, _, err := zonefile.Parse(strings.NewReader(Zone), "", "", zonefile.Limits{})
+	if err != nil {
+		return nil, err
+	}
+
+	config, err := document.Decode([]byte(Document), "")
+	if err != nil {
+		return nil, err
+	}
+
+	n := New()
+	n.mustApply(change.PutZone{Zone: zone})
+	n.mustApply(change.PutConfig{Config: *config})
+	return snapshot.Compile(nil, n.State(), snapshot.Local{Geo: table})
 })
 
 // Draft compiles a state with the embedded geolocation data.
@@ -256,7 +274,7 @@ func (n *Node) Draft(state *policy.State) (*snapshot.Snapshot, error) {
 		return nil, err
 	}
 
-	before, err := emptySnapshot()
+	before, err := sampleSnapshot()
 	if err != nil {
 		return nil, err
 	}
