@@ -28,7 +28,8 @@ var pathParameter = regexp.MustCompile(`:\w+`)
 
 // TestEveryRouteRefusesWithoutToken takes the routes from the router, so that a new route cannot be forgotten (S-12).
 func TestEveryRouteRefusesWithoutToken(t *testing.T) {
-	e := newTestServer().newRouter()
+	s := newTestServer()
+	e := s.newRouter()
 	without := map[string]bool{}     // public routes, as the router names them
 	for call := range publicRoutes { // handler_login_test.go and handler_oidc_test.go cover their errors
 		_, path, _ := strings.Cut(call, " ")
@@ -63,8 +64,8 @@ func TestEveryRouteRefusesWithoutToken(t *testing.T) {
 			}
 
 			w := httptest.NewRecorder()
-			s := newTestServer() // a new server, to avoid the limit on failures
-			s.newRouter().ServeHTTP(w, r)
+			s.failures = limits.NewRate(failuresPerSecond, failuresBurst, s.cfg.Now) // so that no request gets 429
+			e.ServeHTTP(w, r)
 
 			switch {
 			case w.Code != http.StatusUnauthorized:

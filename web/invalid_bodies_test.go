@@ -29,7 +29,8 @@ var badValues = []struct {
 }{
 	{"null", `null`}, {"true", `true`}, {"a string", `"\u0000<img onerror=x>"`}, {"an empty string", `""`}, {"a list", `[]`}, {"an object", `{}`},
 	{"a list of lists", `[[[]]]`}, {"-1", `-1`}, {"a fraction", `1.5`}, {"too much", `1e400`}, {"too large", `18446744073709551616`},
-	{"a long string", `"` + strings.Repeat("x", 70<<10) + `"`}, {"a long list", `[` + strings.Repeat(`0,`, 20_000) + `0]`},
+	{"a long string", `"` + strings.Repeat("x", 70<<10) + `"`},
+	{"a long list", `[` + strings.Repeat(`0,`, 10_000) + `0]`}, // one over the largest maxItems
 }
 
 // mutations derives defective bodies from a valid one, by changing each value, each object and the text as a whole.

@@ -1,7 +1,6 @@
 package web_test
 
 import (
-	"bytes"
 	"context"
 	"io"
 	"net/http"
@@ -78,7 +77,7 @@ func TestOpenAPIVersion(t *testing.T) {
 }
 
 // checkConformance validates a response against openapi.yaml, and also the request if it succeeded.
-func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Response, body []byte) {
+func checkConformance(t *testing.T, req *http.Request, sent string, res *http.Response, body []byte) {
 	t.Helper()
 	r, err := contractRouter()
 	if err != nil {
@@ -103,7 +102,7 @@ func checkConformance(t *testing.T, req *http.Request, sent []byte, res *http.Re
 		find.URL.Path = req.URL.EscapedPath() // likewise
 	}
 
-	find.Body = io.NopCloser(bytes.NewReader(sent))
+	find.Body = io.NopCloser(strings.NewReader(sent))
 	route, params, err := r.FindRoute(find)
 	if err != nil {
 		if res.StatusCode < 400 {

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"io"
 	"log/slog"
+	"net"
 	"net/http"
-	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -25,6 +25,7 @@ type rig struct {
 	url       string
 	logs      *bytes.Buffer
 	server    *http.Server
+	transport *http.Transport
 	unchecked bool   // skip validation against openapi.yaml
 	cookie    string // session cookie to send instead of the admin token
 }
@@ -42,11 +43,20 @@ func (r *rig) serve() {
 	began := time.Now()
 	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // close to the state's clock, so that sessions do not expire
 	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}})
-	s := httptest.NewUnstartedServer(h)
-	s.Config = web.NewServer(h)
-	s.Start()
-	r.t.Cleanup(s.Close)
-	r.url, r.server = s.URL, s.Config
+
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		r.t.Fatal(err)
+	}
+
+	// An httptest.Server would wait in Close for the half second that a connection lingers after a body that is too large.
+	server := web.NewServer(h)
+	go server.Serve(l)
+	r.t.Cleanup(func() { server.Close() })
+
+	r.url = "http://" + l.Addr().String()
+	r.server = server
+	r.transport = new(http.Transport) // a shared one might keep a connection to an earlier server on the same port
 }
 
 // newLoadedRig returns a rig with the sample zone and configuration.
@@ -92,7 +102,7 @@ func (r *rig) callRaw(method, path, body string, headers ...string) response {
 		req.Header.Set(headers[i], headers[i+1])
 	}
 
-	res, err := http.DefaultTransport.RoundTrip(req) // follows no redirects
+	res, err := r.transport.RoundTrip(req) // follows no redirects
 	if err != nil {
 		r.t.Fatal(err)
 	}
@@ -103,7 +113,7 @@ func (r *rig) callRaw(method, path, body string, headers ...string) response {
 		r.t.Fatal(err)
 	}
 	if !r.unchecked {
-		checkConformance(r.t, req, []byte(body), res, got)
+		checkConformance(r.t, req, body, res, got)
 	}
 	return response{r.t, res.StatusCode, res.Header, got, method + " " + path}
 }

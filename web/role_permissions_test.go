@@ -41,10 +41,15 @@ var accessRoutes = map[string]bool{"GET /tokens": true, "GET /users": true, "GET
 // route without a rule fails here; in production nobody may use it.
 func TestEveryRouteRequiresItsRole(t *testing.T) {
 	s := newTestServer()
+	for _, role := range policy.TokenRoles {
+		grantToken(t, s, "tok-"+role, role, 0)
+	}
+
+	e := s.newRouter()
 	open := maps.Clone(publicPaths)
 	open["/metrics"] = true
 	seen := map[string]bool{planRoute: true}
-	for _, route := range s.newRouter().Routes() {
+	for _, route := range e.Routes() {
 		call := route.Method + " " + strings.TrimPrefix(route.Path, basePath)
 		if open[route.Path] || publicRoutes[call] {
 			continue
@@ -62,16 +67,18 @@ func TestEveryRouteRequiresItsRole(t *testing.T) {
 		}
 
 		for _, role := range policy.TokenRoles {
-			s := newTestServer()
-			grantToken(t, s, "tok-"+role, role, 0)
 			r := httptest.NewRequest(route.Method, pathParameter.ReplaceAllString(route.Path, "x"), strings.NewReader("{}"))
 			r.Header.Set("Authorization", "Bearer tok-"+role)
 			ctx, cancel := shortContext(t)
-			w := serve(s, r.WithContext(ctx))
+			w := httptest.NewRecorder()
+			e.ServeHTTP(w, r.WithContext(ctx))
 			cancel()
 
 			if denied := w.Code == http.StatusForbidden; denied == policy.RolePermits(role, least) {
 				t.Errorf("%s as %s: %d, and it needs %s: %s", call, role, w.Code, least, w.Body)
+			}
+			if w.Code == http.StatusUnauthorized { // as if an earlier request had revoked the token
+				t.Errorf("%s as %s: status 401, want the token accepted: %s", call, role, w.Body)
 			}
 		}
 	}

@@ -443,6 +443,7 @@ func TestEveryRouteSucceeds(t *testing.T) {
 // None may change the state.
 func TestEveryRouteRefuses(t *testing.T) {
 	placeholder := regexp.MustCompile(`\{\w+\}`)
+	tooLarge := `{"a":"` + strings.Repeat("x", 5<<20) + `"}`
 	forEachOperation(t, func(t *testing.T, method, path string, op *openapi3.Operation, ex example) {
 		r := ex.setUp(t)
 		before := r.node.State().Revision
@@ -494,7 +495,7 @@ func TestEveryRouteRefuses(t *testing.T) {
 			case "putConfig":
 				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", document.MaxSize)+`"}`, "Content-Type", ex.media).wantProblem(413, "too-large")
 			default:
-				r.call(method, ex.path, `{"a":"`+strings.Repeat("x", 5<<20)+`"}`, "Content-Type", ex.media).wantProblem(413, "too-large")
+				r.call(method, ex.path, tooLarge, "Content-Type", ex.media).wantProblem(413, "too-large")
 			}
 			r.call(method, ex.path, `{"unknown-key":1}`, "Content-Type", ex.media).wantProblem(422, "invalid")
 		}

@@ -17,6 +17,6 @@ func TestRateLimiterBoundsItsBuckets(t *testing.T) {
 	}
 
 	if len(l.buckets) > maxBuckets {
-		t.Errorf("%d buckets", len(l.buckets))
+		t.Errorf("the limiter keeps %d buckets, want at most %d", len(l.buckets), maxBuckets)
 	}
 }

@@ -3,6 +3,7 @@ package passwords
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
@@ -37,14 +38,19 @@ func TestHasher(t *testing.T) {
 			t.Errorf("matching the damaged hash %s returns %v, %v; want false and an error", damaged, ok, err)
 		}
 	}
+}
 
-	for range maxConcurrentHashes {
-		h.slots <- struct{}{}
-	}
+func TestBusyHasherRefuses(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		h := NewHasher()
+		for range maxConcurrentHashes {
+			h.slots <- struct{}{}
+		}
 
-	if _, err := h.Hash(t.Context(), password); apierr.KindOf(err) != apierr.TooMany {
-		t.Errorf("with all slots taken: %v", err)
-	}
+		if _, err := h.Hash(t.Context(), password); apierr.KindOf(err) != apierr.TooMany {
+			t.Errorf("hashing with all slots taken returns %v, want too many requests", err)
+		}
+	})
 }
 
 func TestPasswordLengthIgnoresSpaces(t *testing.T) {
