@@ -1,4 +1,4 @@
-# `make help` lists the targets that have a ## comment.
+# `make help` lists the targets that have a ## comment, under the headings that begin with ##@.
 GO ?= go
 # The race detector needs a C compiler on Linux.
 RACE := $(if $(shell command -v $${CC:-cc} 2>/dev/null),-race)
@@ -23,18 +23,19 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build help ui run test test-all test-pure compile-race test-unprivileged fuzz sim sim-clients e2e peers check
-.PHONY: check-go check-ui bench bench-everything bench-burst soak faults harm bench-age bench-drills real-clients brownouts oceans
-.PHONY: certificates anycast traffic roles current dnssec kubernetes ui-stories terraform packages packages-test site
-.PHONY: recipes docs geo clean
+.PHONY: build run ui docs site packages geo clean help
+.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-race test-unprivileged test-replay peers
+.PHONY: fuzz sim sim-clients e2e faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
+.PHONY: bench bench-everything bench-burst bench-age bench-drills soak harm real-clients brownouts oceans roles
+
+##@ Build
 
 build: ## build bin/meridian
 	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
 	$(GO) build $(LAZY_GC) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
 
-help: ## list the targets
-	@echo 'Usage: make [TARGET]. The default is build.'
-	@sed -n 's/^\([a-z0-9-]*\):.* ## /\1 /p' Makefile | while read -r target text; do printf '  %-18s %s\n' "$$target" "$$text"; done
+run: build ## the three-region demo on loopback
+	./bin/meridian demo
 
 ui: web/ui/node_modules/.installed ## rebuild web/ui/dist.zip after a change to the UI or to web/openapi.yaml (needs npm)
 	cd web/ui && npm run --silent types && npm run --silent tsc && npm run --silent build
@@ -42,8 +43,45 @@ ui: web/ui/node_modules/.installed ## rebuild web/ui/dist.zip after a change to 
 web/ui/node_modules/.installed: web/ui/package-lock.json
 	cd web/ui && npm ci --ignore-scripts --no-audit --no-fund && touch node_modules/.installed
 
-run: build ## the three-region demo on loopback
-	./bin/meridian demo
+docs: ## write the manual's generated pages again, after a change to their sources
+	$(GO) run $(LAZY_GC) ./cmd/meridian/internal/reference
+	$(GO) test $(LAZY_GC) -vet off ./cmd/meridian -run TestCommandsPage -update
+
+site: build ## the manual as a static website, in bin/site
+	rm -rf bin/site
+	./bin/meridian export-manual bin/site
+
+ARCHES ?= amd64 arm64
+PROVIDERS ?= $(ARCHES:%=linux_%) darwin_arm64
+packages: bin/tools/nfpm ## binaries, deb, rpm, container image, Terraform provider, SBOMs and checksums in bin/packages
+	rm -rf bin/packages
+	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)' -providers '$(PROVIDERS)'
+
+# These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
+TOOLS = helm nfpm pebble external-dns
+TOOL_helm = helm.sh/helm/v3/cmd/helm@v3.22.2
+TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.47.0
+TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
+TOOL_external-dns = sigs.k8s.io/external-dns@v0.21.0
+$(TOOLS:%=bin/tools/%):
+	GOBIN="$(CURDIR)/bin/tools" $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std=-dwarf=false -ldflags '-s -w' $(TOOL_$(@F))
+
+# ExternalDNS changed its annotation prefix between these two versions.
+bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-%:
+	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
+	mv $@.tmp/external-dns $@ && rmdir $@.tmp
+
+geo: ## rebuild the embedded country data (needs npm)
+	policy/geo/gen/rebuild.sh
+
+clean: ## remove bin, and the UI's dependencies and unpacked build
+	rm -rf bin web/ui/node_modules web/ui/dist
+
+help: ## list the targets
+	@echo 'Usage: make [TARGET]. The default is build.'
+	@awk '/^##@ / { print "\n" substr($$0, 5) } /^[a-z0-9-]+:.* ## / { text = $$0; sub(/.* ## /, "", text); sub(/:.*/, ""); printf "  %-18s %s\n", $$0, text }' Makefile
+
+##@ Test
 
 # Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
 # one Go decides, because it knows a container's CPU limit and getconf does not.
@@ -68,40 +106,66 @@ test: ## the quick suite
 	@echo 'and property tests, the Terraform provider, and the tests with real nodes or other servers, except one failover'
 	@echo 'and one drain. To run them all: make test-all'
 
+check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
+
+check-go: ## only the checks of the Go code
+	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
+	$(GO) vet ./...
+	$(GO) tool staticcheck ./...
+	$(GO) mod tidy -diff
+
+check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
+	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
+
+test-all: peers ## every test: the quick suite, and the next three targets
+	@$(MAKE) --no-print-directory -k test test-long test-black-box test-race
+
+# These only compute. The race detector would find nothing in them, and make them ten times slower.
+PURE = ./policy/... ./web/internal/suggest ./cmd/terraform-provider-meridian
+PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference test/answers test/compat tfconfig)
+# These are the exceptions, which start goroutines: whole packages, and single tests of change and snapshot.
+CONCURRENT = $(addprefix ./policy/,budget capacity cowtree geo)
+CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./policy/snapshot
+# The quick suite runs the other pure packages whole.
+SHORTENED = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(PURE:/...=))))
+
+test-long: ## what the quick suite shortens among the tests that only compute
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SHORTENED) ./cmd/terraform-provider-meridian
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m -run 'TestSimulation$$' ./cmd/meridian/node
+
 # These tests start the built program, so the race detector would only watch the tests themselves.
-BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow bench clients compat house kubernetes)
+BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow clients house kubernetes)
 # Its burst of requests takes every core, and would make the others' nodes time out.
 BURST = ./cmd/meridian/test/bench
-# These only compute. The race detector makes that ten times slower, so it watches their short forms.
-PURE = ./policy/change ./policy/snapshot ./cmd/meridian/test/answers ./cmd/meridian/test/requests ./policy/...
-IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(PURE)),$(WITH_TESTS))
-GO_TEST_RACE = $(GO_RACE) test $(RACE) $(LAZY_GC) -vet off -timeout 60m
 
-# The pure tests run at the lowest priority, whenever the others wait.
-test-all: peers ## every test, with the race detector where Meridian's code runs inside the test
+test-black-box: peers ## the tests that start the built program
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX)
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST)
+
+IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE)),$(WITH_TESTS)) $(CONCURRENT)
+
+test-race: peers ## the tests that run Meridian's goroutines in their own process, with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	@mkdir -p bin; failed=; \
-	nice -n 19 $(MAKE) -s test-pure >bin/test-pure.log 2>&1 & \
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(filter-out $(BURST),$(BLACK_BOX)) || failed="$$failed black-box"; \
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) || failed="$$failed burst"; \
-	$(GO_TEST_RACE) $(LONGEST) $(IN_PROCESS) || failed="$$failed in-process"; \
-	wait $$! || failed="$$failed pure"; \
-	cat bin/test-pure.log; \
-	[ -z "$$failed" ] || { echo "These groups of tests failed:$$failed"; exit 1; }
-
-test-pure:
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(PURE)
-	$(GO_TEST_RACE) -short $(PURE)
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS)
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS)
 
 # CI calls this while its cores would otherwise be idle. It links and runs nothing.
 compile-race:
 	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
 
-# These packages behave differently without root: thread priorities, raw sockets, low ports and file owners.
-PRIVILEGED = ./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir
+# These behave differently without root: thread priorities, raw sockets, inherited sockets, programs and file owners.
+PRIVILEGED = -run 'Priority|ICMP|Socket|TestExec|GracefulRestart|TestRecover|TestNode|Local|DataDir|TestBackups'
+PRIVILEGED += ./cmd/meridian/node ./probes ./web ./dnsserver ./cmd/meridian/node/internal/datadir
 
 test-unprivileged: ## as root: the tests that depend on privileges again, as the user nobody
-	$(GO) test $(LAZY_GC) -vet off $(call EXTRA_JOBS,1) -count 1 -skip TestSimulation -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+	$(GO) test $(TEST_FLAGS) -count 1 -timeout 20m -exec '$(CURDIR)/.ci/unprivileged' $(PRIVILEGED)
+
+test-replay: ## only the logs of earlier releases, which this build must apply as they did
+	$(GO) test $(LAZY_GC) -vet off -count 1 -v -run '^TestReplayReleasedLogs$$' ./policy/change
+
+peers: ## name the programs that some tests need and that are not installed
+	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
+	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
 
 FUZZTIME ?= 5m
 FUZZ ?= Fuzz
@@ -124,63 +188,16 @@ sim-clients: ## only the 1,000 schedules against what clients get, and 20 of par
 	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 120m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
-
-peers: ## name the programs that some tests need and that are not installed
-	@missing=; for p in $(PEERS); do PATH=$$PATH:/usr/sbin command -v $$p >/dev/null 2>&1 || missing="$$missing $$p"; done; \
-	if [ -n "$$missing" ]; then echo "Not installed:$$missing. The tests that need them are skipped. .ci/run lists the Debian packages (make e2e also needs knot-resolver and nftables), and make bin/tools/NAME builds $(TOOLS)."; fi
-
-check: check-go check-ui ## formatting, vet, staticcheck, go.mod, and with npm the UI's types and unit tests
-
-check-go: ## only the checks of the Go code
-	@out=$$(gofmt -l $$(git ls-files '*.go')); [ -z "$$out" ] || { echo "gofmt would change:"; echo "$$out"; exit 1; }
-	$(GO) vet ./...
-	$(GO) tool staticcheck ./...
-	$(GO) mod tidy -diff
-
-check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
-	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
-
-bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
-	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian/test/bench ./cmd/meridian/node
-	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian/test/bench
-
-bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/meridian/test/bench
-
-bench-burst: ## the memory of a node with 10,000 services in 2 GiB, and the time of a drain, during bursts on every route (needs nsd)
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBurst -timeout 60m ./cmd/meridian/test/bench
-
-SOAK ?= 1h
-soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
-	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/meridian/test/bench
-
 e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers
 	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m -p 1 ./cmd/meridian/test/e2e ./cmd/meridian/test/dnssec ./cmd/meridian/test/ttlwindow
 	@if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs; else echo 'Not installed: npm or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
 
+ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
+	cd web/ui && node stories/run.mjs --short
+
 faults: ## check clients' answers while machines die, lose their disks and are upgraded from each release, on a LAN and across oceans (as root, with iproute2 and nftables); takes meridian-COMMIT from the directory MERIDIAN_RELEASES instead of building it
 	MERIDIAN_FAULTS=1 $(GO) test -count 1 -v -run TestFault -timeout 60m ./cmd/meridian/test/faults
 	MERIDIAN_FAULTS=oceans $(GO) test -count 1 -v -run TestFault -timeout 90m ./cmd/meridian/test/faults
-
-harm: ## failed requests with and without maxFailureRate and confirm, in 320 simulated worlds; takes four minutes
-	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
-
-DAYS ?= 365
-bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling; DAYS=30 takes three minutes
-	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/meridian/test/bench
-
-bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
-
-real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound, nftables and two idle cores); takes six minutes
-	MERIDIAN_CLIENTS=$${MERIDIAN_CLIENTS:-1} $(GO) test -count 1 -v -run TestRealClients -timeout 120m ./cmd/meridian/test/clients
-
-brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
-	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/meridian/test/bench
-
-oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
-	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
 
 recipes: ## every recipe with nodes on three continents and 1% loss (as root, with iproute2); MERIDIAN_CURRENT adds the servers of make current; takes 12 minutes
 	MERIDIAN_RECIPES=$${MERIDIAN_RECIPES:-90s} $(GO) test -count 1 -v -run TestRecipe -parallel 3 -timeout 60m ./cmd/meridian/test/docs
@@ -194,9 +211,6 @@ anycast: ## the recipe in deploy/anycast against a real router (as root, with bi
 traffic: ## drains with keep-alive clients in Go and Node.js, behind unbound, nginx, HAProxy and Prometheus, also with a dead log shipper or exporter
 	MERIDIAN_TRAFFIC=1 $(GO) test -count 1 -v -run TestTrafficLeaves -timeout 20m ./cmd/meridian/test/e2e
 
-roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
-	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e
-
 current: ## the probes, and as root the recipes, against current servers, whose bin directories MERIDIAN_CURRENT=DIR:DIR lists
 	@[ -n '$(MERIDIAN_CURRENT)' ] || { echo 'Set MERIDIAN_CURRENT=DIR:DIR... to the bin directories of Patroni 4 from PyPI, and of mysql-server, mysql-client, mongodb, postgresql, go-cockroach, seaweedfs and minio-server from conda-forge.'; exit 1; }
 	MERIDIAN_CURRENT='$(MERIDIAN_CURRENT)' $(GO) test -count 1 -v -run 'Current|Agrees|^TestPostgres' -timeout 30m ./probes
@@ -208,46 +222,48 @@ dnssec: ## rollovers, outages and moves of signed zones, watched by three valida
 kubernetes: bin/tools/external-dns-0.21 bin/tools/external-dns-0.22 ## two versions of ExternalDNS, and the Helm chart, against real API servers (needs etcd, helm from make bin/tools/helm, and kube-apiserver from conda-forge's kubernetes-server); the first run is slow
 	MERIDIAN_KUBERNETES=1 $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/kubernetes
 
-ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
-	cd web/ui && node stories/run.mjs --short
-
 TF ?= tofu
 terraform: ## the provider under OpenTofu, or Terraform with TF=terraform: every example in docs/ (as root), and 1,000 resources while the leader dies
 	MERIDIAN_TERRAFORM=1 MERIDIAN_TF=$(TF) $(GO) test -count 1 -v -timeout 30m ./cmd/meridian/test/terraform
 
-ARCHES ?= amd64 arm64
-PROVIDERS ?= $(ARCHES:%=linux_%) darwin_arm64
-packages: bin/tools/nfpm ## binaries, deb, rpm, container image, Terraform provider, SBOMs and checksums in bin/packages
-	rm -rf bin/packages
-	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)' -providers '$(PROVIDERS)'
-
 packages-test: bin/tools/nfpm bin/tools/helm ## install, upgrade and remove the packages, and run the image and chart (as root, with debootstrap, systemd-container, rpm, skopeo and umoci)
 	MERIDIAN_PACKAGES=1 $(GO) test -count 1 -v -run 'TestPackage|TestChart' -timeout 60m ./cmd/meridian/test/packaging
 
-# These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
-TOOLS = helm nfpm pebble external-dns
-TOOL_helm = helm.sh/helm/v3/cmd/helm@v3.22.2
-TOOL_nfpm = github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.47.0
-TOOL_pebble = github.com/letsencrypt/pebble/v2/cmd/pebble@v2.10.3
-TOOL_external-dns = sigs.k8s.io/external-dns@v0.21.0
-$(TOOLS:%=bin/tools/%):
-	GOBIN="$(CURDIR)/bin/tools" $(GO) install -gcflags 'all=-N -l -dwarf=false' -gcflags std=-dwarf=false -ldflags '-s -w' $(TOOL_$(@F))
+##@ Measure
 
-# ExternalDNS changed its annotation prefix between these two versions.
-bin/tools/external-dns-0.21 bin/tools/external-dns-0.22: bin/tools/external-dns-%:
-	GOBIN="$(CURDIR)/$@.tmp" $(GO) install -gcflags 'all=-N -l -dwarf=false' -ldflags '-s -w' sigs.k8s.io/external-dns@v$*.0
-	mv $@.tmp/external-dns $@ && rmdir $@.tmp
+bench: build ## the cost of an answer, compared with gdnsd, Knot DNS, NSD and PowerDNS where they are installed; draws docs/performance.svg
+	$(GO) test -run '^$$' -bench . -benchmem ./policy/snapshot ./policy/geo ./dnsserver/...
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_SVG=$(CURDIR)/docs/performance.svg $(GO) test -count 1 -v -run TestBench -timeout 90m -p 1 ./cmd/meridian/test/bench ./cmd/meridian/node
+	MERIDIAN_BENCH=1 MERIDIAN_BENCH_CORES=2 MERIDIAN_BENCH_PEERS=gdnsd $(GO) test -count 1 -v -run TestBenchServers -timeout 30m ./cmd/meridian/test/bench
 
-docs: ## write the manual's generated pages again, after a change to their sources
-	$(GO) run $(LAZY_GC) ./cmd/meridian/internal/reference
-	$(GO) test $(LAZY_GC) -vet off ./cmd/meridian -run TestCommandsPage -update
+bench-everything: ## failovers, drains, plans and more with every feature switched on, at up to 10,000 services (needs nsd)
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEverything -timeout 60m ./cmd/meridian/test/bench
 
-site: build ## the manual as a static website, in bin/site
-	rm -rf bin/site
-	./bin/meridian export-manual bin/site
+bench-burst: ## the memory of a node with 10,000 services in 2 GiB, and the time of a drain, during bursts on every route (needs nsd)
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBurst -timeout 60m ./cmd/meridian/test/bench
 
-geo: ## rebuild the embedded country data (needs npm)
-	policy/geo/gen/rebuild.sh
+DAYS ?= 365
+bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling; DAYS=30 takes three minutes
+	MERIDIAN_BENCH_DAYS=$(DAYS) $(GO) test -count 1 -v -run 'TestAge$$' -timeout 0 ./cmd/meridian/test/bench
 
-clean: ## remove bin, and the UI's dependencies and unpacked build
-	rm -rf bin web/ui/node_modules web/ui/dist
+bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
+
+SOAK ?= 1h
+soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
+	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/meridian/test/bench
+
+harm: ## failed requests with and without maxFailureRate and confirm, in 320 simulated worlds; takes four minutes
+	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
+
+real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound, nftables and two idle cores); takes six minutes
+	MERIDIAN_CLIENTS=$${MERIDIAN_CLIENTS:-1} $(GO) test -count 1 -v -run TestRealClients -timeout 120m ./cmd/meridian/test/clients
+
+brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/meridian/test/bench
+
+oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
+	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
+
+roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
+	MERIDIAN_ROLES=$${MERIDIAN_ROLES:-20} $(GO) test -count 1 -v -run TestRolesFollowed -timeout 30m ./cmd/meridian/test/e2e

@@ -23,7 +23,7 @@ import (
 // The seed determines which fault hits which machine, and when. The nodes' reactions vary a little, because synctest
 // does not control goroutine order, select or Raft's random timers. A failing seed may need several runs to fail again.
 //
-//	MERIDIAN_SIM       how many schedules; 50 if it is not set, and 5 in the quick suite
+//	MERIDIAN_SIM       how many schedules; 50 if it is not set, 10 with the race detector, and 5 in the quick suite
 //	MERIDIAN_SIM_SEED  the first seed; 1 if it is not set
 //	MERIDIAN_SIM_LOG   a directory for the logs of what failed
 func TestSimulation(t *testing.T) {
@@ -36,12 +36,15 @@ func TestSimulation(t *testing.T) {
 	}
 }
 
+// defaultSimSeeds is how many schedules run outside the quick suite.
+var defaultSimSeeds = 50
+
 // simSeeds returns how many schedules to run.
 func simSeeds() int {
 	if testing.Short() {
 		return simSetting("MERIDIAN_SIM", 5)
 	}
-	return simSetting("MERIDIAN_SIM", 50)
+	return simSetting("MERIDIAN_SIM", defaultSimSeeds)
 }
 
 // simSetting returns the number in an environment variable, or otherwise if it is not set.

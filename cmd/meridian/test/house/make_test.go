@@ -31,7 +31,7 @@ func shell(t *testing.T, dir, script string) string {
 }
 
 func TestMakeHelpListsEveryTarget(t *testing.T) {
-	internal := []string{"test-pure", "compile-race"}
+	internal := []string{"compile-race"}
 	makefile := harness.ReadRepoFile(t, "Makefile")
 	phony := strings.Fields(strings.Join(regexp.MustCompile(`(?m)^\.PHONY:.*`).FindAllString(makefile, -1), " "))
 	help := shell(t, harness.Root, "make help")
@@ -44,6 +44,11 @@ func TestMakeHelpListsEveryTarget(t *testing.T) {
 		if !strings.Contains(help, "\n  "+target+" ") && !slices.Contains(internal, target) {
 			t.Errorf("make help does not list %s; give it a ## comment", target)
 		}
+	}
+
+	headings := regexp.MustCompile(`(?m)^\w+$`).FindAllString(help, -1)
+	if want := []string{"Build", "Test", "Measure"}; !slices.Equal(headings, want) {
+		t.Errorf("make help has the headings %q, want %q", headings, want)
 	}
 
 	if plain := shell(t, harness.Root, "make -n"); !strings.Contains(plain, "-o bin/meridian") {
