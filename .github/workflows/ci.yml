@@ -13,9 +13,13 @@ concurrency:
   cancel-in-progress: true
 
 jobs:
-  ci:
+  group:
+    strategy:
+      fail-fast: false
+      matrix:
+        group: [quick, lint, ui, black-box, race]
     runs-on: ubuntu-latest
-    timeout-minutes: 120
+    timeout-minutes: 60
     container:
       image: debian:bookworm
       # The tests make network namespaces. The init process reaps the servers that they stop.
@@ -31,14 +35,25 @@ jobs:
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-go@v6
         with:
-          go-version: stable
+          go-version-file: deploy/go-version
+          cache: false # the groups would share one key, but compile different things
       - uses: actions/setup-node@v5
         with:
           node-version: 22
       - name: Install micromamba, with which .ci/run installs OpenTofu and Helm
+        if: matrix.group == 'black-box'
         uses: mamba-org/setup-micromamba@v2
         with:
           init-shell: none
-      - run: bash .ci/run
+      - run: bash .ci/run ${{ matrix.group }}
       - name: Look for known vulnerabilities
+        if: matrix.group == 'lint'
         run: go run golang.org/x/vuln/cmd/govulncheck@latest ./...
+
+  # One result for the rules that protect a branch.
+  ci:
+    needs: group
+    if: always()
+    runs-on: ubuntu-latest
+    steps:
+      - run: test '${{ needs.group.result }}' = success
