@@ -11,14 +11,18 @@ jobs:
   release:
     runs-on: ubuntu-latest
     timeout-minutes: 60
+    env:
+      GOTOOLCHAIN: local # never another Go than the pinned one
     steps:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
-          go-version: stable
+          go-version-file: deploy/go-version
           cache: false # build a release from its sources alone
+      - name: Check that this Go applies the logs of earlier releases as they did
+        run: make test-replay
       - name: Build the packages and the plain binaries
         run: make packages VERSION="$GITHUB_REF_NAME"
       - name: Attach them to the release

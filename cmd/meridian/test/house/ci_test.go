@@ -1,0 +1,160 @@
+package house
+
+import (
+	"errors"
+	"maps"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+)
+
+// bash returns a command that runs one of the repository's scripts.
+func bash(t *testing.T, script string, args ...string) *exec.Cmd {
+	t.Helper()
+	if _, err := exec.LookPath("bash"); err != nil {
+		t.Skip(err)
+	}
+
+	harness.ReadRepoFile(t, script) // so that go test notices when the script changes
+	return exec.Command("bash", append([]string{filepath.Join(harness.Root, script)}, args...)...)
+}
+
+func TestWorkflowRunsEveryGroup(t *testing.T) {
+	help, err := bash(t, ".ci/run", "--help").Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	var groups []string
+	for _, line := range regexp.MustCompile(`(?m)^  (\S+)`).FindAllStringSubmatch(string(help), -1) {
+		groups = append(groups, line[1])
+	}
+
+	want := "group: [" + strings.Join(groups, ", ") + "]"
+	if !strings.Contains(harness.ReadRepoFile(t, ".github/workflows/ci.yml"), want) {
+		t.Errorf("the matrix in ci.yml does not have %q", want)
+	}
+}
+
+// The go command succeeds if -run matches nothing, so a renamed test would silently leave its target.
+func TestMakefileNamesExistingTests(t *testing.T) {
+	tests := shell(t, harness.Root, `find cmd dnsserver policy probes raftstore web -name node_modules -prune -o \
+		-name '*_test.go' -exec grep -h '^func Test' {} +`)
+	tests = regexp.MustCompile(`(?m)^func |\(.*`).ReplaceAllString(tests, "")
+
+	makefile := strings.ReplaceAll(harness.ReadRepoFile(t, "Makefile"), "$$", "$")
+	for _, flag := range regexp.MustCompile(`-run '?([^' "]+)`).FindAllStringSubmatch(makefile, -1) {
+		for pattern := range strings.SplitSeq(flag[1], "|") {
+			if pattern != "^$" && !regexp.MustCompile("(?m)"+pattern).MatchString(tests) {
+				t.Errorf("the Makefile has -run %s, but no test matches %s", flag[1], pattern)
+			}
+		}
+	}
+}
+
+// describeFiles returns the mode and the content or link target of each file in dir.
+func describeFiles(t *testing.T, dir string) map[string]string {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	files := map[string]string{}
+	for _, entry := range entries {
+		path := filepath.Join(dir, entry.Name())
+		info, err := entry.Info()
+		if err != nil {
+			t.Fatal(err)
+		}
+
+		// Each of these fails for some kinds of file.
+		content, _ := os.ReadFile(path)
+		target, _ := os.Readlink(path)
+		files[entry.Name()] = info.Mode().String() + " " + target + string(content)
+	}
+	return files
+}
+
+// installWith runs .ci/apt-install with policy-rc.d in dir. Its apt-get runs script, provided that services are refused.
+func installWith(t *testing.T, dir, script string) error {
+	t.Helper()
+	programs := t.TempDir()
+	apt := "#!/bin/sh\n\"$POLICY_RC_D\"\n[ $? = 101 ] || exit 3\n" + script + "\n"
+	if err := os.WriteFile(filepath.Join(programs, "apt-get"), []byte(apt), 0o755); err != nil {
+		t.Fatal(err)
+	}
+
+	cmd := bash(t, ".ci/apt-install", "no-such-package")
+	cmd.Env = []string{"PATH=" + programs + ":" + os.Getenv("PATH"), "POLICY_RC_D=" + filepath.Join(dir, "policy-rc.d")}
+	return cmd.Run()
+}
+
+func TestAptInstallRestoresPolicy(t *testing.T) {
+	const killed = -1
+
+	machines := map[string]string{
+		"no policy":   "",
+		"file":        "echo 'exit 0' >policy-rc.d; chmod 750 policy-rc.d",
+		"link":        "echo 'exit 0' >other; ln -s other policy-rc.d",
+		"broken link": "ln -s missing policy-rc.d",
+	}
+	outcomes := []struct {
+		name   string
+		apt    string
+		status int
+	}{
+		{"apt succeeds", "", 0},
+		{"apt fails", "exit 100", 100},
+		{"SIGTERM", "kill $PPID", killed},
+		{"SIGKILL", "kill -9 $PPID", killed},
+	}
+
+	for machine, setup := range machines {
+		for _, c := range outcomes {
+			t.Run(machine+", "+c.name, func(t *testing.T) {
+				dir := t.TempDir()
+				shell(t, dir, setup)
+				before := describeFiles(t, dir)
+
+				err := installWith(t, dir, c.apt)
+				status := 0
+				if exit, ok := errors.AsType[*exec.ExitError](err); ok {
+					status = exit.ExitCode()
+				}
+				if status != c.status {
+					t.Fatalf("the script ended with status %d (%v), want %d", status, err, c.status)
+				}
+
+				// Only the next run can clean up after SIGKILL.
+				if c.name == "SIGKILL" {
+					if err := installWith(t, dir, ""); err != nil {
+						t.Fatal(err)
+					}
+				}
+
+				if after := describeFiles(t, dir); !maps.Equal(after, before) {
+					t.Errorf("the script left the files %q, want %q", after, before)
+				}
+			})
+		}
+	}
+}
+
+func TestReleaseReplaysLogsWithPinnedGo(t *testing.T) {
+	if version := harness.ReadRepoFile(t, "deploy/go-version"); !regexp.MustCompile(`^1\.\d+\.\d+\n$`).MatchString(version) {
+		t.Errorf("deploy/go-version has %q, want one exact version", version)
+	}
+
+	want := []string{"go-version-file: deploy/go-version", "make test-replay", "gh release create"}
+	steps := regexp.MustCompile(strings.Join(want, "|"))
+	if got := steps.FindAllString(harness.ReadRepoFile(t, ".github/workflows/release.yml"), -1); !slices.Equal(got, want) {
+		t.Errorf("release.yml has the steps %q, want %q", got, want)
+	}
+}
