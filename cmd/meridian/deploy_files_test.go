@@ -96,7 +96,7 @@ func TestDockerfile(t *testing.T) {
 			t.Fatalf("no %s of the exec form", key)
 		}
 		if err := json.Unmarshal([]byte(m[1]), &words); err != nil {
-			t.Fatalf("%s: %v", key, err)
+			t.Fatalf("%s is not a JSON list of strings: %v", key, err)
 		}
 		return words
 	}

@@ -92,7 +92,7 @@ func TestExtendTimeoutSkipsHungNode(t *testing.T) {
 	c := connectWithHungNode(t)
 	c.extendTimeout(t.Context(), time.Hour)
 	if _, err := readResponse(c.GetCluster(t.Context())); err != nil || c.transport.headerTimeout != time.Hour {
-		t.Error(c.transport.headerTimeout, err)
+		t.Errorf("after extendTimeout: timeout %v and error %v, want 1h and no error", c.transport.headerTimeout, err)
 	}
 }
 
@@ -106,7 +106,7 @@ func TestApplyFailsOnConcurrentChange(t *testing.T) {
 			cfg := *node.State().Config()
 			cfg.Regions[0].Provider = "theirs"
 			if out, err := node.Apply(change.Change{Body: change.PutConfig{Config: cfg}}); err != nil || out.Refused != nil {
-				t.Error(err, out.Refused)
+				t.Errorf("the competing write: error %v, refusal %v, want neither", err, out.Refused)
 			}
 		}
 		inner.ServeHTTP(w, r)

@@ -21,7 +21,7 @@ func TestPruneAsksPastTheListedDifferences(t *testing.T) {
 		return b.String()
 	}
 	if out, code := runLine(t, addr, "apply --prune --force --yes -f -", document(60)+"  - {name: zzz.example.com, steer: {pool: p}}\n"); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("applying 1,101 services: exit code %d, want 0: %s", code, out)
 	}
 
 	out, _ := runLine(t, addr, "plan --prune -f -", document(30))

@@ -14,7 +14,7 @@ func TestAuditListsRefusedChanges(t *testing.T) {
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
 	if out, code := runLine(t, s.URL, "draft withdraw d99", ""); code != 1 {
-		t.Fatal(out)
+		t.Fatalf("withdrawing an unknown draft: exit code %d, want 1: %s", code, out)
 	}
 
 	for line, listed := range map[string]bool{"audit": true, "audit --refused": true, "audit --refused=false": false} {

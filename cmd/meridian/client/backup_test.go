@@ -27,7 +27,7 @@ func TestBackupAndRestore(t *testing.T) {
 		t.Errorf("there are %v, %v", list, err)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode() != 0o600 {
-		t.Errorf("%v, %v", info, err)
+		t.Errorf("stat of the backup: %v, error %v, want a file with mode 0600", info, err)
 	}
 	want(0, "No changes", "restore", file)
 	want(0, "- service/", "delete", "service/www.example.com", "--yes")

@@ -19,7 +19,7 @@ func TestSettingsPrecedence(t *testing.T) {
 		t.Fatal(err)
 	}
 	if info, err := os.Stat(file); err != nil || info.Mode().Perm() != 0o600 {
-		t.Errorf("%v %v", info.Mode(), err)
+		t.Errorf("stat of the contexts file: mode %v, error %v, want mode 0600", info.Mode(), err)
 	}
 
 	for _, c := range []struct {

@@ -132,7 +132,7 @@ func dualStackNode(t *testing.T, service string) (node *webtest.Node, addr strin
 	node = loadedNode(t)
 	addr = apiServer(t, node).URL
 	if out, code := runLine(t, addr, "apply -f - --yes", dualStack+service); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("applying the dual-stack service: exit code %d, want 0: %s", code, out)
 	}
 
 	for _, check := range []string{"main/a@web", "other/a@web", "main/a@web#2001:db8::31", "other/a@web#2001:db8::32"} {
@@ -181,7 +181,7 @@ services: [{name: spare.example.com, steer: {failover: [{pool: spare}, {pool: ot
 	}
 
 	if out, code := runLine(t, addr, "apply -f - --yes", spare("a")); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("applying the spare pool: exit code %d, want 0: %s", code, out)
 	}
 	wantOutput(t, addr, "drain pool/spare --reason x", 0)
 	node.SetVerdict("spare/a@web", policy.Down)
@@ -198,7 +198,7 @@ monitors: [{name: active, tcp: {port: 80}, exclusive: true}]
 pools: [{name: pair, region: us-east, monitor: active, endpoints: [{name: a, address: 192.0.2.41}, {name: b, address: 192.0.2.42}]}]
 services: [{name: pair.example.com, steer: {failover: [{pool: pair}, {pool: ipv4}]}}]`
 	if out, code := runLine(t, addr, "apply -f - --yes", pair); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("applying the exclusive pair: exit code %d, want 0: %s", code, out)
 	}
 
 	node.SetVerdict("pair/a@active", policy.Up)

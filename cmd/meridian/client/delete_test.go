@@ -14,7 +14,7 @@ func TestDeletingPoolInUseTakesFewLines(t *testing.T) {
 	}
 
 	if out, code := runLine(t, addr, "apply -f -", services); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("applying 550 services: exit code %d, want 0: %s", code, out)
 	}
 
 	for line, want := range map[string]string{

@@ -34,7 +34,8 @@ func TestDetectionTimeAllowsForTheLimits(t *testing.T) {
 		d := detectionTimeOf(&cfg, "monitor/m", nil)
 		d.print(&text)
 		if time.Duration(d.WholeRegion) != c.want || strings.Contains(text.String(), "whole region") != (c.want > 0) {
-			t.Errorf("%+v: %+v%s", c, d, &text)
+			t.Errorf("case %+v: detection times %+v, want %v for a whole region, printed unless it is 0:\n%s",
+				c, d, c.want, &text)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestDig(t *testing.T) {
 	var list []digAnswer
 	out, _ = run("www.example.com", "--server", a, "-o", "json")
 	if err := json.Unmarshal([]byte(out), &list); err != nil || len(list) != 1 || fmt.Sprint(list[0].Answers) != "[192.0.2.1]" {
-		t.Errorf("%v %s", err, out)
+		t.Errorf("dig -o json: decoding error %v, want one answer with 192.0.2.1: %s", err, out)
 	}
 
 	for _, invalid := range [][]string{{"a..b"}, {"x", "NONSENSE"}, {"x", "--client", "Berlin"}, {}} {

@@ -11,6 +11,6 @@ func TestLastStepOfARolloverIsShown(t *testing.T) {
 	var out strings.Builder
 	printSigningState(&out, api.Dnssec{Zone: "example.com", State: "rolling", Step: "remove-keys"})
 	if !strings.Contains(out.String(), "Step: remove-keys") {
-		t.Error(out.String())
+		t.Errorf("the status of a rollover lacks \"Step: remove-keys\":\n%s", &out)
 	}
 }

@@ -44,7 +44,7 @@ func TestDrainWaitsForTraffic(t *testing.T) {
 		}
 
 		if out, code := runLine(t, addr, "drain region/us-east --reason x --timeout 1ms --until-below "+c.flags, ""); code != c.code || !strings.Contains(out, c.want) {
-			t.Errorf("%s: %d: %s", name, code, out)
+			t.Errorf("%s: drain exited with %d, want %d and %q: %s", name, code, c.code, c.want, out)
 		}
 	}
 }
@@ -70,7 +70,7 @@ func TestDrainBesideUnreliablePool(t *testing.T) {
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
 		if out, code := runLine(t, addr, "apply -f -", thirdRegion); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("applying the third region: exit code %d, want 0: %s", code, out)
 		}
 
 		node.SetVerdict("web-ap/a@web", policy.Up)
@@ -139,7 +139,7 @@ func TestRepeatedDrainKeepsItsBaseline(t *testing.T) {
 	} {
 		out, code := runLine(t, addr, "drain region/us-east --timeout 1ms "+c.flags, "")
 		if code != c.code || !strings.Contains(out, "(3 requests/s, was 100)") {
-			t.Errorf("%s: %d: %s", c.flags, code, out)
+			t.Errorf("drain %s: exit code %d, want %d and 3 of 100 requests/s: %s", c.flags, code, c.code, out)
 		}
 		if list := controlsOf(t, addr); len(list) != c.controls || list[len(list)-1].Verdict.Result != c.result {
 			t.Errorf("%s: %d controls, and the last has %+v", c.flags, len(list), list[len(list)-1].Verdict)
@@ -170,7 +170,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
 		if out, code := runLine(t, addr, "apply -f -", fmt.Sprintf(config, c.copy)); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("applying the pools: exit code %d, want 0: %s", code, out)
 		}
 
 		start := time.Unix(0, node.State().Clock).Add(time.Second)
@@ -181,7 +181,8 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 
 		v := controlsOf(t, addr)[0]
 		if curveOf(v.Tail).Below(0.05) != (c.problem == "") || !strings.Contains(v.Tail.Problem, c.problem) || (c.problem != "" && v.Tail.State == "gone") {
-			t.Errorf("%+v: %s, %q", c, v.Tail.State, v.Tail.Problem)
+			t.Errorf("case %+v: state %s with problem %q, want the case's problem, and traffic gone only without one",
+				c, v.Tail.State, v.Tail.Problem)
 		}
 	}
 }
@@ -195,7 +196,7 @@ func TestClusterStatusNotesSilentSources(t *testing.T) {
 
 	out, _ := runLine(t, apiServer(t, node).URL, "cluster status -o json", "")
 	if !strings.Contains(out, "source forget 'log/192.0.2.11@my log'") || !strings.Contains(out, "no room for more logs") {
-		t.Error(out)
+		t.Errorf("cluster status does not say that there is no room for more logs, and how to forget one: %s", out)
 	}
 }
 
@@ -237,7 +238,7 @@ func TestDrainOfARegionThatLostItsNode(t *testing.T) {
 	node.SetUnreachable("ns3", true)
 	addr := apiServer(t, node).URL
 	if out, code := runLine(t, addr, "drain region/us-east --reason x --wait --timeout 600ms", ""); code != 1 || !strings.Contains(out, "stopped waiting after 600ms: incomplete: ns3") {
-		t.Errorf("%d: %s", code, out)
+		t.Errorf("drain --wait without ns3: exit code %d, want 1 and a timeout that names ns3: %s", code, out)
 	}
 
 	conn, err := (&globalFlags{addr: addr, token: webtest.Token, output: "table"}).connect()
@@ -270,7 +271,7 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 	log := line("91.10.3.77", "/", "curl") + line("91.10.3.78", "/a", "curl") + line("8.8.8.8", "/", "meridian-probe/1") + line("8.8.8.8", "/ping", "lb")
 	addr := apiServer(t, node).URL
 	if out, code := runLine(t, addr, "observe - --endpoint 192.0.2.11 --ignore-path /ping", log); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("observing the log: exit code %d, want 0: %s", code, out)
 	}
 
 	total := 0
@@ -285,7 +286,7 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 		t.Errorf("%d requests", total)
 	}
 	if out, code := runLine(t, addr, "observe - --endpoint 192.0.2.99", log); code != 1 || !strings.Contains(out, "no endpoint has") {
-		t.Errorf("%d: %s", code, out)
+		t.Errorf("observe for an unknown address: exit code %d, want 1 and \"no endpoint has\": %s", code, out)
 	}
 }
 
@@ -312,7 +313,8 @@ func TestObserverRole(t *testing.T) {
 		var out strings.Builder
 		code := execute(t.Context(), strings.Fields(line+" --addr "+addr), strings.NewReader("a request\n"), &out, &out)
 		if (code == 0) != (refusal == "") || !strings.Contains(out.String(), refusal) {
-			t.Errorf("%s: %d: %s", line, code, &out)
+			t.Errorf("%s: exit code %d, want the refusal %q, or success if that is empty: %s",
+				line, code, refusal, &out)
 		}
 	}
 }
@@ -329,7 +331,7 @@ services:
 
 	addr := apiServer(t, loadedNode(t)).URL
 	if out, code := runLine(t, addr, "apply -f -", config); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("applying the two services: exit code %d, want 0: %s", code, out)
 	}
 
 	out, _ := runLine(t, addr, "token create main --role observer --scope pool/main", "")
@@ -373,10 +375,11 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, %s]}}]
 	} {
 		addr := apiServer(t, loadedNode(t)).URL
 		if out, code := runLine(t, addr, "apply -f -", fmt.Sprintf(config, c.standbys)); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("applying the pools: exit code %d, want 0: %s", code, out)
 		}
 		if out, code := runLine(t, addr, "drain --reason x "+c.drain, ""); code != c.code || !strings.Contains(out, c.want) {
-			t.Errorf("%+v: %d: %s", c, code, out)
+			t.Errorf("drain %s with standbys %s: exit code %d, want %d and %q: %s",
+				c.drain, c.standbys, code, c.code, c.want, out)
 		}
 	}
 }
@@ -403,7 +406,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 		node := loadedNode(t)
 		addr := apiServer(t, node).URL
 		if out, code := runLine(t, addr, "apply -f -", config); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("applying the pools: exit code %d, want 0: %s", code, out)
 		}
 
 		start := time.Unix(0, node.State().Clock).Add(time.Second) // when the first drain will begin
@@ -419,10 +422,10 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 		}
 
 		if out, code := runLine(t, addr, "drain pool/copy --reason x"+c.flags, ""); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("draining pool/copy: exit code %d, want 0: %s", code, out)
 		}
 		if out, code := runLine(t, addr, "drain pool/main --reason x --timeout 1ms --until-below 1%", ""); code != c.code || !strings.Contains(out, c.want) {
-			t.Errorf("%+v: %d: %s", c, code, out)
+			t.Errorf("case %+v: draining pool/main exited with %d, want %d and %q: %s", c, code, c.code, c.want, out)
 		}
 	}
 }
@@ -434,6 +437,7 @@ func TestPulledLoadsAreNeverGuessed(t *testing.T) {
 	p := loadPull{target: "region/{region}", every: time.Minute}
 	loads, skipped := p.loads([]promSample{sample("a", "0"), sample("b", "NaN"), sample("", "1"), sample("c", "1"), sample("c", "2"), sample("d", "-1")})
 	if len(loads) != 1 || loads[0] != (api.LoadValue{Target: "region/a", MaxAge: "3m0s"}) || len(skipped) != 4 {
-		t.Errorf("%+v, %q", loads, skipped)
+		t.Errorf("got the loads %+v and skipped %q, want only region/a with a maximum age of 3m, and 4 skipped",
+			loads, skipped)
 	}
 }

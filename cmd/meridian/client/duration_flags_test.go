@@ -24,7 +24,7 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 			var errs strings.Builder
 			c.SetErr(&errs)
 			if err := c.Flags().Set(name, "90"); err != nil {
-				t.Errorf("%s --%s 90: %v", c.CommandPath(), name, err)
+				t.Errorf("%s --%s 90: %v, want a number without a unit to be accepted", c.CommandPath(), name, err)
 			}
 
 			noteBareDurations(c)

@@ -16,7 +16,7 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 	walk = func(path string, depth int) {
 		s, isRequired, ok, err := lookupField(path)
 		if !ok || err != nil {
-			t.Fatalf("%s: %v %v", path, ok, err)
+			t.Fatalf("lookupField(%q): found %v, error %v, want the field", path, ok, err)
 		}
 
 		b := pageBuffer{width: maxLineWidth} // as on a terminal
@@ -54,7 +54,7 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 
 	for path, want := range map[string]string{"pool.endpoints.weight": "0 to 1000000", "monitor.fall": "1 to 100", "pools.endpoints.weight": "0 to 1000000"} {
 		if s, _, ok, _ := lookupField(path); !ok || s.doc(path, false).Range != want {
-			t.Errorf("%s: %+v", path, s)
+			t.Errorf("lookupField(%q) = %+v, want a field with the range %s", path, s, want)
 		}
 	}
 

@@ -87,7 +87,7 @@ func (w *webhookFixture) has(record string) bool {
 func (w *webhookFixture) runAsOperator(line, input string) {
 	w.t.Helper()
 	if out, code := runLine(w.t, w.addr, line, input); code != 0 {
-		w.t.Fatal(out)
+		w.t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
 	}
 }
 

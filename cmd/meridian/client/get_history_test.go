@@ -32,16 +32,16 @@ func TestTimelineBar(t *testing.T) {
 
 func TestUptime(t *testing.T) {
 	if got := uptimeText([]api.TimelinePoint{{Status: "up"}, {Status: "down", Down: 0.5}, {Status: "unknown"}, {Status: "up"}, {Status: "up"}}); got != "up 87.50 % of the recorded time" {
-		t.Error(got)
+		t.Errorf("uptime of four recorded points, one half down, is %q, want 87.50 %% of the recorded time", got)
 	}
 	if got := uptimeText([]api.TimelinePoint{{Status: "unknown"}}); got != "no data for this period" {
-		t.Error(got)
+		t.Errorf("uptime of an unknown point is %q, want \"no data for this period\"", got)
 	}
 }
 
 func TestVantageSummaryRow(t *testing.T) {
 	got := vantageSummaryRow(api.VantageHistory{Vantage: "ns1", Points: []api.VantagePoint{{Latency: "10ms", Max: "12ms"}, {Latency: "30ms", Max: "50ms", Loss: 0.5}, {Loss: 1}}})
 	if text := strings.Join(got, " "); text != "ns1 20ms 50ms 50.00 %" {
-		t.Error(text)
+		t.Errorf("the summary row is %q, want \"ns1 20ms 50ms 50.00 %%\"", text)
 	}
 }

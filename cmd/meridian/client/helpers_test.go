@@ -63,7 +63,7 @@ func loadedNode(t *testing.T) *webtest.Node {
 		var b bytes.Buffer
 		args := append(strings.Fields(c.line), "--addr", addr, "--token", webtest.Token)
 		if code := execute(t.Context(), args, strings.NewReader(c.text), &b, &b); code != 0 {
-			t.Fatal(b.String())
+			t.Fatalf("%s: exit code %d, want 0: %s", c.line, code, &b)
 		}
 	}
 	return node

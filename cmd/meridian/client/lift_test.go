@@ -47,7 +47,7 @@ func TestUndrainWarnsOfSomebodyElsesDrain(t *testing.T) {
 	out, _ := runLine(t, addr, "token create anna --role operator -o json", "")
 	var made struct{ Token string }
 	if err := json.NewDecoder(strings.NewReader(out)).Decode(&made); err != nil {
-		t.Fatal(out)
+		t.Fatalf("token create -o json printed no JSON (%v): %s", err, out)
 	}
 
 	execute(t.Context(), []string{"drain", "region/us-east", "--reason", "fire", "--addr", addr, "--token", made.Token}, strings.NewReader(""), io.Discard, io.Discard)

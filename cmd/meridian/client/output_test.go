@@ -28,7 +28,7 @@ func TestTablesAreCutOnlyForTerminals(t *testing.T) {
 	b.Reset()
 	printTable(&b, []string{"A", "B"}, [][]string{{"1", ""}, {"22", "x"}})
 	if b.String() != "A   B\n1\n22  x\n" {
-		t.Errorf("%q", b.String())
+		t.Errorf("a table with an empty last cell is %q, want aligned columns and no trailing spaces", b.String())
 	}
 }
 

@@ -61,7 +61,8 @@ func TestPrometheusReplies(t *testing.T) {
 	} {
 		samples, err := p.fetch(t.Context(), query)
 		if (len(samples) == 1) != (problem == "") || !strings.Contains(fmt.Sprint(err), problem) {
-			t.Errorf("%s: %v, %v", query, samples, err)
+			t.Errorf("fetch(%s): samples %v, error %v, want the error %q, or one sample if that is empty",
+				query, samples, err, problem)
 		}
 	}
 }

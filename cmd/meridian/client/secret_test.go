@@ -24,7 +24,7 @@ func TestReadSecretValue(t *testing.T) {
 		}
 		got, err := readSecretValue(new(cobra.Command), file)
 		if got != c.want || (err == nil) != (c.fails == "") || (err != nil && !strings.Contains(err.Error(), c.fails)) {
-			t.Errorf("%q: %q %v", c.text, got, err)
+			t.Errorf("reading %q: value %q, error %v, want value %q, error %q", c.text, got, err, c.want, c.fails)
 		}
 	}
 }

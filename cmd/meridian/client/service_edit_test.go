@@ -25,7 +25,7 @@ func TestEditAfterAnotherWrite(t *testing.T) {
 
 		interfere := sync.OnceFunc(func() {
 			if out, code := runLine(t, direct.URL, other+" --no-probe", ""); code != 0 {
-				t.Error(out)
+				t.Errorf("the competing command %q: exit code %d, want 0: %s", other, code, out)
 			}
 		})
 		raced := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

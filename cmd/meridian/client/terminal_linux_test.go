@@ -107,7 +107,7 @@ func TestDeleteAsksOnTerminal(t *testing.T) {
 
 	var b bytes.Buffer
 	if code := execute(t.Context(), []string{"zone", "import", "-", "--addr", addr, "--token", webtest.Token}, strings.NewReader(webtest.Zone), &b, &b); code != 0 {
-		t.Fatal(b.String())
+		t.Fatalf("zone import: exit code %d, want 0: %s", code, &b)
 	}
 
 	for _, c := range []struct {
@@ -142,7 +142,7 @@ func TestWatchRedrawsTerminal(t *testing.T) {
 	shown.await(t, "There are no controls.", 1)
 
 	if out, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "a test"); code != 0 {
-		t.Fatal(out)
+		t.Fatalf("drain: exit code %d, want 0: %s", code, out)
 	}
 
 	shown.await(t, "a test", 1)

@@ -87,7 +87,7 @@ func TestWatchSurvivesNodeLoss(t *testing.T) {
 
 	stopServer(first)
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "first is gone"); code != 0 {
-		t.Fatal(text)
+		t.Fatalf("drain with the first node stopped: exit code %d, want 0: %s", code, text)
 	}
 	out.await(t, "first is gone", 1)
 	if errs.String() != "" {
@@ -105,7 +105,7 @@ func TestWatchSurvivesNodeLoss(t *testing.T) {
 	back.Start()
 	t.Cleanup(back.Close)
 	if text, code := runArgs(t, addr, "undrain", "region/us-east"); code != 0 {
-		t.Fatal(text)
+		t.Fatalf("undrain after a node came back: exit code %d, want 0: %s", code, text)
 	}
 	out.await(t, "There are no controls.", 2)
 	if code := stop(); code != 0 {
@@ -142,7 +142,7 @@ func TestWatchPrintsOnlyChanges(t *testing.T) {
 	out, _, stop := startWatch(t, addr, "get", "controls", "-w", "1h", "-o", "yaml")
 	out.await(t, "items: []", 1)
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "woken"); code != 0 {
-		t.Fatal(text)
+		t.Fatalf("drain during a watch: exit code %d, want 0: %s", code, text)
 	}
 
 	node.AddEvent(notification.Event{Type: "control", Text: "something happened"})
@@ -163,7 +163,7 @@ func TestWatchStopsOnPermanentError(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 	if text, code := runArgs(t, addr, "drain", "region/us-east", "--reason", "x", "-o", "yaml"); code != 0 {
-		t.Fatal(text)
+		t.Fatalf("drain -o yaml: exit code %d, want 0: %s", code, text)
 	}
 
 	var id string
@@ -174,7 +174,7 @@ func TestWatchStopsOnPermanentError(t *testing.T) {
 	out, errs, stop := startWatch(t, addr, "get", "control", id, "-w", "200ms")
 	out.await(t, id, 1)
 	if text, code := runArgs(t, addr, "undrain", id); code != 0 {
-		t.Fatal(text)
+		t.Fatalf("undrain of the watched control: exit code %d, want 0: %s", code, text)
 	}
 
 	errs.await(t, "there is no drain or other override", 1)

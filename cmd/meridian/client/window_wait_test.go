@@ -22,16 +22,16 @@ func TestDrainWaits(t *testing.T) {
 
 	out, code := runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
 	if code != 0 || !strings.HasSuffix(out, "drained: cached answers have expired at every resolver that honours TTLs\nDNS caches have expired; traffic not measured\n") {
-		t.Errorf("%d: %s", code, out)
+		t.Errorf("drain --wait: exit code %d, want 0 and the notice that caches have expired: %s", code, out)
 	}
 	runLine(t, s.URL, "undrain region/us-east", "")
 	node.SetUnreachable("ns3", true)
 	out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
 	if code != 1 || !strings.Contains(out, "incomplete: ns3 cannot be reached\n") || !strings.Contains(out, "Error: cannot confirm the drain on unreachable nodes: ns3") {
-		t.Errorf("%d: %s", code, out)
+		t.Errorf("drain --wait without ns3: exit code %d, want 1 and an error that names ns3: %s", code, out)
 	}
 	if out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait --in 1h", ""); code != 1 || !strings.Contains(out, "--wait cannot be used with --in") {
-		t.Errorf("%d: %s", code, out)
+		t.Errorf("drain --wait --in: exit code %d, want 1 and a refusal of the two flags: %s", code, out)
 	}
 }
 

@@ -89,13 +89,13 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		"secret set bound --use probe": "hunter2",
 	} {
 		if out, code := runLine(t, s.URL, line, input); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
 		}
 	}
 
 	for _, line := range []string{"tsig create rolling", "tsig roll rolling"} {
 		if out, code := runLine(t, s.URL, line, ""); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
 		}
 	}
 
@@ -178,7 +178,7 @@ func TestPrintedUndoRestoresState(t *testing.T) {
 		for _, line := range []string{"get config", "zone list -o yaml", "get controls -o yaml", "get latency -o yaml", "get loads -o yaml", "get signals -o yaml", "switch list -o yaml", "get secrets -o yaml", "token list -o yaml", "user list -o yaml"} {
 			out, code := runLine(t, addr, line, "")
 			if code != 0 {
-				t.Fatal(out)
+				t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
 			}
 			all += out
 		}
@@ -265,7 +265,7 @@ func TestConfirmationFailsWithoutTerminal(t *testing.T) {
 	addr := apiServer(t, node).URL
 	for _, line := range []string{"signal billing-ok up", "zone import -"} {
 		if out, code := runLine(t, addr, line, strings.ReplaceAll(webtest.Zone, "example.com", "example.org")); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
 		}
 	}
 
@@ -311,7 +311,7 @@ func TestEveryCommandAcceptsYes(t *testing.T) {
 			return
 		}
 		if err := c.ParseFlags([]string{"--yes", "-y"}); err != nil {
-			t.Errorf("%s: %v", c.CommandPath(), err)
+			t.Errorf("%s --yes -y: %v, want both to be accepted", c.CommandPath(), err)
 		} else if c.Flags().Lookup("dry-run") != nil && c.Flags().Lookup("yes").Hidden {
 			t.Errorf("%s changes the cluster, but its help leaves out --yes", c.CommandPath())
 		}

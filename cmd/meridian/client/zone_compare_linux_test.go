@@ -53,7 +53,7 @@ func compareWith(t *testing.T, zone, document string) func(flags string) (string
 	addr := apiServer(t, webtest.New()).URL
 	for _, step := range [][2]string{{"zone import -", zone}, {"apply -f -", document}} {
 		if out, code := runLine(t, addr, step[0], step[1]); code != 0 {
-			t.Fatal(out)
+			t.Fatalf("%s: exit code %d, want 0: %s", step[0], code, out)
 		}
 	}
 

@@ -48,7 +48,7 @@ func TestBackupSectionKeepsTheFile(t *testing.T) {
 	for before, want := range backupSections {
 		cfg, err := node.ParseConfig([]byte(before), "")
 		if err != nil {
-			t.Errorf("%q: %v", before, err)
+			t.Errorf("parsing the settings %q: %v, want no error", before, err)
 			continue
 		}
 
