@@ -127,9 +127,12 @@ func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
 		fmt.Fprintln(w, "problem:", problem)
 	}
 
-	fmt.Fprintf(w, "%s is %s: %s.\n", report.Zone, report.Result, map[string]string{
-		dnscheck.Secure:   "its keys, answers and denials validate",
-		dnscheck.Insecure: "resolvers accept its answers without validating them",
-		dnscheck.Bogus:    "validating resolvers reject these answers",
-	}[report.Result])
+	fmt.Fprintf(w, "%s is %s: %s.\n", report.Zone, report.Result, resultMeanings[report.Result])
+}
+
+// resultMeanings explains each result of a DNSSEC check.
+var resultMeanings = map[string]string{
+	dnscheck.Secure:   "its keys, answers and denials validate",
+	dnscheck.Insecure: "resolvers accept its answers without validating them",
+	dnscheck.Bogus:    "validating resolvers reject these answers",
 }

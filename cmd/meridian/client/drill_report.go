@@ -14,6 +14,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+// reportMediaTypes maps the values of --as to the media types that the API knows them by.
+var reportMediaTypes = map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}
+
 func drillReportCommand(g *globalFlags) *cobra.Command {
 	var as string
 	c := &cobra.Command{
@@ -31,7 +34,7 @@ for new connections. Both forms support -o json.`,
 				return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
 			}
 
-			media, ok := map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}[as]
+			media, ok := reportMediaTypes[as]
 			if !ok {
 				return fmt.Errorf("--as must be markdown, html or junit, not %q", as)
 			}
@@ -68,8 +71,10 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 	var rows [][]string
 	for _, v := range list.Items {
 		met := "-"
-		if v.Met != nil {
-			met = map[bool]string{true: "yes", false: "no"}[*v.Met]
+		if v.Met != nil && *v.Met {
+			met = "yes"
+		} else if v.Met != nil {
+			met = "no"
 		}
 
 		achieved := orDash(recoveryText(&v))

@@ -138,6 +138,9 @@ func (c *apiClient) signalUndoCommand(ctx context.Context, name string) ([]strin
 	return undoArgs, err
 }
 
+// signalFlags maps the fields of a signal, as JSON pointers, to the flags that set them.
+var signalFlags = map[string]string{"/maxAge": "--max-age", "/reason": "--reason"}
+
 // sendSignal reports a signal's status and prints the result.
 func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.SignalPut, dryRun *dryRunner) error {
 	conn, err := g.connect()
@@ -166,7 +169,7 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
 			p.Line = 0 // the user never saw the request body
-			if flag, ok := map[string]string{"/maxAge": "--max-age", "/reason": "--reason"}[p.Pointer]; ok {
+			if flag, ok := signalFlags[p.Pointer]; ok {
 				p.Pointer = flag
 			}
 		}

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -180,7 +179,15 @@ func printChangesInFull(w io.Writer, changes []api.Edit) {
 
 // editLine describes an edit on one line, marked with +, - or ~.
 func editLine(e api.Edit) string {
-	line := cmp.Or(map[api.EditOp]string{"add": "+", "remove": "-"}[e.Op], "~") + " " + e.Object
+	mark := "~"
+	switch e.Op {
+	case "add":
+		mark = "+"
+	case "remove":
+		mark = "-"
+	}
+
+	line := mark + " " + e.Object
 	if e.Field != "" {
 		line += "  " + e.Field
 	}

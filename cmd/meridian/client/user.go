@@ -27,6 +27,9 @@ func userCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
+// userRoles lists the roles that a user can have, the least privileged first. Only tokens can have the others.
+var userRoles = []string{policy.RoleViewer, policy.RoleOperator, policy.RoleEditor, policy.RoleAdmin}
+
 // userNameHint describes a valid user name in errors.
 const userNameHint = "letters, digits, dots, dashes and underscores"
 
@@ -45,8 +48,8 @@ create --help.`,
 		Example: "  meridian user add anna --role editor --scope zone/example.com\n  pwgen -s 20 1 | meridian user add bert --role viewer",
 		Args:    exactlyOneArg("NAME", userNameHint),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if roles := policy.Roles[1:]; !slices.Contains(roles, role) {
-				return fmt.Errorf("--role is required; choose one of %s", strings.Join(roles, ", "))
+			if !slices.Contains(userRoles, role) {
+				return fmt.Errorf("--role is required; choose one of %s", strings.Join(userRoles, ", "))
 			}
 
 			conn, err := g.connect()
@@ -68,7 +71,7 @@ create --help.`,
 
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(userRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c
@@ -126,8 +129,8 @@ ends their sessions and blocks login until you enable them again.`,
 			switch {
 			case role == "" && !disable && !enable:
 				return errors.New("nothing to change: pass --role ROLE, --disable or --enable")
-			case role != "" && !slices.Contains(policy.Roles[1:], role):
-				return fmt.Errorf("%q is not a user role; choose one of %s", role, strings.Join(policy.Roles[1:], ", "))
+			case role != "" && !slices.Contains(userRoles, role):
+				return fmt.Errorf("%q is not a user role; choose one of %s", role, strings.Join(userRoles, ", "))
 			}
 
 			conn, err := g.connect()
@@ -149,15 +152,21 @@ ends their sessions and blocks login until you enable them again.`,
 				undoArgs = append(undoArgs, "--role", string(old.Role))
 			}
 
-			var impact []string
 			if disable || enable {
 				to.Disabled = &disable
-				done = append(done, map[bool]string{true: "is disabled and logged out", false: "can log in"}[disable])
-				undoArgs = append(undoArgs, map[bool]string{true: "--disable", false: "--enable"}[old.Disabled])
+				undoFlag := "--enable"
+				if old.Disabled {
+					undoFlag = "--disable"
+				}
+				undoArgs = append(undoArgs, undoFlag)
 			}
 
+			var impact []string
 			if disable {
+				done = append(done, "is disabled and logged out")
 				impact = append(impact, userLogoutImpact(old.Name, "loses access"))
+			} else if enable {
+				done = append(done, "can log in")
 			}
 
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), old.Name, nil, to) }
@@ -172,7 +181,7 @@ ends their sessions and blocks login until you enable them again.`,
 	c.Flags().BoolVar(&disable, "disable", false, "block login and end the user's sessions")
 	c.Flags().BoolVar(&enable, "enable", false, "allow login again")
 	c.MarkFlagsMutuallyExclusive("disable", "enable")
-	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.Roles[1:], cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
+	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(userRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
 	dryRun = addDryRunFlag(c)
 	addReasonFlag(c, g)
 	return c
