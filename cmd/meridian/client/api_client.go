@@ -6,7 +6,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -20,27 +19,6 @@ import (
 
 // defaultHeaderTimeout is how long a node has to begin its response. Tests raise it.
 var defaultHeaderTimeout = 10 * time.Second
-
-const defaultAddr = "http://127.0.0.1:8080"
-
-// globalFlags holds the flags that all client commands share, and the API client built from them.
-type globalFlags struct {
-	addr, token, ca, output, context string
-
-	socket   string   // a node's Unix socket, tried before addr
-	reason   string   // --reason, for the audit log
-	override []string // safety rules that the change may break
-	verbose  bool     // --verbose
-	dryRun   bool     // --dry-run, in the commands that have it
-
-	breakGlass bool      // token is a node's break-glass token
-	warnings   io.Writer // for the warning that a node is behind; may be nil
-
-	requestID string    // --request-id
-	notices   io.Writer // for messages about retries; nil in commands that do not retry
-
-	conn *apiClient // cached by connect
-}
 
 // apiClient calls the REST API, and fails over between the configured addresses.
 type apiClient struct {
@@ -58,8 +36,17 @@ func (c *apiClient) get(ctx context.Context, path ...string) (*http.Response, er
 	if err != nil {
 		return nil, err
 	}
-	return c.transport.Do(req)
+	return c.do(req)
 }
+
+// do sends a request that the generated client has no method for.
+func (c *apiClient) do(req *http.Request) (*http.Response, error) { return c.transport.Do(req) }
+
+// addresses returns the addresses of the API, which the caller must not modify.
+func (c *apiClient) addresses() []*url.URL { return c.transport.bases }
+
+// isLocal reports whether the connection uses the socket and the local token of a node on this machine.
+func (c *apiClient) isLocal() bool { return c.transport.local }
 
 // connect returns the API client configured by the flags, environment and context. It does not open a connection.
 func (g *globalFlags) connect() (*apiClient, error) {
@@ -161,25 +148,19 @@ func (c *apiClient) config(ctx context.Context) (cfg policy.Config, err error) {
 	return cfg, json.Unmarshal(r.body, &cfg)
 }
 
-// fetchPages calls page repeatedly and returns up to limit items, or all items if limit is 0. If more remain, next is
-// the cursor at which to continue.
-func fetchPages[T any](limit int, after string, page func(pageSize int, after string) (items []T, next string, err error)) (all []T, next string, err error) {
-	const pageSize = 1000 // items per page
-	all = []T{}
-	for {
-		want := pageSize
-		if limit > 0 {
-			want = min(pageSize, limit-len(all))
-		}
+// fetchCluster returns the cluster's status, as the connected node sees it.
+func fetchCluster(ctx context.Context, conn *apiClient) (api.ClusterStatus, error) {
+	status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(ctx)))
+	return status, err
+}
 
-		items, next, err := page(want, after)
-		if err != nil {
-			return nil, "", err
-		}
-
-		all, after = append(all, items...), next
-		if next == "" || (limit > 0 && len(all) >= limit) {
-			return all, next, nil
-		}
+// targets returns the targets that a control can have, apart from addresses.
+func (c *apiClient) targets(ctx context.Context) ([]string, error) {
+	list, _, err := decode[api.TargetList](readResponse(c.ListTargets(ctx)))
+	if !isErrorKind(err, "not-found") {
+		return list.Items, err
 	}
+
+	cfg, err := c.config(ctx) // the node runs an earlier release
+	return cfg.Targets(), err
 }

@@ -33,9 +33,8 @@ type failoverTransport struct {
 
 	textOutput bool // responses are formatted as text, not printed as JSON or YAML
 
-	notices       io.Writer     // for messages about retries; nil turns retries off
-	retryFor      time.Duration // replaces the constant in tests
-	requestID     string        // for the first write; random if empty
+	notices       io.Writer // for messages about retries; nil turns retries off
+	requestID     string    // for the first write; random if empty
 	requestIDUsed atomic.Bool
 
 	warnings io.Writer // for the warning that a node is behind; may be nil
@@ -57,8 +56,14 @@ func (c *apiClient) extendTimeout(ctx context.Context, timeout time.Duration) {
 	if len(c.transport.bases) > 1 {
 		_, _ = readResponse(c.GetCluster(ctx)) // the real call reports any error
 	}
-	c.transport.headerTimeout = timeout
+	c.setTimeout(timeout)
 }
+
+// setTimeout sets how long each node has to begin its response.
+func (c *apiClient) setTimeout(timeout time.Duration) { c.transport.headerTimeout = timeout }
+
+// disableFailover sends all further requests to the first address only.
+func (c *apiClient) disableFailover() { c.transport.bases = c.transport.bases[:1] }
 
 // Do implements [api.HttpRequestDoer]. It tries the next address after a network error, a proxy's error or a 503
 // response.

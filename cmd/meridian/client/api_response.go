@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -156,4 +157,10 @@ func withoutPositions(err error) error {
 		list = append(list, p.Message)
 	}
 	return errors.New(strings.Join(list, "\n") + overrideHint(r.Problems))
+}
+
+// breaksMaxRemoved reports whether err is a refusal by a safety rule with maxRemoved.
+func breaksMaxRemoved(err error) bool {
+	refusal, ok := errors.AsType[*apiError](err)
+	return ok && slices.ContainsFunc(refusal.Problems, func(p api.Mistake) bool { return p.Code == message.NamesLost })
 }

@@ -2,7 +2,6 @@ package client
 
 import (
 	"bytes"
-	"cmp"
 	"crypto/rand"
 	"encoding/json"
 	"fmt"
@@ -17,11 +16,12 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// A write whose outcome is unknown is sent again under the same request ID, which the cluster applies only once.
-const (
-	retryFor   = 30 * time.Second // from the first attempt to the start of the last
-	retryPause = time.Second
-)
+// retryFor is how long a write whose outcome is unknown is sent again, from the first attempt to the start of the last.
+// Every attempt has the same request ID, which the cluster applies only once. Tests change it.
+var retryFor = 30 * time.Second
+
+// retryPause is the time between two attempts.
+const retryPause = time.Second
 
 // addRequestIDFlag adds --request-id to a command that changes the cluster. Those are the commands with --dry-run.
 func addRequestIDFlag(c *cobra.Command, g *globalFlags) {
@@ -61,6 +61,12 @@ func (f *failoverTransport) nextRequestID(req *http.Request) string {
 	return rand.Text()
 }
 
+// ignoreRequestID makes all further writes use random request IDs, in spite of --request-id.
+func (c *apiClient) ignoreRequestID() { c.transport.requestID = "" }
+
+// reuseRequestID gives the ID from --request-id to the next write too. The previous one must have changed nothing.
+func (c *apiClient) reuseRequestID() { c.transport.requestIDUsed.Store(false) }
+
 // isFinal reports whether a response also holds for all earlier attempts with the same request ID. A refusal does only
 // if the cluster has recorded it, and so gave it an index. A node's own refusal may be due to an earlier attempt's effect.
 func isFinal(res *http.Response) bool {
@@ -70,7 +76,7 @@ func isFinal(res *http.Response) bool {
 // sendWithRetries sends a request until its outcome is certain, or retryFor has passed.
 func (f *failoverTransport) sendWithRetries(req *http.Request) (*http.Response, error) {
 	id := req.Header.Get("Idempotency-Key")
-	deadline := time.Now().Add(cmp.Or(f.retryFor, retryFor))
+	deadline := time.Now().Add(retryFor)
 	repeatable := req.Body == nil || req.GetBody != nil
 	unknown := false
 

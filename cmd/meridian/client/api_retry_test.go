@@ -17,7 +17,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web"
-	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -127,21 +126,18 @@ func TestRequestIDRepeatsAnApply(t *testing.T) {
 
 func TestRequestIDRepeatsAWrite(t *testing.T) {
 	node, url := newUnsureNode(t, 2)
-	g := &globalFlags{addr: url, token: webtest.Token, output: "table", notices: io.Discard}
-	c, err := g.connect()
-	if err != nil {
-		t.Fatal(err)
+	usual := retryFor
+	t.Cleanup(func() { retryFor = usual })
+	retryFor = time.Nanosecond
+
+	failure, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
+	if code == 0 {
+		t.Fatalf("the outcome became known: %s", failure)
 	}
 
-	c.transport.retryFor = time.Nanosecond
-	_, err = readResponse(c.CreateControl(t.Context(), nil, api.ControlRequest{Target: "region/us-east", Action: "drain", Reason: "x"}))
-	if err == nil {
-		t.Fatal("the outcome became known")
-	}
-
-	_, id, _ := strings.Cut(regexp.MustCompile(`--request-id \w+`).FindString(err.Error()), " ")
+	_, id, _ := strings.Cut(regexp.MustCompile(`--request-id \w+`).FindString(failure), " ")
 	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x", "--request-id", id)
 	if code != 0 || node.State().Controls.Len() != 1 {
-		t.Errorf("after %q: exit code %d, %d controls: %s", err, code, node.State().Controls.Len(), out)
+		t.Errorf("after %q: exit code %d, %d controls: %s", failure, code, node.State().Controls.Len(), out)
 	}
 }

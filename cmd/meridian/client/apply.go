@@ -15,8 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-const forceUsage = "allow a mass deletion (more than 10 objects and more than 20 % of one kind)"
-
 const mediaYAML = "application/yaml" // also used for JSON documents, since JSON is valid YAML
 
 // applyOptions holds the flags that apply and plan share.
@@ -165,7 +163,7 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 
 	// If an earlier attempt has applied the document, its request ID belongs to a write at an older revision.
 	if len(plan.Changes) == 0 {
-		conn.transport.requestID = ""
+		conn.ignoreRequestID()
 	}
 
 	params := o.params()

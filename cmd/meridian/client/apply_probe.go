@@ -7,19 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-var errTrialFailed = errors.New("nothing was changed, because a server that would get clients did not pass its health check; " +
-	"correct its address or its monitor, or apply without --probe")
 
 // batchItem returns the change of a batch that applies a document with these options.
 func (o *applyOptions) batchItem(text []byte) (map[string]any, error) {
@@ -63,6 +57,9 @@ func (o *applyOptions) tryChecks(ctx context.Context, conn *apiClient, text []by
 	return &trial, nil
 }
 
+var errTrialFailed = errors.New("nothing was changed, because a server that would get clients did not pass its health check; " +
+	"correct its address or its monitor, or apply without --probe")
+
 // printPreview prints a plan and its trial, which may be nil. It fails if the trial did.
 func printPreview(cmd *cobra.Command, g *globalFlags, plan api.ConfigResult, r *apiResponse, trial *api.Trial) error {
 	out := cmd.OutOrStdout()
@@ -95,41 +92,4 @@ func printWithTrial(w io.Writer, g *globalFlags, r *apiResponse, trial *api.Tria
 		return true, err
 	}
 	return g.printStructuredValue(w, fields)
-}
-
-// printTrial prints a trial's summary, and the checks that did not pass on every node. trial may be nil.
-func printTrial(w io.Writer, trial *api.Trial) {
-	if trial == nil {
-		return
-	}
-
-	fmt.Fprintf(w, "%s.\n", trial.Summary)
-
-	var narrow []string
-	for _, c := range trial.Checks {
-		note := ""
-		if !c.Blocking && (c.Result == policy.TrialFailed || c.Result == policy.TrialUnknown) {
-			note = "; this harms no client"
-			if c.AlreadyDown {
-				note = "; it is down already"
-			} else if policy.IsAddressCheck(c.Check) {
-				note = "; an address that has never passed is served whenever the first is"
-			}
-		}
-
-		server := c.Destination + " in pool " + poolOf(c.Check)
-		check, _ := policy.SplitCheckID(c.Check)
-		_, monitor, _ := strings.Cut(check, "@")
-		if c.Detail != "" {
-			fmt.Fprintf(w, "  %-7s  %s, monitor %s (%s)%s\n", c.Result, server, monitor, c.Detail, note)
-		}
-		if c.NoSpareVote {
-			narrow = append(narrow, server)
-		}
-	}
-
-	if len(narrow) > 0 {
-		fmt.Fprintf(w, "warning: %s passed with no vote to spare, so a healthy server could stay down while another node is away; "+
-			"correct what the nodes report above, such as a firewall or too short a timeout\n", strings.Join(slices.Compact(narrow), ", "))
-	}
 }

@@ -51,12 +51,3 @@ func nameAndTypeArgs(cmd *cobra.Command, args []string) error {
 	}
 	return nil
 }
-
-// parsePositiveDuration validates a flag's duration and returns it in the API's format.
-func parsePositiveDuration(flag, text string) (string, error) {
-	var d units.Duration
-	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
-		return "", fmt.Errorf("--%s %q is not a positive duration, such as 30m or 2h", flag, text)
-	}
-	return d.String(), nil
-}

@@ -227,7 +227,7 @@ func fetchAuditExport(cmd *cobra.Command, g *globalFlags) ([]byte, error) {
 		return nil, err
 	}
 
-	conn.transport.headerTimeout = time.Minute
+	conn.setTimeout(time.Minute)
 	r, err := readResponse(conn.ListAudit(cmd.Context(), nil, withHeader("Accept", "application/x-ndjson")))
 	if err != nil {
 		return nil, err

@@ -9,10 +9,8 @@ import (
 	"os"
 	"os/signal"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
-	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -20,50 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// passphraseSource holds the flags that select where the passphrase of a backup comes from. The passphrase itself is
-// never an argument, because arguments appear in process lists.
-type passphraseSource struct {
-	file   string
-	prompt bool
-}
-
-const passphraseVariable = "MERIDIAN_PASSPHRASE"
-
-func (p *passphraseSource) addFileFlag(c *cobra.Command) {
-	c.Flags().StringVar(&p.file, "passphrase-file", "", "read the backup's passphrase from this file (or set "+passphraseVariable+")")
-	_ = c.MarkFlagFilename("passphrase-file") // fails only for an unknown flag
-}
-
-// read returns the passphrase from the file, a prompt or the environment, or "" if none was given.
-func (p *passphraseSource) read(cmd *cobra.Command) (string, error) {
-	secret, from := os.Getenv(passphraseVariable), passphraseVariable
-	switch {
-	case p.file != "":
-		text, err := os.ReadFile(p.file)
-		if err != nil {
-			return "", err
-		}
-		secret, from = strings.TrimRight(string(text), "\r\n"), p.file
-		if strings.HasPrefix(secret, "\ufeff") { // kept, because existing backups may have been made with it
-			fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s starts with a byte order mark, which counts as part of the passphrase\n", p.file)
-		}
-	case p.prompt:
-		var err error
-		if secret, err = readPassword(cmd, "Backup passphrase"); err != nil {
-			return "", err
-		}
-		from = "your input"
-	}
-
-	switch {
-	case secret == "" && (p.file != "" || p.prompt): // the backup would silently have no passphrase
-		return "", fmt.Errorf("there is no passphrase in %s", from)
-	case strings.ContainsFunc(secret, unicode.IsControl):
-		return "", fmt.Errorf("the passphrase in %s must be a single line of text", from)
-	}
-	return secret, nil
-}
 
 func backupCommand(g *globalFlags) *cobra.Command {
 	var p passphraseSource
@@ -101,10 +55,10 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 				if isTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return conn.downloadBackup(cmd.Context(), cmd.ErrOrStderr(), params, unescapedWriter(cmd.OutOrStdout()))
+				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, unescapedWriter(cmd.OutOrStdout()))
 			}
 
-			h, numBytes, err := conn.backupToFile(cmd, params, args[0])
+			h, numBytes, err := backupToFile(cmd, conn, params, args[0])
 			if err != nil {
 				return err
 			}
@@ -129,9 +83,9 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 }
 
 // downloadBackup streams a new backup from a node to out, and shows progress on errs.
-func (c *apiClient) downloadBackup(ctx context.Context, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
-	c.extendTimeout(ctx, time.Minute)
-	res, err := c.CreateBackup(ctx, params)
+func downloadBackup(ctx context.Context, conn *apiClient, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
+	conn.extendTimeout(ctx, time.Minute)
+	res, err := conn.CreateBackup(ctx, params)
 	if err == nil && res.StatusCode >= 300 {
 		_, err = readResponse(res, nil)
 	}
@@ -150,7 +104,7 @@ func (c *apiClient) downloadBackup(ctx context.Context, errs io.Writer, params *
 
 // backupToFile downloads and verifies a backup, then renames it to file, so a partial backup never appears there. It
 // returns the backup's header and size in bytes.
-func (c *apiClient) backupToFile(cmd *cobra.Command, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
+func backupToFile(cmd *cobra.Command, conn *apiClient, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
 	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}
@@ -160,7 +114,7 @@ func (c *apiClient) backupToFile(cmd *cobra.Command, params *api.CreateBackupPar
 		created = true
 		ctx, stop := signal.NotifyContext(cmd.Context(), os.Interrupt, syscall.SIGTERM) // remove the temporary file on interrupt
 		defer stop()
-		if err = c.downloadBackup(ctx, cmd.ErrOrStderr(), params, f); err == nil {
+		if err = downloadBackup(ctx, conn, cmd.ErrOrStderr(), params, f); err == nil {
 			err = f.Sync()
 		}
 		if err == nil {
@@ -216,4 +170,17 @@ func checkBackupDestination(file string) error {
 		return fmt.Errorf("%s already exists and is not a backup; choose another file name", file)
 	}
 	return nil
+}
+
+// formatSize formats a number of bytes, as in "1.5 MiB".
+func formatSize(numBytes int64) string {
+	switch {
+	case numBytes >= 10<<20:
+		return fmt.Sprintf("%d MiB", numBytes>>20)
+	case numBytes >= 1<<20:
+		return fmt.Sprintf("%.1f MiB", float64(numBytes)/(1<<20))
+	case numBytes >= 1<<10:
+		return fmt.Sprintf("%d KiB", numBytes>>10)
+	}
+	return fmt.Sprintf("%d bytes", numBytes)
 }

@@ -242,9 +242,3 @@ func certificateExpiryText(c *api.NodeCertificate) string {
 	}
 	return "expires " + c.Expires.UTC().Format(time.DateOnly)
 }
-
-// fetchCluster returns the cluster's status, as the connected node sees it.
-func fetchCluster(ctx context.Context, conn *apiClient) (api.ClusterStatus, error) {
-	status, _, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(ctx)))
-	return status, err
-}

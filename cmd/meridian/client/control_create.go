@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -407,4 +408,13 @@ func printControlDetails(w io.Writer, v api.Control) {
 	if more := v.Covers.Count - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}
+}
+
+// parsePositiveDuration validates a flag's duration and returns it in the API's format.
+func parsePositiveDuration(flag, text string) (string, error) {
+	var d units.Duration
+	if err := d.UnmarshalText([]byte(text)); err != nil || d <= 0 {
+		return "", fmt.Errorf("--%s %q is not a positive duration, such as 30m or 2h", flag, text)
+	}
+	return d.String(), nil
 }

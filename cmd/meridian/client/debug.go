@@ -50,7 +50,7 @@ FILE must not exist. The default is meridian-debug-TIME.tar.gz; use - for standa
 			}
 
 			fmt.Fprintf(cmd.ErrOrStderr(), "Profiling the node for %s.\n", countText(seconds, "second"))
-			archive, err := conn.debugArchive(cmd.Context(), seconds)
+			archive, err := fetchDebugArchive(cmd.Context(), conn, seconds)
 			if err != nil {
 				return err
 			}
@@ -94,11 +94,11 @@ func checkDebugDestination(cmd *cobra.Command, file string) error {
 	return nil
 }
 
-// debugArchive has a node profile itself, and returns the archive.
-func (c *apiClient) debugArchive(ctx context.Context, seconds int) ([]byte, error) {
-	c.transport.bases = c.transport.bases[:1] // another node's archive would mislead
-	c.extendTimeout(ctx, time.Minute)
-	res, err := c.GetDebugArchive(ctx, &api.GetDebugArchiveParams{Seconds: seconds})
+// fetchDebugArchive has a node profile itself, and returns the archive.
+func fetchDebugArchive(ctx context.Context, conn *apiClient, seconds int) ([]byte, error) {
+	conn.disableFailover() // another node's archive would mislead
+	conn.extendTimeout(ctx, time.Minute)
+	res, err := conn.GetDebugArchive(ctx, &api.GetDebugArchiveParams{Seconds: seconds})
 	if err == nil && res.StatusCode >= 300 {
 		_, err = readResponse(res, nil)
 	}

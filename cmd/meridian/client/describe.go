@@ -53,7 +53,7 @@ OBJECT is control/ID or one of
 					return describeControl(cmd, g, conn, id)
 				}
 
-				d, err := conn.describe(cmd.Context(), args[0])
+				d, err := describeObject(cmd.Context(), conn, args[0])
 				if err != nil {
 					return err
 				}
@@ -94,14 +94,14 @@ type countryAnswer struct {
 	Endpoints []string `json:"endpoints"`
 }
 
-// describe collects the spec, references, health, controls and current answers of an object given as KIND/NAME.
-func (c *apiClient) describe(ctx context.Context, object string) (*objectDescription, error) {
+// describeObject collects the spec, references, health, controls and current answers of an object given as KIND/NAME.
+func describeObject(ctx context.Context, conn *apiClient, object string) (*objectDescription, error) {
 	kind, name, _ := strings.Cut(object, "/")
 	if name == "" {
 		return nil, fmt.Errorf("%q is not a valid object; give both its kind and its name, in one of these forms: %s", object, describableForms)
 	}
 
-	cfg, err := c.config(ctx)
+	cfg, err := conn.config(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -110,44 +110,44 @@ func (c *apiClient) describe(ctx context.Context, object string) (*objectDescrip
 	var covered coverage
 	switch kind {
 	case "region":
-		err = d.loadSpec(c.GetRegion(ctx, name))
+		err = d.loadSpec(conn.GetRegion(ctx, name))
 		covered, _ = coverageOf(&cfg, object)
 	case "pool":
-		err = d.loadSpec(c.GetPool(ctx, name))
+		err = d.loadSpec(conn.GetPool(ctx, name))
 		covered, _ = coverageOf(&cfg, object)
 	case "endpoint":
 		d.singleEndpoint = true
-		err = d.loadEndpoint(ctx, c, name)
+		err = d.loadEndpoint(ctx, conn, name)
 		covered, _ = coverageOf(&cfg, object)
 	case "service":
-		err = d.loadSpec(c.GetService(ctx, name))
+		err = d.loadSpec(conn.GetService(ctx, name))
 		covered = d.serviceCoverage(&cfg)
 	case "monitor":
-		err = d.loadSpec(c.GetMonitor(ctx, name))
+		err = d.loadSpec(conn.GetMonitor(ctx, name))
 		covered = coverageWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return checkedBy(p, e, name) })
 	case "zone":
-		covered, err = d.loadZone(ctx, c, &cfg, name)
+		covered, err = d.loadZone(ctx, conn, &cfg, name)
 	default:
 		return nil, fmt.Errorf("cannot describe %q; use %s", object, describableForms)
 	}
 
 	if k, ok := findKind(kind); ok && isErrorKind(err, "not-found") {
-		return nil, k.withAvailableNames(ctx, c, err)
+		return nil, k.withAvailableNames(ctx, conn, err)
 	}
 	if err != nil {
 		return nil, err
 	}
 
 	d.setReferences(&cfg, kind, covered)
-	if err := d.loadHealth(ctx, c, kind, name, covered); err != nil {
+	if err := d.loadHealth(ctx, conn, kind, name, covered); err != nil {
 		return nil, err
 	}
 
 	d.Detection = detectionTimeOf(&cfg, object, d.Health)
-	if err := d.loadControls(ctx, c, &cfg, covered); err != nil {
+	if err := d.loadControls(ctx, conn, &cfg, covered); err != nil {
 		return nil, err
 	}
-	return d, d.loadAnswers(ctx, c, covered.services)
+	return d, d.loadAnswers(ctx, conn, covered.services)
 }
 
 // loadSpec sets the object's spec and revision from an API response.
@@ -243,15 +243,6 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 		}
 	}
 	return r, err
-}
-
-// checkedBy reports whether the monitor checks endpoint e, either directly or as the default of pool p.
-func checkedBy(p *policy.Pool, e *policy.Endpoint, monitor string) bool {
-	one, several := p.Monitor, p.Monitors
-	if e.Monitor != "" || e.Monitors != nil {
-		one, several = e.Monitor, e.Monitors
-	}
-	return one == monitor || (several != nil && slices.Contains(slices.Concat(several.All, several.Any, several.Of), monitor))
 }
 
 // setReferences fills in Uses and UsedBy.

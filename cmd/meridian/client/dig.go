@@ -181,7 +181,7 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 	for _, m := range status.Members {
 		member := policy.Member{Cluster: m.Cluster, DNS: m.Dns, DNSAddress: m.DnsAddress}
 		target := digAnswer{Node: m.Node, Server: dnsaddr.Of(member)}
-		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.transport.bases, isRemoteAPI) {
+		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.addresses(), isRemoteAPI) {
 			target.fallback = dnsaddr.Local(member)
 		}
 		if target.Server != "" {

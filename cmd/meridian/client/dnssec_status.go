@@ -51,7 +51,7 @@ server of its parent.
 
 			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
 				if state != "" {
-					if err := conn.awaitSigningState(ctx, cmd, args[0], state, limit); err != nil {
+					if err := awaitSigningState(ctx, conn, cmd, args[0], state, limit); err != nil {
 						return nil, err
 					}
 				}
@@ -67,10 +67,10 @@ server of its parent.
 
 // awaitSigningState polls until the zone reaches the given DNSSEC state, and prints changes on standard error. A
 // limit of 0 means no timeout.
-func (c *apiClient) awaitSigningState(ctx context.Context, cmd *cobra.Command, zone, state string, limit time.Duration) error {
+func awaitSigningState(ctx context.Context, conn *apiClient, cmd *cobra.Command, zone, state string, limit time.Duration) error {
 	var shown string
 	for began := time.Now(); ; {
-		status, _, err := decode[api.Dnssec](readResponse(c.GetDnssec(ctx, zone)))
+		status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(ctx, zone)))
 		if err != nil || status.State == state {
 			return err
 		}

@@ -3,7 +3,6 @@ package client
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
@@ -240,44 +239,6 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 	c.Flags().Uint64Var(&rollbackTo, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")
 	return c
-}
-
-// sendDraft creates a draft, or replaces the content of the one named by into.
-func sendDraft(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, into string, body any) error {
-	sent, err := json.Marshal(body)
-	if err != nil {
-		return err
-	}
-
-	conn, err := g.connect()
-	if err != nil {
-		return err
-	}
-
-	ctx := cmd.Context()
-	call := func() (*http.Response, error) {
-		if into != "" {
-			return conn.PutDraftWithBody(ctx, into, nil, "application/json", strings.NewReader(string(sent)))
-		}
-		return conn.CreateDraftWithBody(ctx, nil, "application/json", strings.NewReader(string(sent)))
-	}
-	if done, err := dryRun.preview(cmd, g, conn, call, "the draft only; no DNS answers change"); done || err != nil {
-		return err
-	}
-
-	created, r, err := decode[api.DraftWritten](readResponse(call()))
-	if err != nil {
-		return err
-	}
-
-	out := cmd.OutOrStdout()
-	if done, err := g.printStructured(out, r.body); done || err != nil {
-		return err
-	}
-
-	fmt.Fprintf(out, "Created draft %s. Review it: meridian draft show %s\n", created.Id, created.Id)
-	printUndo(out, "draft", "withdraw", created.Id)
-	return nil
 }
 
 // draftActionCommand makes c a command that takes a draft ID, sends call, and prints the result with after. --dry-run

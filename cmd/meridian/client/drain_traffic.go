@@ -40,7 +40,7 @@ func postControl(ctx context.Context, conn *apiClient, params *api.CreateControl
 	}
 
 	body.UntilBelow, body.Floor = "", 0
-	conn.transport.requestIDUsed.Store(false) // nothing was written
+	conn.reuseRequestID() // nothing was written
 	return conn.CreateControl(ctx, params, body)
 }
 

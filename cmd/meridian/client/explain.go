@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -119,4 +120,53 @@ func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, sour
 		_, err = cmd.OutOrStdout().Write(r.body)
 	}
 	return err
+}
+
+// completeExplain completes the arguments of explain: a service name or configuration field path, then a record type.
+func completeExplain(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 1 {
+			return filterByPrefix([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(prefix)), cobra.ShellCompDirectiveNoFileComp
+		}
+		if len(args) > 1 {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+
+		names := filterByPrefix(g.completions(cmd.Context(), kindNames("services")), prefix)
+		all, err := loadSchemas()
+		if err != nil {
+			return names, cobra.ShellCompDirectiveNoFileComp
+		}
+
+		path, children := "", rootFields(all)
+		if i := strings.LastIndexByte(prefix, '.'); i >= 0 {
+			path = prefix[:i+1]
+			at, _, ok, _ := lookupField(prefix[:i])
+			if !ok {
+				return names, cobra.ShellCompDirectiveNoFileComp
+			}
+			children = at.fields(all)
+		}
+
+		for _, p := range children {
+			what, _, _ := strings.Cut(p.resolve(all).Description, "\n")
+			names = append(names, path+p.name+"\t"+what)
+		}
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+	}
+}
+
+// completeAssume completes the ACTION:TARGET value of explain --assume.
+func completeAssume(g *globalFlags) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		what, _, ok := strings.Cut(prefix, ":")
+		if !ok {
+			return filterByPrefix([]string{"down:", "up:", "failing:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		}
+		names := g.completions(cmd.Context(), targetNames)
+		for i := range names {
+			names[i] = what + ":" + names[i]
+		}
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+	}
 }

@@ -104,7 +104,7 @@ func (w webhookCluster) call(ctx context.Context, method, path string, body []by
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("Content-Type", "application/json")
-	return readResponse(w.conn.transport.Do(req))
+	return readResponse(w.conn.do(req))
 }
 
 // Get decodes the API resource at path into into, if that is not nil, and returns the resource's revision.

@@ -91,3 +91,18 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 	}
 	return nil
 }
+
+// completeAssignments completes the NAME= part of arguments such as us-east=12.5, once at least after other arguments
+// are given.
+func completeAssignments(g *globalFlags, after int, from completionSource) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) < after || strings.Contains(prefix, "=") {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		names := g.completions(cmd.Context(), from)
+		for i := range names {
+			names[i] += "="
+		}
+		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+	}
+}

@@ -89,14 +89,6 @@ func formatTimeMillis(t time.Time) string {
 	return t.UTC().Format("2006-01-02 15:04:05.000Z")
 }
 
-// formatTimeOfDay formats a UTC time of day to a tenth of a second, or as "-" if it is zero.
-func formatTimeOfDay(t time.Time) string {
-	if t.IsZero() {
-		return "-"
-	}
-	return t.UTC().Format("15:04:05.0Z")
-}
-
 // roundDuration rounds a duration string to about three digits. It returns invalid text unchanged.
 func roundDuration(text string) string {
 	d, err := time.ParseDuration(text)
@@ -112,36 +104,4 @@ func withUnicodeName(name string) string {
 		return n.Display()
 	}
 	return name
-}
-
-// formatSize formats a number of bytes, as in "1.5 MiB".
-func formatSize(numBytes int64) string {
-	switch {
-	case numBytes >= 10<<20:
-		return fmt.Sprintf("%d MiB", numBytes>>20)
-	case numBytes >= 1<<20:
-		return fmt.Sprintf("%.1f MiB", float64(numBytes)/(1<<20))
-	case numBytes >= 1<<10:
-		return fmt.Sprintf("%d KiB", numBytes>>10)
-	}
-	return fmt.Sprintf("%d bytes", numBytes)
-}
-
-// wrapText splits text at spaces into lines of at most width characters.
-func wrapText(text string, width int) (lines []string) {
-	line := ""
-	for _, word := range strings.Fields(text) {
-		if line != "" && len([]rune(line))+1+len([]rune(word)) > width {
-			lines, line = append(lines, line), ""
-		}
-		if line != "" {
-			line += " "
-		}
-		line += word
-	}
-
-	if line != "" {
-		lines = append(lines, line)
-	}
-	return lines
 }

@@ -249,7 +249,7 @@ func (k resourceKind) withAvailableNames(ctx context.Context, conn *apiClient, e
 		return err
 	}
 	var names []string
-	for _, n := range listedNames(k)(ctx, conn) {
+	for _, n := range listedNames(k.list)(ctx, conn) {
 		name, _, _ := strings.Cut(n, "\t")
 		names = append(names, name)
 	}
@@ -300,12 +300,20 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 	return nil
 }
 
-func printZoneRecords(w io.Writer, body []byte) error {
-	var z api.Zone
-	if err := json.Unmarshal(body, &z); err != nil {
-		return err
+// completeGet completes the kind and name arguments of get.
+func completeGet(g *globalFlags, kinds []string) cobra.CompletionFunc {
+	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
+		if len(args) == 0 {
+			return filterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
+		}
+
+		from := kindNames(args[0])
+		if args[0] == "records" {
+			from = zoneNames
+		}
+		if k, ok := findKind(args[0]); len(args) > 1 || (ok && k.get == nil) {
+			return nil, cobra.ShellCompDirectiveNoFileComp
+		}
+		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
-	fmt.Fprintln(w)
-	printTable(w, recordHeading, recordRows(z.Rrsets))
-	return nil
 }

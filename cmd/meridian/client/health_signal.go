@@ -64,7 +64,7 @@ their effect.`,
 			}
 			return sendSignal(cmd, g, args[0], api.SignalPut{Status: api.SignalPutStatus(args[1]), MaxAge: lifetime, Reason: reason}, dryRun)
 		},
-		ValidArgsFunction: completeArgs(g, kindNames("signals"), fixedNames("up", "down")),
+		ValidArgsFunction: completeArgs(g, namesAt("signals"), fixedNames("up", "down")),
 	}
 
 	dryRun = addDryRunFlag(c)
@@ -82,7 +82,7 @@ func deleteSignal(cmd *cobra.Command, g *globalFlags, name string, yes bool, dry
 		return err
 	}
 
-	undoArgs, err := conn.signalUndoCommand(cmd.Context(), name)
+	undoArgs, err := signalUndoCommand(cmd.Context(), conn, name)
 	if err != nil {
 		return err
 	}
@@ -126,8 +126,8 @@ func signalImpact(cfg *policy.Config, name string) string {
 }
 
 // signalUndoCommand returns the command line that restores a signal to its current state.
-func (c *apiClient) signalUndoCommand(ctx context.Context, name string) ([]string, error) {
-	v, _, err := decode[api.Signal](readResponse(c.GetSignal(ctx, name)))
+func signalUndoCommand(ctx context.Context, conn *apiClient, name string) ([]string, error) {
+	v, _, err := decode[api.Signal](readResponse(conn.GetSignal(ctx, name)))
 	if isErrorKind(err, "not-found") {
 		return []string{"signal", name, "--delete"}, nil
 	}
@@ -158,7 +158,7 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 		return err
 	}
 
-	undoArgs, err := conn.signalUndoCommand(cmd.Context(), name)
+	undoArgs, err := signalUndoCommand(cmd.Context(), conn, name)
 	if err != nil {
 		return err
 	}
@@ -188,4 +188,9 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 	g.printWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	printUndo(out, undoArgs...)
 	return nil
+}
+
+// fixedNames returns a completion source for a constant list.
+func fixedNames(names ...string) completionSource {
+	return func(context.Context, *apiClient) []string { return slices.Clone(names) }
 }

@@ -1,7 +1,6 @@
 package client
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -29,9 +28,6 @@ Then add the records that service create prints at your DNS provider.
 Every node serves the manual at /docs, such as ` + defaultAddr + `/docs. It is also at
 https://github.com/meridian-gtm/meridian/tree/main/docs.`
 
-// A helpGroup is a heading in a command's help, with the names of the subcommands below it in the order of their use.
-type helpGroup struct{ title, names string }
-
 var rootGroups = []helpGroup{
 	{"Start", "demo init join service server notify"},
 	{"See what is happening", "status get describe explain dig probe incidents availability"},
@@ -42,25 +38,6 @@ var rootGroups = []helpGroup{
 	{"Run the cluster", "cluster backup schedule-backups restore recover debug serve"},
 	{"Access", "token user oidc secret context"},
 	{"Send data in", "observe load latency signal source externaldns"},
-}
-
-// addGrouped adds commands to parent in the order of groups. Those that no group names come last.
-func addGrouped(parent *cobra.Command, groups []helpGroup, commands ...*cobra.Command) {
-	for _, g := range groups {
-		parent.AddGroup(&cobra.Group{ID: g.title, Title: g.title + ":"})
-		for name := range strings.FieldsSeq(g.names) {
-			if i := slices.IndexFunc(commands, func(c *cobra.Command) bool { return c.Name() == name }); i >= 0 {
-				commands[i].GroupID = g.title
-				parent.AddCommand(commands[i])
-			}
-		}
-	}
-
-	for _, c := range commands {
-		if !c.HasParent() {
-			parent.AddCommand(c)
-		}
-	}
 }
 
 func scriptingTopic() *cobra.Command {

@@ -6,6 +6,7 @@ import (
 	"io"
 	"os"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
@@ -64,4 +65,27 @@ func readPassword(cmd *cobra.Command, what string) (string, error) {
 		return "", errors.New("the two values that you typed do not match; nothing was changed")
 	}
 	return got[0], nil
+}
+
+var errEmptySecret = errors.New("the value is empty; give it on standard input, or with --file")
+
+// readSecretValue reads a secret from a file or standard input, without trailing newlines. On a terminal, the input is
+// hidden.
+func readSecretValue(cmd *cobra.Command, file string) (string, error) {
+	if f, ok := cmd.InOrStdin().(*os.File); ok && file == "-" && isTerminal(f) {
+		fmt.Fprint(cmd.ErrOrStderr(), "Value (not shown): ")
+		value, err := term.ReadPassword(int(f.Fd()))
+		fmt.Fprintln(cmd.ErrOrStderr())
+		return string(value), err
+	}
+
+	text, err := readText(cmd, file)
+	value := strings.TrimRight(string(text), "\r\n")
+	if err == nil && !utf8.ValidString(value) {
+		return "", errors.New("the value must be UTF-8 text; convert certificates and keys to PEM with openssl x509 or openssl pkcs12 -nodes")
+	}
+	if err == nil && value == "" {
+		return "", errEmptySecret
+	}
+	return value, err
 }

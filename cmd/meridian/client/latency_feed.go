@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -77,13 +76,13 @@ keep their values. Each value expires after --max-age.`,
 			}
 
 			before := func(conn *apiClient) ([][]string, error) {
-				return conn.latencyUndoCommands(cmd.Context(), args[0], body.Measurements)
+				return latencyUndoCommands(cmd.Context(), conn, args[0], body.Measurements)
 			}
 			return sendMeasurements(cmd, g, dryRun, args[1:], fmt.Sprintf("Set %s for %s.", strings.Join(args[1:], ", "), args[0]), before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLatency(cmd.Context(), nil, body)
 			})
 		},
-		ValidArgsFunction: completeAssignments(g, 1, kindNames("regions")),
+		ValidArgsFunction: completeAssignments(g, 1, namesAt("regions")),
 	}
 
 	dryRun = addDryRunFlag(c)
@@ -112,7 +111,7 @@ func latencyForgetCommand(g *globalFlags) *cobra.Command {
 
 			before := func(conn *apiClient) (undoLines [][]string, err error) {
 				for _, arg := range args {
-					words, err := conn.latencyUndoCommands(cmd.Context(), arg, nil)
+					words, err := latencyUndoCommands(cmd.Context(), conn, arg, nil)
 					if err != nil {
 						return nil, err
 					}
@@ -134,13 +133,13 @@ func latencyForgetCommand(g *globalFlags) *cobra.Command {
 
 // latencyUndoCommands returns the command lines that restore a subject's current latencies after written is stored, or
 // after the subject is deleted if written is nil.
-func (c *apiClient) latencyUndoCommands(ctx context.Context, subject string, written []api.Measurement) (undoLines [][]string, err error) {
+func latencyUndoCommands(ctx context.Context, conn *apiClient, subject string, written []api.Measurement) (undoLines [][]string, err error) {
 	s, err := feed.ParseLatencySubject(subject)
 	if err != nil {
 		return nil, err
 	}
 
-	page, _, err := decode[api.LatencyPage](readResponse(c.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
+	page, _, err := decode[api.LatencyPage](readResponse(conn.ListLatency(ctx, &api.ListLatencyParams{Subject: s.String(), Limit: 1})))
 	if err != nil {
 		return nil, err
 	}
@@ -171,58 +170,4 @@ func measurementForSubject(text string) (m api.Measurement, err error) {
 	}
 	m.Country, m.Asn = s.Country, int64(s.ASN)
 	return m, err
-}
-
-// getLatency prints the latencies of one subject, or of up to limit subjects.
-func getLatency(cmd *cobra.Command, g *globalFlags, args []string, after string, limit int) error {
-	if limit < 0 {
-		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
-	}
-
-	params := api.ListLatencyParams{After: after}
-	if len(args) > 0 {
-		s, err := feed.ParseLatencySubject(args[0])
-		if err != nil {
-			return err
-		}
-		params.Subject = s.String()
-	}
-
-	conn, err := g.connect()
-	if err != nil {
-		return err
-	}
-
-	var all api.LatencyPage
-	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.Latency, string, error) {
-		params.Limit, params.After = pageSize, after
-		page, _, err := decode[api.LatencyPage](readResponse(conn.ListLatency(cmd.Context(), &params)))
-		return page.Items, page.Next, err
-	})
-	if err != nil {
-		return err
-	}
-
-	out := cmd.OutOrStdout()
-	if done, err := g.printStructuredValue(out, all); done || err != nil {
-		return err
-	}
-
-	if len(all.Items) == 0 {
-		fmt.Fprintln(out, "No latency data found.")
-		return nil
-	}
-
-	var rows [][]string
-	for _, l := range all.Items {
-		for _, r := range l.Regions {
-			rows = append(rows, []string{l.Subject, r.Region, formatFloat(r.Ms), strconv.Itoa(r.Samples), formatTime(r.At), formatTime(r.ExpiresAt)})
-		}
-	}
-
-	printTable(out, []string{"SUBJECT", "REGION", "MS", "SAMPLES", "SINCE", "UNTIL"}, rows)
-	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))
-	}
-	return nil
 }

@@ -92,7 +92,7 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 		}
 
 		if len(found) == 0 {
-			target = cmp.Or(target, conn.hostnameTarget(cmd.Context(), args[0]))
+			target = cmp.Or(target, hostnameTarget(cmd.Context(), conn, args[0]))
 			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
 				return fmt.Errorf("nothing was lifted, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
 			}

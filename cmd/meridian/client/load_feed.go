@@ -63,7 +63,7 @@ report it again.`,
 				return err
 			}
 
-			before := func(conn *apiClient) ([][]string, error) { return conn.loadUndoCommands(cmd.Context(), body.Loads) }
+			before := func(conn *apiClient) ([][]string, error) { return loadUndoCommands(cmd.Context(), conn, body.Loads) }
 			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
 				return conn.PutLoad(cmd.Context(), nil, body)
 			})
@@ -78,8 +78,8 @@ report it again.`,
 }
 
 // loadUndoCommands returns the command lines that restore the loads which written replaces.
-func (c *apiClient) loadUndoCommands(ctx context.Context, written []api.LoadValue) (undoLines [][]string, err error) {
-	list, _, err := decode[api.LoadList](readResponse(c.ListLoad(ctx)))
+func loadUndoCommands(ctx context.Context, conn *apiClient, written []api.LoadValue) (undoLines [][]string, err error) {
+	list, _, err := decode[api.LoadList](readResponse(conn.ListLoad(ctx)))
 	words := []string{"load", "set"}
 	for _, l := range list.Items {
 		if slices.ContainsFunc(written, func(v api.LoadValue) bool { return v.Target == l.Target }) {
@@ -91,4 +91,14 @@ func (c *apiClient) loadUndoCommands(ctx context.Context, written []api.LoadValu
 		undoLines = append(undoLines, words)
 	}
 	return undoLines, err
+}
+
+// loadTargetNames lists the targets that can have a reported load, for completion.
+func loadTargetNames(ctx context.Context, c *apiClient) (names []string) {
+	for _, n := range targetNames(ctx, c) {
+		if !strings.HasPrefix(n, "provider/") && !strings.HasPrefix(n, "az/") && !strings.HasPrefix(n, "label/") {
+			names = append(names, n)
+		}
+	}
+	return names
 }

@@ -2,18 +2,11 @@ package client
 
 import (
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// breaksMaxRemoved reports whether err is a refusal by a safety rule with maxRemoved.
-func breaksMaxRemoved(err error) bool {
-	refusal, ok := errors.AsType[*apiError](err)
-	return ok && slices.ContainsFunc(refusal.Problems, func(p api.Mistake) bool { return p.Code == message.NamesLost })
-}
 
 // hasMaxRemoved reports whether the cluster is known to have a safety rule with maxRemoved. Such a rule lets meridian
 // undo pass, but may refuse another command with the same effect.

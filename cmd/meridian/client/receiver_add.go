@@ -105,7 +105,7 @@ func (r *newReceiver) add(cmd *cobra.Command, g *globalFlags, test bool) error {
 	if err != nil {
 		return err
 	}
-	conn.transport.requestID = "" // it could belong to any of the writes, and a repetition replaces nothing
+	conn.ignoreRequestID() // it could belong to any of the writes, and a repetition replaces nothing
 
 	if err := r.readSecrets(cmd, conn); err != nil {
 		return err
@@ -123,7 +123,7 @@ func (r *newReceiver) add(cmd *cobra.Command, g *globalFlags, test bool) error {
 	}
 
 	if test {
-		if result.Test, _, err = conn.testReceiver(ctx, r.Name); err != nil {
+		if result.Test, _, err = testReceiver(ctx, conn, r.Name); err != nil {
 			return fmt.Errorf("the receiver was added, but not tested: %w; run meridian notify test %s", err, r.Name)
 		}
 	}

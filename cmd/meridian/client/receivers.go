@@ -64,14 +64,14 @@ opens is resolved immediately.
 
 Exits with 2 if delivery fails.`,
 		Example: "  meridian notify test oncall",
-		Args:    exactlyOneArg("NAME", "a notification receiver's name from meridian notify list"), ValidArgsFunction: completeArgs(g, kindNames("notifications")),
+		Args:    exactlyOneArg("NAME", "a notification receiver's name from meridian notify list"), ValidArgsFunction: completeArgs(g, namesAt("notifications")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
 				return err
 			}
 
-			d, r, err := conn.testReceiver(cmd.Context(), args[0])
+			d, r, err := testReceiver(cmd.Context(), conn, args[0])
 			if err != nil {
 				return err
 			}
@@ -95,9 +95,9 @@ Exits with 2 if delivery fails.`,
 }
 
 // testReceiver has the leader send a test notification.
-func (c *apiClient) testReceiver(ctx context.Context, name string) (api.Delivery, *apiResponse, error) {
-	c.extendTimeout(ctx, time.Minute) // longer than the leader waits for a silent receiver
-	return decode[api.Delivery](readResponse(c.TestNotification(ctx, name)))
+func testReceiver(ctx context.Context, conn *apiClient, name string) (api.Delivery, *apiResponse, error) {
+	conn.extendTimeout(ctx, time.Minute) // longer than the leader waits for a silent receiver
+	return decode[api.Delivery](readResponse(conn.TestNotification(ctx, name)))
 }
 
 func notifyDeliveriesCommand(g *globalFlags) *cobra.Command {

@@ -262,6 +262,6 @@ func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *apiClient, pla
 		return "", false, false
 	}
 	file = filepath.Join(dir, fmt.Sprintf("before-restore-r%d.backup", plan.Revision))
-	h, _, err := conn.backupToFile(cmd, &api.CreateBackupParams{}, file)
+	h, _, err := backupToFile(cmd, conn, &api.CreateBackupParams{}, file)
 	return file, err == nil, err == nil && h.Zones+h.Services == 0
 }

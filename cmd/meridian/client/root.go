@@ -11,26 +11,8 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// Exit codes shared by all commands.
-const (
-	exitOK    = 0
-	exitError = 1
-	exitFound = 2 // the plan has changes, or the check found something
-)
-
 // writesLogs annotates the commands that run servers. Their logs quote values, so their output is not escaped.
 const writesLogs = "writes-logs"
-
-// errFound ends a command with exitFound, after it has printed its findings.
-var errFound error = exitCodeError{code: exitFound}
-
-// exitCodeError ends a command with a specific exit code. If cause is nil, no error message is printed.
-type exitCodeError struct {
-	code  int
-	cause error
-}
-
-func (e exitCodeError) Error() string { return fmt.Sprintf("exit code %d: %v", e.code, e.cause) }
 
 // Run executes one command line of root and returns its exit code.
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
@@ -69,27 +51,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true,
 	}
 
-	g := &globalFlags{}
-	root.PersistentPreRun = func(cmd *cobra.Command, _ []string) {
-		g.dryRun, _ = cmd.Flags().GetBool("dry-run") // false if the command has no such flag
-		g.warnings = cmd.ErrOrStderr()
-		if cmd.Flags().Lookup("request-id") != nil {
-			g.notices = cmd.ErrOrStderr()
-		}
-		noteBareDurations(cmd)
-	}
-	f := root.PersistentFlags()
-	f.StringVar(&g.addr, "addr", "", "API addresses, comma-separated (MERIDIAN_ADDR; default "+defaultAddr+")")
-	f.StringVar(&g.token, "token", "", "API token (MERIDIAN_TOKEN)")
-	f.StringVar(&g.ca, "ca", "", "CA certificate file for an HTTPS API (MERIDIAN_CA; default: system roots)")
-	f.StringVar(&g.context, "context", "", "saved context to use (MERIDIAN_CONTEXT; see meridian context)")
-	f.StringVarP(&g.output, "output", "o", "table", "output format: table, json or yaml")
-	f.BoolVar(&g.verbose, "verbose", false, "show when each node applied a change, and more problems in status")
-	_ = root.RegisterFlagCompletionFunc("output", cobra.FixedCompletions([]string{"table", "json", "yaml"}, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	_ = root.RegisterFlagCompletionFunc("context", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
-		return completeContexts(cmd, nil, prefix)
-	})
-
+	g := addGlobalFlags(root)
 	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), observeCommand(g)})
 	for _, c := range servers {
 		if c.Annotations == nil {
@@ -103,16 +65,14 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), digCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
 		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), drillCommand(g), capacityCommand(g), residualCommand(g),
 		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
-		zoneCommand(g), tsigCommand(g), geoCommand(g),
+		zoneCommand(g, getZones), tsigCommand(g), geoCommand(g),
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
 		clusterCommand(g), backupCommand(g), restoreCommand(g), debugCommand(g),
 		tokenCommand(g), userCommand(g), oidcCommand(g), secretCommand(g), contextCommand(g),
 		loadCommand(g), latencyCommand(g), signalCommand(g), sourceCommand(g),
 		versionCommand(g, version, commit), scriptingTopic(),
 	)...)
-	eachCommand(root, acceptYes)
-	eachCommand(root, func(c *cobra.Command) { addRequestIDFlag(c, g) })
-	eachCommand(root, wrapDurationFlags)
+	eachCommand(root, g.finishCommand)
 	return root
 }
 

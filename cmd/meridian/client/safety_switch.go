@@ -55,7 +55,7 @@ it covers only while that switch is on.`,
 				return conn.PutSwitch(cmd.Context(), args[0], nil, api.SwitchPut{On: on, Reason: reason})
 			}
 			if dryRun.enabled {
-				impact, err := conn.switchImpact(cmd, args[0])
+				impact, err := switchImpact(cmd, conn, args[0])
 				if err != nil {
 					return err
 				}
@@ -63,7 +63,7 @@ it covers only while that switch is on.`,
 				return err
 			}
 
-			undoArgs, err := conn.switchUndoCommand(cmd, args[0])
+			undoArgs, err := switchUndoCommand(cmd, conn, args[0])
 			if err != nil {
 				return err
 			}
@@ -76,9 +76,9 @@ it covers only while that switch is on.`,
 	return c
 }
 
-// switches fetches all switches, keyed by name.
-func (c *apiClient) switches(cmd *cobra.Command) (map[string]api.Switch, error) {
-	list, _, err := decode[api.SwitchList](readResponse(c.ListSwitches(cmd.Context())))
+// fetchSwitches fetches all switches, keyed by name.
+func fetchSwitches(cmd *cobra.Command, conn *apiClient) (map[string]api.Switch, error) {
+	list, _, err := decode[api.SwitchList](readResponse(conn.ListSwitches(cmd.Context())))
 	found := map[string]api.Switch{}
 	for _, v := range list.Items {
 		found[v.Name] = v
@@ -87,8 +87,8 @@ func (c *apiClient) switches(cmd *cobra.Command) (map[string]api.Switch, error) 
 }
 
 // switchUndoCommand returns the command line that restores a switch to its current state.
-func (c *apiClient) switchUndoCommand(cmd *cobra.Command, name string) ([]string, error) {
-	all, err := c.switches(cmd)
+func switchUndoCommand(cmd *cobra.Command, conn *apiClient, name string) ([]string, error) {
+	all, err := fetchSwitches(cmd, conn)
 	v, ok := all[name]
 	switch {
 	case !ok:
@@ -100,8 +100,8 @@ func (c *apiClient) switchUndoCommand(cmd *cobra.Command, name string) ([]string
 }
 
 // switchImpact describes the safety rules that a switch gates.
-func (c *apiClient) switchImpact(cmd *cobra.Command, name string) (string, error) {
-	cfg, err := c.config(cmd.Context())
+func switchImpact(cmd *cobra.Command, conn *apiClient, name string) (string, error) {
+	cfg, err := conn.config(cmd.Context())
 	if err != nil {
 		return "", err
 	}
@@ -163,7 +163,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 			}
 
 			call := func() (*http.Response, error) { return conn.DeleteSwitch(cmd.Context(), args[0], nil) }
-			impact, err := conn.switchImpact(cmd, args[0])
+			impact, err := switchImpact(cmd, conn, args[0])
 			if err != nil {
 				return err
 			}
@@ -171,7 +171,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 				return err
 			}
 
-			undoArgs, err := conn.switchUndoCommand(cmd, args[0])
+			undoArgs, err := switchUndoCommand(cmd, conn, args[0])
 			if err != nil {
 				return err
 			}

@@ -129,3 +129,22 @@ func exampleText(n yaml.Node) string {
 	}
 	return strings.TrimSpace(string(text))
 }
+
+// wrapText splits text at spaces into lines of at most width characters.
+func wrapText(text string, width int) (lines []string) {
+	line := ""
+	for _, word := range strings.Fields(text) {
+		if line != "" && len([]rune(line))+1+len([]rune(word)) > width {
+			lines, line = append(lines, line), ""
+		}
+		if line != "" {
+			line += " "
+		}
+		line += word
+	}
+
+	if line != "" {
+		lines = append(lines, line)
+	}
+	return lines
+}

@@ -25,7 +25,7 @@ func secondaryStatusCommand(g *globalFlags) *cobra.Command {
   bogus    the primary's signatures have expired; validating resolvers reject the zone
   held     dropped zones or new members of a catalog wait for meridian zone secondary approve`,
 		Example: "  meridian zone secondary status\n  meridian zone secondary status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, kindNames("secondary-zones")),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, namesAt("secondary-zones")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
 				return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSecondaryStatus(ctx) }, printSecondaryList)

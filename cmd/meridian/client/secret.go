@@ -1,17 +1,12 @@
 package client
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
-	"os"
 	"slices"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -51,7 +46,7 @@ its binding.`,
 		Example: `  meridian secret set db-password < password.txt
   cat client.crt client.key | meridian secret set db-client
   meridian secret set db-password`,
-		Args: exactlyOneArg("NAME", "such as db-password"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args: exactlyOneArg("NAME", "such as db-password"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
@@ -103,27 +98,6 @@ its binding.`,
 	return c
 }
 
-// readSecretValue reads a secret from a file or standard input, without trailing newlines. On a terminal, the input is
-// hidden.
-func readSecretValue(cmd *cobra.Command, file string) (string, error) {
-	if f, ok := cmd.InOrStdin().(*os.File); ok && file == "-" && isTerminal(f) {
-		fmt.Fprint(cmd.ErrOrStderr(), "Value (not shown): ")
-		value, err := term.ReadPassword(int(f.Fd()))
-		fmt.Fprintln(cmd.ErrOrStderr())
-		return string(value), err
-	}
-
-	text, err := readText(cmd, file)
-	value := strings.TrimRight(string(text), "\r\n")
-	if err == nil && !utf8.ValidString(value) {
-		return "", errors.New("the value must be UTF-8 text; convert certificates and keys to PEM with openssl x509 or openssl pkcs12 -nodes")
-	}
-	if err == nil && value == "" {
-		return "", errEmptySecret
-	}
-	return value, err
-}
-
 // previewSecretWrite implements secret set --dry-run. It prints the request with a placeholder for the value.
 func previewSecretWrite(cmd *cobra.Command, g *globalFlags, conn *apiClient, name string, binding *api.SecretBinding, existed bool) error {
 	cfg, err := conn.config(cmd.Context())
@@ -168,7 +142,7 @@ func secretDeleteCommand(g *globalFlags) *cobra.Command {
 		Long: `Delete a secret, after confirmation. You cannot delete one that is in use. Changing a key in
 the web UI stores a new secret, so delete the old one here.`,
 		Example: "  meridian secret delete db-password",
-		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {
@@ -200,5 +174,3 @@ the web UI stores a new secret, so delete the old one here.`,
 	addReasonFlag(c, g)
 	return c
 }
-
-var errEmptySecret = errors.New("the value is empty; give it on standard input, or with --file")

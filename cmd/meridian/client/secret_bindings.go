@@ -51,7 +51,7 @@ that the name may have.`,
 		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
   meridian secret bind hook-key --to https://alerts.example.com/meridian
   meridian secret bind db-password --current`,
-		Args: exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args: exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
 				return errors.New("say how the secret may be used: give --use for its purposes, --to for the hosts it may be sent to, or --current to allow only what it does now; to remove all limits, run meridian secret unbind")
@@ -116,7 +116,7 @@ func secretUnbindCommand(g *globalFlags) *cobra.Command {
 		Short:   "Remove a secret's binding",
 		Long:    "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
 		Example: "  meridian secret unbind db-password",
-		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, kindNames("secrets")),
+		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.connect()
 			if err != nil {

@@ -19,12 +19,6 @@ func looksLikeHost(text string) bool {
 	return !strings.Contains(text, "/") && strings.ContainsAny(text, ".:")
 }
 
-// poolOf returns the pool in the ID of an endpoint or a check.
-func poolOf(id string) string {
-	pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-	return pool
-}
-
 // getServerHealth prints the server with an address, and its probes in each pool. Programs get its endpoints' health.
 func getServerHealth(cmd *cobra.Command, g *globalFlags, conn *apiClient, address string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()

@@ -165,7 +165,7 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *globalFlags) error {
 		return printServiceDocument(out, g, s, c.fields["document"])
 	}
 
-	progress := progressOutput(cmd, g)
+	progress := g.progressOutput(cmd)
 	fmt.Fprintln(progress, strings.Join(s.Notes, "\n"))
 	printWarnings(progress, warnings)
 	if !o.noProbe {

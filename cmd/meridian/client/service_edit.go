@@ -56,7 +56,7 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 		return err
 	}
 
-	ctx, out, progress := cmd.Context(), cmd.OutOrStdout(), progressOutput(cmd, g)
+	ctx, out, progress := cmd.Context(), cmd.OutOrStdout(), g.progressOutput(cmd)
 	e.conn.extendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
 	e.rebuild = func() error { return e.build(ctx, g) }
 	if err := e.rebuild(); err != nil {

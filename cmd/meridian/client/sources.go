@@ -1,7 +1,6 @@
 package client
 
 import (
-	"context"
 	"fmt"
 	"io"
 	"net/http"
@@ -10,32 +9,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/web/api"
 )
-
-// sourcesKind defines get sources, which lists the access logs and loads that have reported.
-var sourcesKind = resourceKind{
-	name: "sources",
-	list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSources(ctx) },
-
-	heading: []string{"ID", "STATE", "LAST REPORT", "ERRORS"},
-	rows: rowPerItem(func(s api.TrafficSource) []string {
-		state, last := "reporting", "unknown"
-		if s.Silent {
-			state = "silent"
-		}
-		if !s.LastAt.IsZero() {
-			last = formatTime(s.LastAt)
-		}
-		return []string{s.Id, state, last, errorsText(s.Requests)}
-	}),
-}
-
-// errorsText formats the share of errors among logged requests. r may be nil.
-func errorsText(r *api.LoggedRequests) string {
-	if r == nil {
-		return "not measured"
-	}
-	return fmt.Sprintf("%v%% of %s", r.ErrorPercent, countText(int(r.Count), "recent request"))
-}
 
 // sourceCommand returns meridian source, which manages the sources of traffic data.
 func sourceCommand(g *globalFlags) *cobra.Command {
@@ -118,6 +91,3 @@ reports are not affected.`,
 	c.Flags().Float64Var(&above, "above", 0, "retract the loads above this value (required)")
 	return c
 }
-
-// forgetCommandLine returns the command that forgets a source.
-func forgetCommandLine(id string) string { return "meridian source forget " + ShellQuote(id) }

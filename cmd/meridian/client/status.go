@@ -84,7 +84,7 @@ func runStatus(cmd *cobra.Command, g *globalFlags) (ok bool, err error) {
 	}
 
 	base := res.Request.URL.Scheme + "://" + res.Request.URL.Host
-	if conn.transport.local { // a browser cannot open the socket
+	if conn.isLocal() { // a browser cannot open the socket
 		base = ""
 	}
 

@@ -9,8 +9,6 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/spf13/cobra"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -117,12 +115,4 @@ func (b *suggestedBatch) commit(ctx context.Context) (api.ChangesResult, error) 
 	b.fields["result"] = r.body
 	result.Warnings = unplannedWarnings(result.Warnings, b.plan)
 	return result, nil
-}
-
-// progressOutput returns where to print for people: standard error if the output is for programs.
-func progressOutput(cmd *cobra.Command, g *globalFlags) io.Writer {
-	if g.output != "table" {
-		return cmd.ErrOrStderr()
-	}
-	return cmd.OutOrStdout()
 }

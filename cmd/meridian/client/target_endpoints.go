@@ -109,3 +109,12 @@ func (r coverage) covers(endpoint string) bool {
 	}
 	return false
 }
+
+// checkedBy reports whether the monitor checks endpoint e, either directly or as the default of pool p.
+func checkedBy(p *policy.Pool, e *policy.Endpoint, monitor string) bool {
+	one, several := p.Monitor, p.Monitors
+	if e.Monitor != "" || e.Monitors != nil {
+		one, several = e.Monitor, e.Monitors
+	}
+	return one == monitor || (several != nil && slices.Contains(slices.Concat(several.All, several.Any, several.Of), monitor))
+}

@@ -32,7 +32,7 @@ func resolveTarget(ctx context.Context, g *globalFlags, text string) (string, er
 		return target, err
 	}
 
-	if target = conn.hostnameTarget(ctx, text); target != "" {
+	if target = hostnameTarget(ctx, conn, text); target != "" {
 		return target, nil
 	}
 	if looksLikeHost(text) {
@@ -42,28 +42,17 @@ func resolveTarget(ctx context.Context, g *globalFlags, text string) (string, er
 }
 
 // hostnameTarget returns the target for the server with a hostname, or "" if it finds none.
-func (c *apiClient) hostnameTarget(ctx context.Context, text string) string {
+func hostnameTarget(ctx context.Context, conn *apiClient, text string) string {
 	host := policy.TargetHostname("address/" + text)
 	if host == "" {
 		return ""
 	}
 
-	servers, _, _ := decode[api.ServerList](readResponse(c.ListServers(ctx, &api.ListServersParams{Address: host})))
+	servers, _, _ := decode[api.ServerList](readResponse(conn.ListServers(ctx, &api.ListServersParams{Address: host})))
 	if len(servers.Items) == 0 {
 		return ""
 	}
 	return "address/" + host
-}
-
-// targets returns the targets that a control can have, apart from addresses.
-func (c *apiClient) targets(ctx context.Context) ([]string, error) {
-	list, _, err := decode[api.TargetList](readResponse(c.ListTargets(ctx)))
-	if !isErrorKind(err, "not-found") {
-		return list.Items, err
-	}
-
-	cfg, err := c.config(ctx) // the node runs an earlier release
-	return cfg.Targets(), err
 }
 
 // onlyTargetNamed returns the one of some distinct targets that has a name, or "" if none has. It fails if several have.

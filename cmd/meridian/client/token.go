@@ -222,5 +222,7 @@ func withOwnToken(ctx context.Context, conn *apiClient, tokens []api.Token, name
 	return err
 }
 
-// listTokens adapts ListTokens to the signature of resourceKind.list.
-func (c *apiClient) listTokens(ctx context.Context) (*http.Response, error) { return c.ListTokens(ctx) }
+// tokenNames returns the cluster's tokens, for shell completion.
+func tokenNames(ctx context.Context, c *apiClient) []string {
+	return namesAt("tokens")(ctx, c)
+}

@@ -38,7 +38,7 @@ func tsigCommand(g *globalFlags) *cobra.Command {
 
 // tsigNames returns the names of the cluster's TSIG keys, for shell completion.
 func tsigNames(ctx context.Context, c *apiClient) []string {
-	return listedNames(resourceKind{list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListTSIGKeys(ctx) }})(ctx, c)
+	return namesAt("tsig-keys")(ctx, c)
 }
 
 // addTSIGPermissionFlags adds the flags that limit a key's dynamic updates.

@@ -17,7 +17,7 @@ func announceWait(cmd *cobra.Command, what string, limit time.Duration) {
 	fmt.Fprintf(cmd.ErrOrStderr(), "Waiting for %s. %s\n", what, until)
 }
 
-// progressOutput returns where a command that waits prints its progress. That is standard error if standard output
+// progressOutput returns where a command prints its progress for people. That is standard error if standard output
 // must stay valid JSON or YAML.
 func (g *globalFlags) progressOutput(cmd *cobra.Command) io.Writer {
 	if g.output == "table" {

@@ -295,3 +295,11 @@ func printControlAndWindow(w io.Writer, body []byte) error {
 	printWindow(w, v)
 	return err
 }
+
+// formatTimeOfDay formats a UTC time of day to a tenth of a second, or as "-" if it is zero.
+func formatTimeOfDay(t time.Time) string {
+	if t.IsZero() {
+		return "-"
+	}
+	return t.UTC().Format("15:04:05.0Z")
+}

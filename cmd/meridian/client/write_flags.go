@@ -91,3 +91,5 @@ func sendWrite(cmd *cobra.Command, g *globalFlags, call func() (*http.Response, 
 	printUndoHint(out)
 	return nil
 }
+
+const forceUsage = "allow a mass deletion (more than 10 objects and more than 20 % of one kind)"

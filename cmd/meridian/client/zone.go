@@ -24,7 +24,7 @@ var zoneGroups = []helpGroup{
 	{"Work with other nameservers", "secondary transfer"},
 }
 
-func zoneCommand(g *globalFlags) *cobra.Command {
+func zoneCommand(g *globalFlags, list func(*cobra.Command, *globalFlags) error) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",
 		Short: "Create, import, export and edit DNS zones",
@@ -40,7 +40,7 @@ present nameserver and steer only some of its names, use secondary.`,
 
 	addGrouped(c, zoneGroups,
 		zoneCreateCommand(g), zoneCheckCommand(g), zoneImportCommand(g), zoneCompareCommand(g), zoneDelegationCommand(g), zoneNameserversCommand(g),
-		zoneListCommand(g), zoneExportCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g), zoneDeleteCommand(g),
+		zoneListCommand(g, list), zoneExportCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g), zoneDeleteCommand(g),
 		zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneKeyCommand(g), zoneOverrideWaitCommand(g), zoneUnsignCommand(g),
 		zoneSecondaryCommand(g), zoneTransferCommand(g),
 	)
@@ -110,19 +110,12 @@ func exportSignedZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, zone 
 	return nil
 }
 
-func zoneListCommand(g *globalFlags) *cobra.Command {
+func zoneListCommand(g *globalFlags, list func(*cobra.Command, *globalFlags) error) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the zones",
 		Args:  cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
-			if err != nil {
-				return err
-			}
-			k, _ := findKind("zones")
-			return k.fetchAndPrint(cmd, g, conn, nil)
-		},
+		RunE:  func(cmd *cobra.Command, _ []string) error { return list(cmd, g) },
 	}
 }
 

@@ -149,9 +149,9 @@ Existing files are never overwritten.`,
 			var files map[string][]byte
 			switch strings.ToLower(format) {
 			case "backup":
-				files, err = conn.exportKeyBackup(cmd, args[0], args[1], secret)
+				files, err = exportKeyBackup(cmd, conn, args[0], args[1], secret)
 			case "bind":
-				files, err = conn.exportBINDKeys(cmd.Context(), args[0], args[1])
+				files, err = exportBINDKeys(cmd.Context(), conn, args[0], args[1])
 			default:
 				err = fmt.Errorf("--format must be backup or bind, not %q", format)
 			}
@@ -170,7 +170,7 @@ Existing files are never overwritten.`,
 }
 
 // exportKeyBackup fetches a zone's keys, encrypted under the passphrase, and returns them as the content of file.
-func (c *apiClient) exportKeyBackup(cmd *cobra.Command, zone, file string, secret passphraseSource) (map[string][]byte, error) {
+func exportKeyBackup(cmd *cobra.Command, conn *apiClient, zone, file string, secret passphraseSource) (map[string][]byte, error) {
 	text, err := secret.read(cmd)
 	if err != nil {
 		return nil, err
@@ -179,7 +179,7 @@ func (c *apiClient) exportKeyBackup(cmd *cobra.Command, zone, file string, secre
 		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + passphraseVariable)
 	}
 
-	r, err := readResponse(c.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
+	r, err := readResponse(conn.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
 	if err != nil {
 		return nil, err
 	}
@@ -188,8 +188,8 @@ func (c *apiClient) exportKeyBackup(cmd *cobra.Command, zone, file string, secre
 
 // exportBINDKeys returns a zone's keys as BIND key files by path, and creates their directory. It fetches a backup
 // under a throwaway passphrase and decrypts it locally.
-func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[string][]byte, error) {
-	status, _, err := decode[api.Dnssec](readResponse(c.GetDnssec(ctx, zone)))
+func exportBINDKeys(ctx context.Context, conn *apiClient, zone, dir string) (map[string][]byte, error) {
+	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(ctx, zone)))
 	switch {
 	case err != nil:
 		return nil, err
@@ -200,7 +200,7 @@ func (c *apiClient) exportBINDKeys(ctx context.Context, zone, dir string) (map[s
 	}
 
 	secret := rand.Text()
-	file, r, err := decode[backup.ZoneKeys](readResponse(c.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
+	file, r, err := decode[backup.ZoneKeys](readResponse(conn.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
 	if err != nil {
 		return nil, err
 	}

@@ -243,65 +243,17 @@ func printRRset(ctx context.Context, out io.Writer, conn *apiClient, zone string
 	if err != nil {
 		return err
 	}
-	printTable(out, recordHeading, recordRows([]api.RRset{now}))
+	printRecords(out, []api.RRset{now})
 	return nil
 }
 
-var recordHeading = []string{"NAME", "TTL", "TYPE", "DATA"}
-
-// recordRows returns one table row for each record: name, TTL, type and data.
-func recordRows(sets []api.RRset) (rows [][]string) {
+// printRecords prints a table with a row for each record.
+func printRecords(w io.Writer, sets []api.RRset) {
+	var rows [][]string
 	for _, rr := range sets {
 		for _, d := range rr.Records {
 			rows = append(rows, []string{rr.Name, strconv.FormatUint(uint64(rr.Ttl), 10), rr.Type, d})
 		}
 	}
-	return rows
-}
-
-// getRecords prints a zone's records, up to limit RRsets.
-func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.ListRRsetsParams, limit int) error {
-	if len(args) < 1 {
-		return fmt.Errorf("a zone is required: meridian get records ZONE [NAME]")
-	}
-	if limit < 0 {
-		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
-	}
-	if len(args) > 1 {
-		var err error
-		if params.Name, err = typed.Owner(args[0], args[1]); err != nil {
-			return err
-		}
-	}
-
-	conn, err := g.connect()
-	if err != nil {
-		return err
-	}
-
-	var all api.RRsetPage
-	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.RRset, string, error) {
-		params.Limit, params.After = pageSize, after
-		page, _, err := decode[api.RRsetPage](readResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
-		return page.Items, page.Next, err
-	})
-	if err != nil {
-		return err
-	}
-
-	out := cmd.OutOrStdout()
-	if done, err := g.printStructuredValue(out, all); done || err != nil {
-		return err
-	}
-
-	if len(all.Items) == 0 {
-		fmt.Fprintln(out, "No records found.")
-		return nil
-	}
-
-	printTable(out, recordHeading, recordRows(all.Items))
-	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))
-	}
-	return nil
+	printTable(w, []string{"NAME", "TTL", "TYPE", "DATA"}, rows)
 }

@@ -46,7 +46,7 @@ type secondaryWrite struct {
 // command gives c a ZONE argument and the common flags, and makes it connect and call run.
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
 	c.Args = exactlyOneArg("ZONE", "such as example.com")
-	c.ValidArgsFunction = completeArgs(w.g, kindNames("secondary-zones"))
+	c.ValidArgsFunction = completeArgs(w.g, namesAt("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		name, err := dnszone.ParseName(args[0])
 		if err != nil {

@@ -175,7 +175,7 @@ func transferDisableCommand(g *globalFlags) *cobra.Command {
 Secondaries keep serving their copies until these expire, so remove their NS records
 first. The zones' serials never fall back.`,
 		Example: "  meridian zone transfer disable example.com",
-		Args:    exactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, kindNames("zone-transfers")),
+		Args:    exactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, namesAt("zone-transfers")),
 	}
 
 	dryRun := addDryRunFlag(c)
@@ -313,17 +313,4 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 	printTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
 	slices.Sort(problems)
 	printWarnings(out, slices.Compact(problems))
-}
-
-// transferColumns is the table layout of get zone-transfers.
-var transferColumns = resourceKind{
-	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
-	rows: rowPerItem(func(t api.ZoneTransfer) []string {
-		list := func(items []string) string { return orDash(strings.Join(items, ",")) }
-		health := "ignored"
-		if t.FollowHealth {
-			health = "followed"
-		}
-		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), orDash(t.Key), health, orDash(t.Catalog)}
-	}),
 }

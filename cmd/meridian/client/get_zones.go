@@ -1,0 +1,94 @@
+package client
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// getZones prints the list of zones, which meridian zone list shares with get zones.
+func getZones(cmd *cobra.Command, g *globalFlags) error {
+	conn, err := g.connect()
+	if err != nil {
+		return err
+	}
+
+	k, _ := findKind("zones")
+	return k.fetchAndPrint(cmd, g, conn, nil)
+}
+
+func printZoneRecords(w io.Writer, body []byte) error {
+	var z api.Zone
+	if err := json.Unmarshal(body, &z); err != nil {
+		return err
+	}
+	fmt.Fprintln(w)
+	printRecords(w, z.Rrsets)
+	return nil
+}
+
+// getRecords prints a zone's records, up to limit RRsets.
+func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.ListRRsetsParams, limit int) error {
+	if len(args) < 1 {
+		return fmt.Errorf("a zone is required: meridian get records ZONE [NAME]")
+	}
+	if limit < 0 {
+		return fmt.Errorf("--limit %d is negative; use 0 for no limit", limit)
+	}
+	if len(args) > 1 {
+		var err error
+		if params.Name, err = typed.Owner(args[0], args[1]); err != nil {
+			return err
+		}
+	}
+
+	conn, err := g.connect()
+	if err != nil {
+		return err
+	}
+
+	var all api.RRsetPage
+	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.RRset, string, error) {
+		params.Limit, params.After = pageSize, after
+		page, _, err := decode[api.RRsetPage](readResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
+		return page.Items, page.Next, err
+	})
+	if err != nil {
+		return err
+	}
+
+	out := cmd.OutOrStdout()
+	if done, err := g.printStructuredValue(out, all); done || err != nil {
+		return err
+	}
+
+	if len(all.Items) == 0 {
+		fmt.Fprintln(out, "No records found.")
+		return nil
+	}
+
+	printRecords(out, all.Items)
+	if all.Next != "" {
+		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))
+	}
+	return nil
+}
+
+// transferColumns is the table layout of get zone-transfers.
+var transferColumns = resourceKind{
+	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
+	rows: rowPerItem(func(t api.ZoneTransfer) []string {
+		list := func(items []string) string { return orDash(strings.Join(items, ",")) }
+		health := "ignored"
+		if t.FollowHealth {
+			health = "followed"
+		}
+		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), orDash(t.Key), health, orDash(t.Catalog)}
+	}),
+}
