@@ -61,41 +61,6 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 	}
 }
 
-// connectWithHungNode returns a client whose first address accepts connections but never responds.
-func connectWithHungNode(t *testing.T) *apiClient {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
-
-	g := &globalFlags{addr: "http://" + l.Addr().String() + "," + apiServer(t, webtest.New()).URL, token: webtest.Token, output: "table"}
-	c, err := g.connect()
-	if err != nil {
-		t.Fatal(err)
-	}
-
-	c.transport.headerTimeout = time.Second
-	return c
-}
-
-func TestHungAddressIsSkipped(t *testing.T) {
-	c := connectWithHungNode(t)
-	if _, err := readResponse(c.GetCluster(t.Context())); err != nil {
-		t.Error(err)
-	}
-}
-
-// TestExtendTimeoutSkipsHungNode checks that the client finds a responsive node before it raises its timeout.
-func TestExtendTimeoutSkipsHungNode(t *testing.T) {
-	c := connectWithHungNode(t)
-	c.extendTimeout(t.Context(), time.Hour)
-	if _, err := readResponse(c.GetCluster(t.Context())); err != nil || c.transport.headerTimeout != time.Hour {
-		t.Errorf("after extendTimeout: timeout %v and error %v, want 1h and no error", c.transport.headerTimeout, err)
-	}
-}
-
 // TestApplyFailsOnConcurrentChange commits another user's change between the plan and the write (I-03).
 func TestApplyFailsOnConcurrentChange(t *testing.T) {
 	node := loadedNode(t)
@@ -194,11 +159,19 @@ func TestBreakGlassUsesUnixSocket(t *testing.T) {
 	}
 }
 
-func TestPlainHTTPToHTTPSNodeSuggestsHTTPS(t *testing.T) {
-	server := httptest.NewTLSServer(http.NotFoundHandler())
-	defer server.Close()
-	_, err := readResponse(server.Client().Get("http://" + server.Listener.Addr().String()))
-	if err == nil || !strings.Contains(err.Error(), "uses HTTPS") {
-		t.Errorf("got %v, want advice to use HTTPS", err)
+// A node that failed the check may only have been busy.
+func TestStalledNodeIsTriedIfNoOtherResponds(t *testing.T) {
+	setLivenessTimeout(t, 50*time.Millisecond)
+	inner := web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)})
+	busy := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/healthz" {
+			<-r.Context().Done()
+			return
+		}
+		inner.ServeHTTP(w, r)
+	})
+
+	if out, code := runLine(t, busy+",http://127.0.0.1:1", "get pools", ""); code != 0 {
+		t.Errorf("exit code %d: %s", code, out)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -60,7 +61,7 @@ func newFailingProxy(t *testing.T, node *webtest.Node, responses ...http.Handler
 	handler := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	var writes atomic.Int64
 	s := httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if mayWrite(r) {
+		if r.Method != http.MethodGet && r.URL.Query().Get("dryRun") != "true" {
 			if n := int(writes.Add(1)); n <= len(responses) {
 				handler.ServeHTTP(httptest.NewRecorder(), r)
 				responses[n-1](w, r)
@@ -126,9 +127,9 @@ func TestRequestIDRepeatsAnApply(t *testing.T) {
 
 func TestRequestIDRepeatsAWrite(t *testing.T) {
 	node, url := newUnsureNode(t, 2)
-	usual := retryFor
-	t.Cleanup(func() { retryFor = usual })
-	retryFor = time.Nanosecond
+	usual := cli.RetryFor
+	t.Cleanup(func() { cli.RetryFor = usual })
+	cli.RetryFor = time.Nanosecond
 
 	failure, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
 	if code == 0 {

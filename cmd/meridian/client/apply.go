@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -31,7 +32,7 @@ type applyOptions struct {
 func (o *applyOptions) addFlags(c *cobra.Command) {
 	c.Flags().StringVarP(&o.file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().BoolVar(&o.prune, "prune", false, "delete objects that are not in the document")
-	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
+	c.Flags().BoolVar(&o.force, "force", false, cli.ForceUsage)
 	c.Flags().BoolVar(&o.probe, "probe", false, "try new and changed health checks first, and fail if one that would get clients does")
 	o.records.add(c)
 	c.Flags().Uint64Var(&o.revision, "if-revision", 0, "fail unless the configuration is at this revision")
@@ -45,18 +46,18 @@ func (o *applyOptions) params() *api.PutConfigParams {
 
 // plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
 // that the plan is based on, for If-Match.
-func (o *applyOptions) plan(ctx context.Context, c *apiClient, text []byte) (api.ConfigResult, *apiResponse, error) {
-	c.extendTimeout(ctx, time.Minute) // computing the effect on answers is slow
+func (o *applyOptions) plan(ctx context.Context, c *cli.Connection, text []byte) (api.ConfigResult, *cli.Response, error) {
+	c.ExtendTimeout(ctx, time.Minute) // computing the effect on answers is slow
 	params := o.params()
 	params.DryRun = true
 	if o.hasRevision {
 		params.IfMatch = strconv.Quote(strconv.FormatUint(o.revision, 10))
 	}
-	r, err := readResponse(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	return decode[api.ConfigResult](r, o.locate(err))
+	r, err := cli.ReadResponse(c.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
+	return cli.Decode[api.ConfigResult](r, o.locate(err))
 }
 
-func applyCommand(g *globalFlags) *cobra.Command {
+func applyCommand(g *cli.GlobalFlags) *cobra.Command {
 	o := &applyOptions{}
 	var dryRun, yes bool
 	c := &cobra.Command{
@@ -98,16 +99,16 @@ change.`,
 
 	o.addFlags(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes like plan, but exit with 0")
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
 // load connects to the cluster and reads the document of the command line.
-func (o *applyOptions) load(cmd *cobra.Command, g *globalFlags) (*apiClient, []byte, error) {
+func (o *applyOptions) load(cmd *cobra.Command, g *cli.GlobalFlags) (*cli.Connection, []byte, error) {
 	o.hasRevision = cmd.Flags().Changed("if-revision")
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return nil, nil, err
 	}
@@ -117,13 +118,13 @@ func (o *applyOptions) load(cmd *cobra.Command, g *globalFlags) (*apiClient, []b
 }
 
 // previewDocument prints the changes that a document would make.
-func (o *applyOptions) previewDocument(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte) error {
+func (o *applyOptions) previewDocument(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte) error {
 	_, err := o.preview(cmd, g, conn, text)
 	return err
 }
 
 // preview prints and returns the plan of a document. With --probe, it also tries the document's checks.
-func (o *applyOptions) preview(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte) (api.ConfigResult, error) {
+func (o *applyOptions) preview(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte) (api.ConfigResult, error) {
 	plan, r, err := o.plan(cmd.Context(), conn, text)
 	if err != nil {
 		return plan, err
@@ -135,7 +136,7 @@ func (o *applyOptions) preview(cmd *cobra.Command, g *globalFlags, conn *apiClie
 
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
 // If meridian undo cannot revert the change, it saves the previous document instead.
-func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *apiClient, text []byte, yes bool) error {
+func (o *applyOptions) applyDocument(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte, yes bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	plan, planned, err := o.plan(ctx, conn, text)
 	if err != nil {
@@ -150,26 +151,26 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 		return printPreview(cmd, g, plan, planned, trial)
 	}
 
-	if impact := deletionSummary(plan); o.prune && impact != "" {
-		if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
+	if impact := cli.DeletionSummary(plan); o.prune && impact != "" {
+		if err := cli.Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}
 
-	before, err := readResponse(conn.GetConfig(ctx, withHeader("Accept", mediaYAML)))
+	before, err := cli.ReadResponse(conn.GetConfig(ctx, cli.WithHeader("Accept", mediaYAML)))
 	if err != nil {
 		return err
 	}
 
 	// If an earlier attempt has applied the document, its request ID belongs to a write at an older revision.
 	if len(plan.Changes) == 0 {
-		conn.ignoreRequestID()
+		conn.IgnoreRequestID()
 	}
 
 	params := o.params()
-	params.IfMatch = planned.revision()
-	r, err := readResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
-	result, r, err := decode[api.ConfigResult](r, o.locate(err))
+	params.IfMatch = planned.Revision()
+	r, err := cli.ReadResponse(conn.PutConfigWithBody(ctx, params, mediaYAML, bytes.NewReader(text)))
+	result, r, err := cli.Decode[api.ConfigResult](r, o.locate(err))
 	if err != nil {
 		return err
 	}
@@ -179,14 +180,14 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, "No changes: the configuration already matches the document (revision %d).\n", result.Revision)
-		printWarnings(out, result.Warnings)
+		cli.PrintWarnings(out, result.Warnings)
 		return nil
 	}
 
-	printEffectsAndChanges(out, plan)
-	printTrial(out, trial)
-	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, unplannedWarnings(result.Warnings, plan))
+	cli.PrintEffectsAndChanges(out, plan)
+	cli.PrintTrial(out, trial)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", cli.ChangeCountText(plan), result.Revision)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, cli.UnplannedWarnings(result.Warnings, plan))
 	revision := strconv.FormatUint(result.Revision, 10)
 
 	if i := slices.IndexFunc(plan.Changes, func(e api.Edit) bool { return e.Object == "setting/geolocation" }); i >= 0 {
@@ -196,19 +197,19 @@ func (o *applyOptions) applyDocument(cmd *cobra.Command, g *globalFlags, conn *a
 		}
 	}
 
-	inHistory := len(warningsWithCode(message.NoRollback, result)) == 0
+	inHistory := len(cli.WarningsWithCode(message.NoRollback, result)) == 0
 	if inHistory && plan.Deletes != nil { // older nodes send no totals, and may lack undo
-		printUndo(out, "undo", revision)
+		cli.PrintUndo(out, "undo", revision)
 		return nil
 	}
 
-	if o.records == (recordFlags{}) && before.revision() == planned.revision() { // the document has no records
-		if saved := saveForUndo("config-r"+unquoteETag(before.revision())+".yaml", before.body); saved != "" {
-			printUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
+	if o.records == (recordFlags{}) && before.Revision() == planned.Revision() { // the document has no records
+		if saved := cli.SaveForUndo("config-r"+cli.UnquoteETag(before.Revision())+".yaml", before.Body); saved != "" {
+			cli.PrintUndo(out, "apply", "--prune", "-f", saved, "--if-revision", revision)
 			return nil
 		}
 	}
 
-	printNoUndo(out, "apply your own copy of the previous document, or restore a backup")
+	cli.PrintNoUndo(out, "apply your own copy of the previous document, or restore a backup")
 	return nil
 }

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A plan lists 1,000 differences at most. That must hide neither a deletion nor the true count.
@@ -35,21 +33,5 @@ func TestPruneAsksPastTheListedDifferences(t *testing.T) {
 	}
 	if out, _ := runLine(t, addr, "apply --prune --yes -f -", document(30)); !strings.Contains(out, "Applied 1101 changes") {
 		t.Errorf("with --yes, the output ends with %q", out[max(0, len(out)-400):])
-	}
-}
-
-func TestDeletionSummaryOfTruncatedPlan(t *testing.T) {
-	plan := api.ConfigResult{Changes: make([]api.Edit, 1000)}
-	if got := deletionSummary(plan); !strings.Contains(got, "unknown number") {
-		t.Errorf("an older node's full list reads as %q", got)
-	}
-
-	for i := range plan.Changes {
-		plan.Changes[i] = api.Edit{Op: "remove", Object: "pool/p"}
-	}
-
-	plan.Deletes = &api.Deletions{Objects: 2600}
-	if got := deletionSummary(plan); !strings.HasPrefix(got, "2600 objects") || !strings.Contains(got, "and 2592 more") {
-		t.Errorf("got %q", got)
 	}
 }

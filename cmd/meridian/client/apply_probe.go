@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -35,7 +36,7 @@ func (o *applyOptions) batchItem(text []byte) (map[string]any, error) {
 }
 
 // tryChecks has the nodes try the new and changed checks of a document. Without --probe, it returns nil.
-func (o *applyOptions) tryChecks(ctx context.Context, conn *apiClient, text []byte) (*api.Trial, error) {
+func (o *applyOptions) tryChecks(ctx context.Context, conn *cli.Connection, text []byte) (*api.Trial, error) {
 	if !o.probe {
 		return nil, nil
 	}
@@ -49,10 +50,10 @@ func (o *applyOptions) tryChecks(ctx context.Context, conn *apiClient, text []by
 		return nil, err
 	}
 
-	conn.extendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
-	trial, _, err := decode[api.Trial](readResponse(conn.ProbeChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))))
+	conn.ExtendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
+	trial, _, err := cli.Decode[api.Trial](cli.ReadResponse(conn.ProbeChangesWithBody(ctx, nil, "application/json", bytes.NewReader(body))))
 	if err != nil {
-		return nil, fmt.Errorf("--probe: %w", withoutPositions(err))
+		return nil, fmt.Errorf("--probe: %w", cli.WithoutPositions(err))
 	}
 	return &trial, nil
 }
@@ -61,7 +62,7 @@ var errTrialFailed = errors.New("nothing was changed, because a server that woul
 	"correct its address or its monitor, or apply without --probe")
 
 // printPreview prints a plan and its trial, which may be nil. It fails if the trial did.
-func printPreview(cmd *cobra.Command, g *globalFlags, plan api.ConfigResult, r *apiResponse, trial *api.Trial) error {
+func printPreview(cmd *cobra.Command, g *cli.GlobalFlags, plan api.ConfigResult, r *cli.Response, trial *api.Trial) error {
 	out := cmd.OutOrStdout()
 	done, err := printWithTrial(out, g, r, trial)
 	if err != nil {
@@ -69,8 +70,8 @@ func printPreview(cmd *cobra.Command, g *globalFlags, plan api.ConfigResult, r *
 	}
 
 	if !done {
-		printPlan(out, plan)
-		printTrial(out, trial)
+		cli.PrintPlan(out, plan)
+		cli.PrintTrial(out, trial)
 	}
 	if trial != nil && !trial.Ok {
 		return errTrialFailed
@@ -78,18 +79,18 @@ func printPreview(cmd *cobra.Command, g *globalFlags, plan api.ConfigResult, r *
 	return nil
 }
 
-// printWithTrial is like printStructured, but adds the trial, if any, to the response.
-func printWithTrial(w io.Writer, g *globalFlags, r *apiResponse, trial *api.Trial) (done bool, err error) {
+// printWithTrial is like PrintStructured, but adds the trial, if any, to the response.
+func printWithTrial(w io.Writer, g *cli.GlobalFlags, r *cli.Response, trial *api.Trial) (done bool, err error) {
 	if trial == nil {
-		return g.printStructured(w, r.body)
+		return g.PrintStructured(w, r.Body)
 	}
 
 	fields := map[string]json.RawMessage{}
-	if err := json.Unmarshal(r.body, &fields); err != nil {
+	if err := json.Unmarshal(r.Body, &fields); err != nil {
 		return true, err
 	}
 	if fields["trial"], err = json.Marshal(trial); err != nil {
 		return true, err
 	}
-	return g.printStructuredValue(w, fields)
+	return g.PrintStructuredValue(w, fields)
 }

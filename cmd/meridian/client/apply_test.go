@@ -3,8 +3,6 @@ package client
 import (
 	"strings"
 	"testing"
-
-	"github.com/meridian-gtm/meridian/web/api"
 )
 
 func TestApplyAcceptsWhatGetPrints(t *testing.T) {
@@ -24,13 +22,4 @@ func TestApplyAcceptsWhatGetPrints(t *testing.T) {
 	expectLine(t, addr, "apply -f -", "name: new", 1, "cannot tell which kind")
 	expectLine(t, addr, "apply -f -", "{name: www.example.com, steer: {pool: web-eu}}", 0, "service/www.example.com")
 	expectLine(t, addr, "check -f -", pool, 2, "under their kind")
-}
-
-func TestTrialWarnsWithoutSpareVote(t *testing.T) {
-	var out strings.Builder
-	printTrial(&out, &api.Trial{Checks: []api.TrialCheck{{Check: "web/a@m", Destination: "192.0.2.1:80", NoSpareVote: true}, {Check: "web/b@m"}}})
-
-	if want := "warning: 192.0.2.1:80 in pool web passed with no vote to spare"; !strings.Contains(out.String(), want) {
-		t.Errorf("got %q, want %q", out.String(), want)
-	}
 }

@@ -16,12 +16,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func auditCommand(g *globalFlags) *cobra.Command {
+func auditCommand(g *cli.GlobalFlags) *cobra.Command {
 	var f auditFilter
 	c := &cobra.Command{
 		Use:   "audit",
@@ -37,7 +38,7 @@ node.`,
   meridian audit export audit.jsonl && meridian audit verify audit.jsonl`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -47,13 +48,13 @@ node.`,
 				return err
 			}
 
-			page, r, err := decode[api.AuditPage](readResponse(conn.ListAudit(cmd.Context(), params)))
+			page, r, err := cli.Decode[api.AuditPage](cli.ReadResponse(conn.ListAudit(cmd.Context(), params)))
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); done || err != nil {
+			if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 				return err
 			}
 
@@ -65,7 +66,7 @@ node.`,
 				fmt.Fprintln(out, "No entries.")
 			}
 			if !page.BeginsAt.IsZero() {
-				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries may be missing, and are complete only in earlier exports.\n", page.First, formatTime(page.BeginsAt))
+				fmt.Fprintf(out, "The log begins with entry %d, at %s. Older entries may be missing, and are complete only in earlier exports.\n", page.First, cli.FormatTime(page.BeginsAt))
 			}
 			if page.Next != 0 {
 				fmt.Fprintf(out, "More: meridian audit --before %d\n", page.Next)
@@ -119,7 +120,7 @@ func parseTimeOrAgo(flag, text string) (time.Time, error) {
 		return time.Time{}, nil
 	}
 
-	var ago durationFlag
+	var ago cli.DurationFlag
 	if number, _ := strconv.Atoi(text); number == 0 && ago.Set(text) == nil { // a bare number may be meant as a year
 		return time.Now().Add(-time.Duration(ago)).UTC().Truncate(time.Second), nil
 	}
@@ -137,7 +138,7 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 		who += " from " + e.From
 	}
 
-	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, formatTime(e.At), who, e.Kind)
+	line := fmt.Sprintf("#%d  %s  %s  %s", e.Seq, cli.FormatTime(e.At), who, e.Kind)
 	if e.Object != "" {
 		line += " " + objectText(e.Object, e.ObjectName, e.Practice)
 	}
@@ -156,25 +157,25 @@ func printAuditEntry(out io.Writer, e api.AuditEntry) {
 		fmt.Fprintf(out, "    refused: %s\n", strings.ReplaceAll(e.Refused, "\n", "\n      "))
 	}
 	if e.Missed > 0 {
-		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", countText(e.Missed, "refusal"))
+		fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", cli.CountText(e.Missed, "refusal"))
 	}
 
 	const maxEdits = 10
 	var b strings.Builder
-	printChanges(&b, lineWidth(out), e.Edits[:min(len(e.Edits), maxEdits)])
+	cli.PrintChanges(&b, cli.LineWidth(out), e.Edits[:min(len(e.Edits), maxEdits)])
 	for edit := range strings.Lines(b.String()) {
 		fmt.Fprint(out, "    ", edit)
 	}
 
 	if more := len(e.Edits) - maxEdits; more > 0 {
-		fmt.Fprintf(out, "    and %s (-o json)\n", countText(more+e.More, "more edit"))
+		fmt.Fprintf(out, "    and %s (-o json)\n", cli.CountText(more+e.More, "more edit"))
 	}
 	if e.Omitted > 0 {
-		fmt.Fprintf(out, "    %s changed (too many to record in detail)\n", countText(e.Omitted, "object"))
+		fmt.Fprintf(out, "    %s changed (too many to record in detail)\n", cli.CountText(e.Omitted, "object"))
 	}
 }
 
-func auditExportCommand(g *globalFlags) *cobra.Command {
+func auditExportCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "export [FILE]",
 		Short: "Export the audit log as JSON lines",
@@ -191,7 +192,7 @@ you detect later that entries were removed from the end of the log.`,
 				return err
 			}
 			if len(args) == 0 || args[0] == "-" {
-				_, err = unescapedWriter(cmd.OutOrStdout()).Write(text)
+				_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(text)
 				return err
 			}
 
@@ -221,21 +222,21 @@ you detect later that entries were removed from the end of the log.`,
 }
 
 // fetchAuditExport downloads the cluster's audit log as JSON lines.
-func fetchAuditExport(cmd *cobra.Command, g *globalFlags) ([]byte, error) {
-	conn, err := g.connect()
+func fetchAuditExport(cmd *cobra.Command, g *cli.GlobalFlags) ([]byte, error) {
+	conn, err := g.Connect()
 	if err != nil {
 		return nil, err
 	}
 
-	conn.setTimeout(time.Minute)
-	r, err := readResponse(conn.ListAudit(cmd.Context(), nil, withHeader("Accept", "application/x-ndjson")))
+	conn.SetTimeout(time.Minute)
+	r, err := cli.ReadResponse(conn.ListAudit(cmd.Context(), nil, cli.WithHeader("Accept", "application/x-ndjson")))
 	if err != nil {
 		return nil, err
 	}
-	return r.body, nil
+	return r.Body, nil
 }
 
-func auditVerifyCommand(g *globalFlags) *cobra.Command {
+func auditVerifyCommand(g *cli.GlobalFlags) *cobra.Command {
 	var head string
 	c := &cobra.Command{
 		Use:   "verify [FILE]",
@@ -252,7 +253,7 @@ Exits with 2 if verification fails.`,
 			var text []byte
 			var err error
 			if len(args) == 1 {
-				text, err = readFile(cmd, args[0])
+				text, err = cli.ReadFile(cmd, args[0])
 			} else {
 				text, err = fetchAuditExport(cmd, g)
 			}
@@ -265,7 +266,7 @@ Exits with 2 if verification fails.`,
 			out := cmd.OutOrStdout()
 			if err != nil {
 				fmt.Fprintln(out, err.Error())
-				return errFound
+				return cli.ErrFound
 			}
 
 			fmt.Fprintf(out, "%s verified; the head is %s.\n", v, v.head())
@@ -380,7 +381,7 @@ func verifyAuditLine(l auditlog.Line, text []byte, last auditlog.Line, first boo
 }
 
 // auditNodeCommand returns meridian audit node, which shows one node's local, unreplicated audit log.
-func auditNodeCommand(g *globalFlags) *cobra.Command {
+func auditNodeCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "node",
 		Short: "Show one node's log of rejections, break-glass use and backups",
@@ -392,7 +393,7 @@ This log is not replicated. Choose the node with --addr.`,
 		Example: "  meridian audit node --addr http://ns2.example.net:8080",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListNodeAudit(ctx)
 			}, func(out io.Writer, list api.NodeAudit) {
 				for _, a := range list.Items {
@@ -400,9 +401,9 @@ This log is not replicated. Choose the node with --addr.`,
 					if a.Peer != "" {
 						who += " from " + a.Peer
 					}
-					fmt.Fprintf(out, "%s  %s  %s\n    %s: %s\n", formatTime(a.At), who, a.Call, a.Kind, a.Text)
+					fmt.Fprintf(out, "%s  %s  %s\n    %s: %s\n", cli.FormatTime(a.At), who, a.Call, a.Kind, a.Text)
 					if a.Missed > 0 {
-						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", countText(a.Missed, "refusal"))
+						fmt.Fprintf(out, "    %s before this entry went unrecorded (rate limit)\n", cli.CountText(a.Missed, "refusal"))
 					}
 				}
 

@@ -14,13 +14,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func backupCommand(g *globalFlags) *cobra.Command {
-	var p passphraseSource
+func backupCommand(g *cli.GlobalFlags) *cobra.Command {
+	var p cli.PassphraseSource
 	var history bool
 	c := &cobra.Command{
 		Use:   "backup FILE",
@@ -39,23 +40,23 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 		Example: `  meridian backup meridian.backup --passphrase-file passphrase
   meridian backup "meridian-$(date +%F).backup" --history
   meridian backup - | ssh backup.example.net 'cat > meridian.backup'`,
-		Args: exactlyOneArg("FILE", "the path to write the backup to, or - for standard output"),
+		Args: cli.ExactlyOneArg("FILE", "the path to write the backup to, or - for standard output"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
 			params := &api.CreateBackupParams{History: history}
-			if params.XPassphrase, err = p.read(cmd); err != nil {
+			if params.XPassphrase, err = p.Read(cmd); err != nil {
 				return err
 			}
 
 			if args[0] == "-" {
-				if isTerminal(cmd.OutOrStdout()) {
+				if cli.IsTerminal(cmd.OutOrStdout()) {
 					return errors.New("cannot write a backup to a terminal: give a file name or redirect standard output")
 				}
-				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, unescapedWriter(cmd.OutOrStdout()))
+				return downloadBackup(cmd.Context(), conn, cmd.ErrOrStderr(), params, cli.UnescapedWriter(cmd.OutOrStdout()))
 			}
 
 			h, numBytes, err := backupToFile(cmd, conn, params, args[0])
@@ -64,11 +65,11 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 			}
 
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructuredValue(out, h); done || err != nil {
+			if done, err := g.PrintStructuredValue(out, h); done || err != nil {
 				return err
 			}
 
-			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], countText(h.Records, "record"), countText(h.Zones, "zone"), countText(h.Services, "service"), countText(h.Secrets, "secret"), formatSize(numBytes))
+			fmt.Fprintf(out, "Wrote %s: %s in %s, %s, %s; %s.\n", args[0], cli.CountText(h.Records, "record"), cli.CountText(h.Zones, "zone"), cli.CountText(h.Services, "service"), cli.CountText(h.Secrets, "secret"), formatSize(numBytes))
 			if h.Lock == nil {
 				fmt.Fprintln(out, "warning: only this cluster can decrypt the backup's secrets, passwords, and DNSSEC, TSIG and join keys; use --passphrase-file to restore them elsewhere")
 			}
@@ -76,25 +77,25 @@ To have a node take a backup every day, run meridian schedule-backups on it.`,
 		},
 	}
 
-	p.addFileFlag(c)
-	c.Flags().BoolVar(&p.prompt, "passphrase", false, "prompt for a passphrase")
+	p.AddFileFlag(c)
+	c.Flags().BoolVar(&p.Prompt, "passphrase", false, "prompt for a passphrase")
 	c.Flags().BoolVar(&history, "history", false, "include the audit log and revision history")
 	return c
 }
 
 // downloadBackup streams a new backup from a node to out, and shows progress on errs.
-func downloadBackup(ctx context.Context, conn *apiClient, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
-	conn.extendTimeout(ctx, time.Minute)
+func downloadBackup(ctx context.Context, conn *cli.Connection, errs io.Writer, params *api.CreateBackupParams, out io.Writer) error {
+	conn.ExtendTimeout(ctx, time.Minute)
 	res, err := conn.CreateBackup(ctx, params)
 	if err == nil && res.StatusCode >= 300 {
-		_, err = readResponse(res, nil)
+		_, err = cli.ReadResponse(res, nil)
 	}
 	if err != nil {
 		return err
 	}
 	defer res.Body.Close()
 
-	p, stop := startProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
+	p, stop := cli.StartProgress(errs, func(numBytes int64, _ int) string { return formatSize(numBytes) + " received" })
 	defer stop()
 	if _, err = io.Copy(io.MultiWriter(out, p), res.Body); err != nil {
 		err = fmt.Errorf("the backup download was interrupted: %w", err)
@@ -104,7 +105,7 @@ func downloadBackup(ctx context.Context, conn *apiClient, errs io.Writer, params
 
 // backupToFile downloads and verifies a backup, then renames it to file, so a partial backup never appears there. It
 // returns the backup's header and size in bytes.
-func backupToFile(cmd *cobra.Command, conn *apiClient, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
+func backupToFile(cmd *cobra.Command, conn *cli.Connection, params *api.CreateBackupParams, file string) (h backup.Header, numBytes int64, err error) {
 	if err := checkBackupDestination(file); err != nil {
 		return h, 0, err
 	}

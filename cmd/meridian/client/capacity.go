@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -19,7 +20,7 @@ import (
 var draftIDPattern = regexp.MustCompile(`^d\d+$`)
 
 // capacityCommand returns meridian capacity, which predicts the loads after the loss of a region or provider.
-func capacityCommand(g *globalFlags) *cobra.Command {
+func capacityCommand(g *cli.GlobalFlags) *cobra.Command {
 	var params api.GetCapacityParams
 	var draft string
 	c := &cobra.Command{
@@ -45,30 +46,32 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 				params.Lose = args
 			}
 
-			call := func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.GetCapacity(ctx, &params) }
+			call := func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+				return c.GetCapacity(ctx, &params)
+			}
 			if draftIDPattern.MatchString(draft) {
 				params.Draft = draft
 			} else if draft != "" {
-				text, err := readText(cmd, draft)
+				text, err := cli.ReadText(cmd, draft)
 				if err != nil {
 					return err
 				}
-				call = func(ctx context.Context, c *apiClient) (*http.Response, error) {
+				call = func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
 					return c.PlanCapacityWithBody(ctx, &api.PlanCapacityParams{Lose: params.Lose, At: params.At, Assume: params.Assume}, "application/yaml", bytes.NewReader(text))
 				}
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			report, r, err := decode[api.CapacityReport](readResponse(call(cmd.Context(), conn)))
+			report, r, err := cli.Decode[api.CapacityReport](cli.ReadResponse(call(cmd.Context(), conn)))
 			if err != nil {
 				return err
 			}
 
-			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); err != nil {
+			if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); err != nil {
 				return err
 			} else if !done {
 				printCapacity(cmd.OutOrStdout(), report)
@@ -76,7 +79,7 @@ Exits with 2 if any result is overloaded, stranded or unknown.`,
 
 			troubled := func(f api.Forecast) bool { return f.Result != capacity.OK && f.Result != capacity.Tight }
 			if slices.ContainsFunc(report.Losses, troubled) || (report.Change != nil && troubled(*report.Change)) {
-				return errFound
+				return cli.ErrFound
 			}
 			return nil
 		},
@@ -96,7 +99,7 @@ func printCapacity(w io.Writer, r api.CapacityReport) {
 		fmt.Fprintln(w, "No region has a server. To add one, see meridian explain region.")
 	}
 	if r.Change != nil {
-		printForecast(w, "Before any loss", r.Change, true)
+		cli.PrintForecast(w, "Before any loss", r.Change, true)
 	}
 
 	for i := range r.Losses {
@@ -106,14 +109,14 @@ func printCapacity(w io.Writer, r api.CapacityReport) {
 		}
 
 		if !f.At.IsZero() {
-			title += " at the peak of " + formatTime(f.At)
+			title += " at the peak of " + cli.FormatTime(f.At)
 		} else if r.Peak {
 			title += " now, as no recorded hour is worse"
 		}
-		printForecast(w, title, f, true)
+		cli.PrintForecast(w, title, f, true)
 	}
 
 	if len(r.Missing) > 0 {
-		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", shortList(r.Missing))
+		fmt.Fprintf(w, "\nThe counts of %s are missing.\n", cli.ShortList(r.Missing))
 	}
 }

@@ -12,10 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterCommand(g *globalFlags) *cobra.Command {
+func clusterCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "cluster",
 		Short: "Inspect the cluster, finish an upgrade or remove a member",
@@ -26,8 +27,8 @@ func clusterCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-func clusterStatusCommand(g *globalFlags) *cobra.Command {
-	var w *watcher
+func clusterStatusCommand(g *cli.GlobalFlags) *cobra.Command {
+	var w *cli.Watcher
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show the leader and the state of each member",
@@ -43,17 +44,17 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 		Example: "  meridian cluster status\n  meridian cluster status --addr http://192.0.2.2:8080 -o json\n  meridian cluster status -w",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return w.run(cmd, g, func() error {
-				conn, err := g.connect()
+			return w.Run(cmd, g, func() error {
+				conn, err := g.Connect()
 				if err != nil {
 					return err
 				}
 
-				status, r, err := decode[api.ClusterStatus](readResponse(conn.GetCluster(cmd.Context())))
+				status, r, err := cli.Decode[api.ClusterStatus](cli.ReadResponse(conn.GetCluster(cmd.Context())))
 				if err != nil {
 					return err
 				}
-				if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
+				if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); done || err != nil {
 					return err
 				}
 
@@ -64,13 +65,13 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 		},
 	}
 
-	w = addWatchFlag(c)
+	w = cli.AddWatchFlag(c)
 	return c
 }
 
 // printCanaryWarnings prints a warning for each running canary, naming the nodes that serve its draft.
-func printCanaryWarnings(ctx context.Context, out io.Writer, conn *apiClient) {
-	drafts, _, err := decode[api.DraftList](readResponse(listOpen(ctx, conn.ListDrafts)))
+func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connection) {
+	drafts, _, err := cli.Decode[api.DraftList](cli.ReadResponse(cli.ListOpen(ctx, conn.ListDrafts)))
 	if err != nil {
 		return // the status is useful without this
 	}
@@ -78,14 +79,14 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *apiClient) {
 	for _, v := range drafts.Items {
 		if v.State == "open" && v.Canary != nil && v.Canary.State == "running" {
 			fmt.Fprintf(out, "warning: a canary on %s serves draft %s (%s) until %s: meridian draft show %s\n",
-				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, formatTime(v.Canary.EndsAt), v.Id)
+				strings.Join(v.Canary.Nodes, ", "), v.Id, v.Title, cli.FormatTime(v.Canary.EndsAt), v.Id)
 		}
 	}
 }
 
-func clusterRemoveCommand(g *globalFlags) *cobra.Command {
+func clusterRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes, force bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "remove NODE",
 		Short: "Permanently remove a stopped node or an agent",
@@ -98,9 +99,9 @@ the node you are connected to. Agents can be removed while they run.
 The removal is also refused while the node's DNS address answers for your zones, because
 drains would no longer wait for it. Use --force if another server has taken that address.`,
 		Example: "  meridian cluster remove ns3",
-		Args:    exactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"), ValidArgsFunction: completeArgs(g, memberNames),
+		Args:    cli.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"), ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -111,37 +112,37 @@ drains would no longer wait for it. Use --force if another server has taken that
 			}
 
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], &params) }
-			status, err := fetchCluster(cmd.Context(), conn)
+			status, err := cli.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
 
 			if impact := memberRemovalImpact(status, args[0]); impact != "" { // for an unknown member, the API's error is better
-				if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+				if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 					return err
 				}
-				if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+				if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 					return err
 				}
-			} else if dryRun.enabled {
+			} else if dryRun.Enabled {
 				return fmt.Errorf("there is no member %q; see meridian cluster status", args[0])
 			}
 
-			return sendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
+			return cli.SendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
 				isNode := func(m api.MemberStatus) bool { return !m.Agent && (m.Node == args[0] || m.Id == args[0]) }
 				if i := slices.IndexFunc(status.Members, isNode); i >= 0 {
 					fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
 						"To take it out of them instead: meridian zone nameservers --remove %s\n", status.Members[i].Node)
 				}
-				printNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
+				cli.PrintNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
 		},
 	}
 
 	c.Flags().BoolVar(&force, "force", false, "remove the node although its DNS address still answers")
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -165,11 +166,11 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 	m := s.Members[i]
 	switch {
 	case m.Agent:
-		return fmt.Sprintf("%s (%s) stops probing, leaving %s", m.Node, orDash(m.Region), countText(agents-1, "agent"))
+		return fmt.Sprintf("%s (%s) stops probing, leaving %s", m.Node, cli.OrDash(m.Region), cli.CountText(agents-1, "agent"))
 	case m.Voter:
-		return fmt.Sprintf("%s (%s) stops serving DNS and voting, leaving %s; changes will need %d of them up", m.Node, orDash(m.Region), countText(voters-1, "voter"), (voters-1)/2+1)
+		return fmt.Sprintf("%s (%s) stops serving DNS and voting, leaving %s; changes will need %d of them up", m.Node, cli.OrDash(m.Region), cli.CountText(voters-1, "voter"), (voters-1)/2+1)
 	}
-	return fmt.Sprintf("%s (%s) stops serving DNS; it is not a voter", m.Node, orDash(m.Region))
+	return fmt.Sprintf("%s (%s) stops serving DNS; it is not a voter", m.Node, cli.OrDash(m.Region))
 }
 
 func printClusterStatus(w io.Writer, s api.ClusterStatus) {
@@ -182,7 +183,7 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 	if age, _ := time.ParseDuration(s.StateAge); age > 0 && s.Leader != "" {
 		event = "last up to date"
 	}
-	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), %s %s ago\n", leader, s.Term, s.Node, s.Role, event, roundDuration(s.StateAge))
+	fmt.Fprintf(w, "%s, term %d; reported by %s (%s), %s %s ago\n", leader, s.Term, s.Node, s.Role, event, cli.RoundDuration(s.StateAge))
 	slices.SortFunc(s.Members, func(a, b api.MemberStatus) int { return strings.Compare(a.Node, b.Node) })
 	critical, warnings := splitAlarms(s)
 	printAlarms(w, critical, warnings)
@@ -214,13 +215,13 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 			published = strconv.FormatUint(m.Published.Index, 10)
 		}
 
-		rows = append(rows, []string{m.Node, orDash(m.Region), role, reach, applied, published, roundDuration(m.LastHeard) + " ago", orDash(strings.Join(m.Dns, ","))})
-		machines = append(machines, []string{m.Node, orDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
+		rows = append(rows, []string{m.Node, cli.OrDash(m.Region), role, reach, applied, published, cli.RoundDuration(m.LastHeard) + " ago", cli.OrDash(strings.Join(m.Dns, ","))})
+		machines = append(machines, []string{m.Node, cli.OrDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
 	}
 
-	printTable(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
+	cli.PrintTable(w, []string{"NODE", "REGION", "ROLE", "REACHED", "APPLIED", "ANSWERS BY", "HEARD", "DNS"}, rows)
 	fmt.Fprintln(w)
-	printTable(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
+	cli.PrintTable(w, []string{"NODE", "VERSION", "CLOCK", "CERTIFICATE"}, machines)
 }
 
 // clockOffsetText formats how far a member's clock is ahead of the queried node's.
@@ -232,7 +233,7 @@ func clockOffsetText(m api.MemberStatus) string {
 	if strings.HasPrefix(m.Clock.Difference, "-") {
 		sign = ""
 	}
-	return sign + roundDuration(m.Clock.Difference)
+	return sign + cli.RoundDuration(m.Clock.Difference)
 }
 
 // certificateExpiryText formats the date on which a node's certificate expires.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -19,12 +20,12 @@ const (
 	checkUnknown  = 3
 )
 
-func clusterCheckCommand(g *globalFlags) *cobra.Command {
+func clusterCheckCommand(g *cli.GlobalFlags) *cobra.Command {
 	unknown := func(err error) error {
 		if err == nil {
 			return nil
 		}
-		return exitCodeError{checkUnknown, err}
+		return cli.ExitCodeError{checkUnknown, err}
 	}
 
 	c := &cobra.Command{
@@ -50,12 +51,12 @@ cluster could not be queried.`,
 		Example: "  meridian cluster check\n  meridian cluster check --addr http://192.0.2.2:8080,http://192.0.2.3:8080 -o json",
 		Args:    func(cmd *cobra.Command, args []string) error { return unknown(cobra.NoArgs(cmd, args)) },
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return unknown(err)
 			}
 
-			status, err := fetchCluster(cmd.Context(), conn)
+			status, err := cli.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return unknown(err)
 			}
@@ -63,7 +64,7 @@ cluster could not be queried.`,
 			status.Notes = append(statusNotes(cmd.Context(), conn), status.Notes...)
 			critical, warnings := splitAlarms(status)
 			none := []string{}
-			done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{
+			done, err := g.PrintStructuredValue(cmd.OutOrStdout(), map[string]any{
 				"ok": len(critical)+len(warnings) == 0, "node": status.Node, "critical": append(none, critical...), "warnings": append(none, warnings...), "spare": status.Spare,
 				"notes": append(none, status.Notes...),
 			})
@@ -74,7 +75,7 @@ cluster could not be queried.`,
 			if !done {
 				printAlarms(cmd.OutOrStdout(), critical, warnings)
 				if len(critical)+len(warnings) == 0 {
-					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", countText(len(status.Members), "member"), status.Node)
+					fmt.Fprintf(cmd.OutOrStdout(), "No problems found in %s (reported by %s).\n", cli.CountText(len(status.Members), "member"), status.Node)
 				}
 				printFailureTolerance(cmd.OutOrStdout(), status)
 				for _, note := range status.Notes {
@@ -84,9 +85,9 @@ cluster could not be queried.`,
 
 			switch {
 			case len(critical) > 0:
-				return exitCodeError{code: checkCritical}
+				return cli.ExitCodeError{Code: checkCritical}
 			case len(warnings) > 0:
-				return exitCodeError{code: checkWarning}
+				return cli.ExitCodeError{Code: checkWarning}
 			}
 			return nil
 		},
@@ -99,8 +100,8 @@ cluster could not be queried.`,
 // statusNotes returns a note that points to meridian status if a region is down, if notifications fail, or if
 // clients are affected by a database's primaries or by endpoints that are down or drained. The check does not depend on
 // it, so an error gives no note; older nodes lack the route.
-func statusNotes(ctx context.Context, conn *apiClient) []string {
-	report, _, err := decode[api.StatusReport](readResponse(conn.GetStatus(ctx, nil)))
+func statusNotes(ctx context.Context, conn *cli.Connection) []string {
+	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, nil)))
 	if err != nil {
 		return nil
 	}
@@ -146,7 +147,7 @@ func printAlarms(w io.Writer, critical, warnings []string) {
 	for _, text := range critical {
 		fmt.Fprintln(w, "critical:", text)
 	}
-	printWarnings(w, warnings)
+	cli.PrintWarnings(w, warnings)
 }
 
 // printFailureTolerance prints how many more voters and vantages the cluster can lose, unless a warning has said so.

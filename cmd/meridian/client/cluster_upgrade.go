@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterUpgradeCommand(g *globalFlags) *cobra.Command {
+func clusterUpgradeCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "upgrade",
 		Short: "Enable the new version's features once all members run it",
@@ -30,12 +31,12 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 		Example: "  meridian cluster upgrade --dry-run\n  meridian cluster upgrade",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			status, err := fetchCluster(cmd.Context(), conn)
+			status, err := cli.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -53,31 +54,31 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 			}
 
 			if f.Level < feature.GradualMoves && f.Able >= feature.GradualMoves { // earlier versions have no preview
-				preview, _, err := decode[api.UpgradePreview](readResponse(conn.PreviewUpgrade(cmd.Context())))
+				preview, _, err := cli.Decode[api.UpgradePreview](cli.ReadResponse(conn.PreviewUpgrade(cmd.Context())))
 				if err != nil {
 					preview.Warnings = []string{"cannot tell whether the upgrade moves the clients of a share: " + err.Error()}
 				}
-				printWarnings(cmd.ErrOrStderr(), preview.Warnings)
+				cli.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
 			}
 
 			call := func() (*http.Response, error) { return conn.UpgradeCluster(cmd.Context(), nil) }
 			what := fmt.Sprintf("feature level %d replaces level %d, and nodes can no longer be downgraded", f.Able, f.Level)
-			if done, err := dryRun.preview(cmd, g, conn, call, what); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, what); done || err != nil {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This is permanent: "+what+"."); err != nil {
+			if err := cli.Confirm(cmd, yes, "This is permanent: "+what+"."); err != nil {
 				return err
 			}
 
-			return sendWrite(cmd, g, call, fmt.Sprintf("Feature level %d is now active.", f.Able), func(out io.Writer) {
-				printNoUndo(out, "nodes can no longer be downgraded")
+			return cli.SendWrite(cmd, g, call, fmt.Sprintf("Feature level %d is now active.", f.Able), func(out io.Writer) {
+				cli.PrintNoUndo(out, "nodes can no longer be downgraded")
 			})
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -88,7 +89,7 @@ func featureLevelText(f api.FeatureStatus) string {
 	case len(f.Behind) > 0:
 		text += "; to reach the next level, upgrade: " + strings.Join(f.Behind, ", ")
 	case f.Able > f.Level && f.RaisedIn != "":
-		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, roundDuration(f.RaisedIn))
+		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, cli.RoundDuration(f.RaisedIn))
 	case f.Able > f.Level:
 		text += fmt.Sprintf("; all members support level %d: run meridian cluster upgrade", f.Able)
 	}

@@ -11,9 +11,11 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
-func contextCommand(g *globalFlags) *cobra.Command {
+func contextCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "context",
 		Short: "Save and switch between cluster addresses and tokens",
@@ -34,8 +36,8 @@ A context's token is only sent to that context's addresses.`,
 	return c
 }
 
-func contextAddCommand(g *globalFlags) *cobra.Command {
-	var v apiContext
+func contextAddCommand(g *cli.GlobalFlags) *cobra.Command {
+	var v cli.SavedContext
 	c := &cobra.Command{
 		Use:   "add NAME --addr ADDRESS[,ADDRESS]",
 		Short: "Save a cluster's addresses and token as a context",
@@ -46,18 +48,18 @@ token file that other users can read is rejected, so use mode 0600. With --token
 token is stored in the contexts file.`,
 		Example: `  meridian context add prod --addr https://ns1.example.com:8080 --token-file ~/.meridian-prod
   meridian context add lab --addr 192.0.2.1:8080 --token-env LAB_TOKEN`,
-		Args: exactlyOneArg("NAME", "such as prod"),
+		Args: cli.ExactlyOneArg("NAME", "such as prod"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			if g.addr == "" {
+			if g.Addr == "" {
 				return errors.New("--addr is required; separate several addresses with commas")
 			}
-			if _, err := parseAPIAddresses(g.addr); err != nil {
+			if _, err := cli.ParseAddresses(g.Addr); err != nil {
 				return err
 			}
 
-			v.Addr = g.addr
-			v.CA = g.ca
-			v.Token = g.token
+			v.Addr = g.Addr
+			v.CA = g.CA
+			v.Token = g.Token
 
 			if n := len(slices.DeleteFunc([]string{v.Token, v.TokenFile, v.TokenEnv}, func(s string) bool { return s == "" })); n > 1 {
 				return errors.New("use only one of --token, --token-file and --token-env")
@@ -74,33 +76,33 @@ token is stored in the contexts file.`,
 			}
 
 			if v.TokenFile != "" {
-				if err := checkTokenFileMode(v.TokenFile); err != nil {
+				if err := cli.CheckTokenFileMode(v.TokenFile); err != nil {
 					return err
 				}
 			}
 
-			p, file, err := readContexts()
+			p, file, err := cli.ReadContexts()
 			if err != nil {
 				return err
 			}
 
 			name := args[0]
 			if _, ok := p.Contexts[name]; ok {
-				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, ShellQuote(name))
+				return fmt.Errorf("context %q already exists; remove it first: meridian context remove %s", name, cli.ShellQuote(name))
 			}
 			if p.Contexts == nil {
-				p.Contexts = map[string]apiContext{}
+				p.Contexts = map[string]cli.SavedContext{}
 			}
 
 			p.Contexts[name] = v
 			p.Current = cmp.Or(p.Current, name)
-			if err := p.write(file); err != nil {
+			if err := p.Write(file); err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Added context %s. The current context is %s.\n", name, p.Current)
-			printUndo(out, "context", "remove", name)
+			cli.PrintUndo(out, "context", "remove", name)
 			return nil
 		},
 	}
@@ -110,30 +112,30 @@ token is stored in the contexts file.`,
 	return c
 }
 
-func contextUseCommand(*globalFlags) *cobra.Command {
+func contextUseCommand(*cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "use NAME",
 		Short:   "Switch to another context",
 		Example: "  meridian context use prod",
-		Args:    exactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: completeContexts,
+		Args:    cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: cli.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, file, err := readContexts()
+			p, file, err := cli.ReadContexts()
 			if err != nil {
 				return err
 			}
-			if _, err := p.find(args[0]); err != nil {
+			if _, err := p.Find(args[0]); err != nil {
 				return err
 			}
 
 			before := p.Current
 			p.Current = args[0]
-			if err := p.write(file); err != nil {
+			if err := p.Write(file); err != nil {
 				return err
 			}
 
 			fmt.Fprintf(cmd.OutOrStdout(), "Switched to context %s.\n", args[0])
 			if before != "" && before != args[0] {
-				printUndo(cmd.OutOrStdout(), "context", "use", before)
+				cli.PrintUndo(cmd.OutOrStdout(), "context", "use", before)
 			}
 			return nil
 		},
@@ -145,14 +147,14 @@ func contextUseCommand(*globalFlags) *cobra.Command {
 type contextView struct {
 	Name    string `json:"name"`
 	Current bool   `json:"current"`
-	apiContext
+	cli.SavedContext
 	TokenFrom string `json:"tokenFrom"`
 }
 
-// view returns the printable form of the named context.
-func (c contexts) view(name string) contextView {
+// viewContext returns the printable form of the named context.
+func viewContext(c cli.Contexts, name string) contextView {
 	v := c.Contexts[name]
-	s := contextView{Name: name, Current: name == c.Current, apiContext: v, TokenFrom: "nowhere"}
+	s := contextView{Name: name, Current: name == c.Current, SavedContext: v, TokenFrom: "nowhere"}
 	switch {
 	case v.TokenEnv != "":
 		s.TokenFrom = "$" + v.TokenEnv
@@ -174,21 +176,21 @@ func abbreviateHome(file string) string {
 	return file
 }
 
-func contextListCommand(g *globalFlags) *cobra.Command {
+func contextListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the contexts",
 		Example: "  meridian context list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			p, _, err := readContexts()
+			p, _, err := cli.ReadContexts()
 			if err != nil {
 				return err
 			}
 
 			items, rows := []contextView{}, [][]string{}
 			for _, name := range slices.Sorted(maps.Keys(p.Contexts)) {
-				s := p.view(name)
+				s := viewContext(p, name)
 				used := "-"
 				if s.Current {
 					used = "yes"
@@ -196,7 +198,7 @@ func contextListCommand(g *globalFlags) *cobra.Command {
 				items, rows = append(items, s), append(rows, []string{name, used, s.Addr, s.TokenFrom})
 			}
 
-			if done, err := g.printStructuredValue(cmd.OutOrStdout(), map[string]any{"items": items}); done || err != nil {
+			if done, err := g.PrintStructuredValue(cmd.OutOrStdout(), map[string]any{"items": items}); done || err != nil {
 				return err
 			}
 			if len(rows) == 0 {
@@ -204,21 +206,21 @@ func contextListCommand(g *globalFlags) *cobra.Command {
 				return nil
 			}
 
-			printTable(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
+			cli.PrintTable(cmd.OutOrStdout(), []string{"NAME", "USED", "ADDRESS", "TOKEN"}, rows)
 			return nil
 		},
 	}
 }
 
-func contextShowCommand(g *globalFlags) *cobra.Command {
+func contextShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show [NAME]",
 		Short:   "Show a context (the current one by default)",
 		Long:    "Show a context's addresses, CA and token source. The token itself is never shown.",
 		Example: "  meridian context show\n  meridian context show prod -o json",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeContexts,
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, _, err := readContexts()
+			p, _, err := cli.ReadContexts()
 			if err != nil {
 				return err
 			}
@@ -230,12 +232,12 @@ func contextShowCommand(g *globalFlags) *cobra.Command {
 			if name == "" {
 				return errors.New("no current context (saved connection to a cluster) is selected; choose one with meridian context use NAME")
 			}
-			if _, err := p.find(name); err != nil {
+			if _, err := p.Find(name); err != nil {
 				return err
 			}
 
-			s, out := p.view(name), cmd.OutOrStdout()
-			if done, err := g.printStructuredValue(out, s); done || err != nil {
+			s, out := viewContext(p, name), cmd.OutOrStdout()
+			if done, err := g.PrintStructuredValue(out, s); done || err != nil {
 				return err
 			}
 
@@ -245,19 +247,19 @@ func contextShowCommand(g *globalFlags) *cobra.Command {
 	}
 }
 
-func contextRemoveCommand(*globalFlags) *cobra.Command {
+func contextRemoveCommand(*cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "remove NAME",
 		Short:   "Remove a context",
 		Example: "  meridian context remove lab",
-		Args:    exactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: completeContexts,
+		Args:    cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: cli.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
-			p, file, err := readContexts()
+			p, file, err := cli.ReadContexts()
 			if err != nil {
 				return err
 			}
 
-			v, err := p.find(args[0])
+			v, err := p.Find(args[0])
 			if err != nil {
 				return err
 			}
@@ -267,7 +269,7 @@ func contextRemoveCommand(*globalFlags) *cobra.Command {
 			if used {
 				p.Current = ""
 			}
-			if err := p.write(file); err != nil {
+			if err := p.Write(file); err != nil {
 				return err
 			}
 
@@ -284,9 +286,9 @@ func contextRemoveCommand(*globalFlags) *cobra.Command {
 				}
 			}
 
-			printUndo(out, words...)
+			cli.PrintUndo(out, words...)
 			if used && len(p.Contexts) > 0 {
-				printUndo(out, "context", "use", args[0])
+				cli.PrintUndo(out, "context", "use", args[0])
 			}
 			if v.Token != "" {
 				fmt.Fprintln(out, "Its stored token was deleted too. Pass --token when you add it again.")

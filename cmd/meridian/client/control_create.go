@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -29,19 +30,19 @@ type controlFlags struct {
 	over, every         string
 	steps               []int
 	pauseWhen, backWhen []string
-	breakGlass          breakGlassFlags
+	breakGlass          cli.BreakGlassFlags
 	wait, yes           bool
 	requireSafe         bool
 	untilBelow, timeout string
 	floor               float64
-	dryRun              *dryRunner
+	dryRun              *cli.DryRunner
 }
 
-func (f *controlFlags) addFlags(c *cobra.Command, g *globalFlags) {
-	addOverrideFlag(c, g)
-	f.dryRun = addDryRunFlag(c)
+func (f *controlFlags) addFlags(c *cobra.Command, g *cli.GlobalFlags) {
+	cli.AddOverrideFlag(c, g)
+	f.dryRun = cli.AddDryRunFlag(c)
 	if f.body.Action != "force-up" {
-		addYesFlag(c, &f.yes)
+		cli.AddYesFlag(c, &f.yes)
 	}
 	c.Flags().StringVar(&f.body.Reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	c.Flags().StringVar(&f.delay, "in", "", "start after this delay (30m; max 90d), lowering TTLs just before (default: now)")
@@ -59,7 +60,7 @@ func (f *controlFlags) addRampFlags(c *cobra.Command) {
 }
 
 // run validates the flags and creates the control on target.
-func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) error {
+func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string) error {
 	body := f.body
 	if strings.TrimSpace(body.Reason) == "" {
 		return fmt.Errorf("a %s needs a reason: add --reason TEXT for the next person on call", body.Action)
@@ -74,17 +75,17 @@ func (f *controlFlags) run(cmd *cobra.Command, g *globalFlags, target string) er
 		body.Ramp, err = f.rampPlan()
 	}
 	if err == nil {
-		err = f.breakGlass.apply(g)
+		err = f.breakGlass.Apply(g)
 	}
 
 	var wait *drainWait
 	if err == nil {
 		wait, err = f.waitPlan()
 	}
-	if err == nil && f.breakGlass.enabled && f.dryRun.enabled {
+	if err == nil && f.breakGlass.Enabled && f.dryRun.Enabled {
 		err = errors.New("a break-glass drain does not support dry runs; to see its effect, run meridian explain NAME --assume drain:TARGET")
 	}
-	if err == nil && wait != nil && (body.StartsIn != "" || f.breakGlass.enabled || body.Ramp != nil) {
+	if err == nil && wait != nil && (body.StartsIn != "" || f.breakGlass.Enabled || body.Ramp != nil) {
 		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; watch the drain with meridian get drain ID -w")
 	}
 	if err == nil {
@@ -162,18 +163,18 @@ func (f *controlFlags) rampPlan() (*api.RampPlan, error) {
 
 // create creates a control and prints the result. Without --yes, it first confirms any outage that the control
 // would cause. If wait is not nil, it waits for the clients to leave.
-func (f *controlFlags) create(cmd *cobra.Command, g *globalFlags, body api.ControlRequest, wait *drainWait) error {
-	conn, err := g.connect()
+func (f *controlFlags) create(cmd *cobra.Command, g *cli.GlobalFlags, body api.ControlRequest, wait *drainWait) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	call := func() (*http.Response, error) { return postControl(cmd.Context(), conn, nil, body) }
-	if f.dryRun.enabled {
+	if f.dryRun.Enabled {
 		return previewControl(cmd, g, conn, body, f.dryRun, call)
 	}
 
-	if !f.yes && !f.breakGlass.enabled && body.Action != "force-up" {
+	if !f.yes && !f.breakGlass.Enabled && body.Action != "force-up" {
 		if err := confirmOutages(cmd, conn, body); err != nil {
 			return err
 		}
@@ -183,13 +184,13 @@ func (f *controlFlags) create(cmd *cobra.Command, g *globalFlags, body api.Contr
 		return err
 	}
 
-	created, r, err := decode[api.ControlCreated](readResponse(call()))
+	created, r, err := cli.Decode[api.ControlCreated](cli.ReadResponse(call()))
 	if err != nil {
 		return err
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		if err == nil && wait != nil {
 			return awaitWindow(cmd, g, conn, created, wait)
 		}
@@ -209,55 +210,55 @@ func (f *controlFlags) create(cmd *cobra.Command, g *globalFlags, body api.Contr
 }
 
 // previewControl shows what call, the request that creates the control, would do.
-func previewControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, body api.ControlRequest, dryRun *dryRunner, call func() (*http.Response, error)) error {
-	cfg, err := conn.config(cmd.Context())
+func previewControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, body api.ControlRequest, dryRun *cli.DryRunner, call func() (*http.Response, error)) error {
+	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return err
 	}
 
-	covers, err := coverageOf(&cfg, body.Target)
+	covers, err := cli.CoverageOf(&cfg, body.Target)
 	if err != nil {
 		return err
 	}
 
-	dryRun.validate = func() error {
-		preview, _, err := decode[api.ControlRehearsal](readResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
-		dryRun.effects = preview.Effects
-		if g.output != "table" {
-			printWarnings(cmd.ErrOrStderr(), preview.Warnings)
+	dryRun.Validate = func() error {
+		preview, _, err := cli.Decode[api.ControlRehearsal](cli.ReadResponse(postControl(cmd.Context(), conn, &api.CreateControlParams{DryRun: true}, body)))
+		dryRun.Effects = preview.Effects
+		if g.Output != "table" {
+			cli.PrintWarnings(cmd.ErrOrStderr(), preview.Warnings)
 		} else if err == nil {
 			printRehearsal(cmd.OutOrStdout(), preview)
 		}
 		return err
 	}
 
-	_, err = dryRun.preview(cmd, g, conn, call, covers.String())
+	_, err = dryRun.Preview(cmd, g, conn, call, covers.String())
 	return err
 }
 
 // printRehearsal prints the warnings of a control's dry run, and its effect on answers and loads.
 func printRehearsal(w io.Writer, r api.ControlRehearsal) {
-	printWarnings(w, r.Warnings)
+	cli.PrintWarnings(w, r.Warnings)
 	if len(r.Effects) > 0 {
-		printEffects(w, r.Effects)
+		cli.PrintEffects(w, r.Effects)
 	} else if r.Effects != nil { // older nodes do not say
 		fmt.Fprintln(w, "No clients move.")
 	}
 	if r.MoreServices > 0 {
-		fmt.Fprintf(w, "  The answers of %s change too.\n", countText(r.MoreServices, "more service"))
+		fmt.Fprintf(w, "  The answers of %s change too.\n", cli.CountText(r.MoreServices, "more service"))
 	}
 
 	if r.Capacity != nil {
-		printForecast(w, "Capacity", r.Capacity, false)
+		cli.PrintForecast(w, "Capacity", r.Capacity, false)
 	}
 	fmt.Fprintln(w)
 }
 
 // printCreatedControl prints what a new control does and how to undo it.
-func printCreatedControl(out io.Writer, g *globalFlags, created api.ControlCreated) {
+func printCreatedControl(out io.Writer, g *cli.GlobalFlags, created api.ControlCreated) {
 	until := "until lifted"
 	if !created.ExpiresAt.IsZero() {
-		until = "until " + formatTimeMillis(created.ExpiresAt)
+		until = "until " + cli.FormatTimeMillis(created.ExpiresAt)
 	}
 
 	infinitive, past := actionVerbs(created)
@@ -270,10 +271,10 @@ func printCreatedControl(out io.Writer, g *globalFlags, created api.ControlCreat
 	case created.Local:
 		fmt.Fprintf(out, "%s %s (%s) on this node only, %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
 		fmt.Fprintln(out, "Other nodes are unaffected. Once this node has caught up, drain it cluster-wide or lift this drain: meridian undrain", created.Id)
-		printWarnings(out, created.Outages)
+		cli.PrintWarnings(out, created.Outages)
 		return
 	case created.Phase == "planned" || created.Phase == "near":
-		fmt.Fprintf(out, "Scheduled to %s %s (%s) at %s, %s. Reason: %s\n", infinitive, created.Target, created.Id, formatTimeMillis(created.StartsAt), until, created.Reason)
+		fmt.Fprintf(out, "Scheduled to %s %s (%s) at %s, %s. Reason: %s\n", infinitive, created.Target, created.Id, cli.FormatTimeMillis(created.StartsAt), until, created.Reason)
 	case created.Ramp != nil:
 		fmt.Fprintf(out, "Started to %s %s (%s) in steps, now at %d %% of its clients; active %s. Reason: %s\n", infinitive, created.Target, created.Id, *created.Kept, until, created.Reason)
 		if created.Problem != "" {
@@ -283,8 +284,8 @@ func printCreatedControl(out io.Writer, g *globalFlags, created api.ControlCreat
 		fmt.Fprintf(out, "%s %s (%s), %s. Reason: %s\n", past, created.Target, created.Id, until, created.Reason)
 	}
 
-	g.printWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
-	printUndo(out, undoArgs...)
+	g.PrintWriteStatus(out, created.Nodes, created.Unpublished, created.Warnings)
+	cli.PrintUndo(out, undoArgs...)
 }
 
 // printRemainingWait prints what must still happen before clients follow a new control.
@@ -298,7 +299,7 @@ func printRemainingWait(out io.Writer, created api.ControlCreated) {
 			fmt.Fprintln(out, handoverText(h))
 		}
 	} else if w := created.Window; w.State == api.WindowStateDraining && !w.ClosesAt.IsZero() {
-		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get drain %s).\n", formatTime(w.ClosesAt), created.Id)
+		fmt.Fprintf(out, "Resolvers may serve cached answers until %s (meridian get drain %s).\n", cli.FormatTime(w.ClosesAt), created.Id)
 	} else if w.State != api.WindowStateDrained {
 		fmt.Fprintf(out, "Resolvers may serve cached answers for one more TTL.\n%s\n", windowText(w, created.Covers, false))
 	}
@@ -340,18 +341,18 @@ func controlCommandLine(v api.Control) []string {
 }
 
 // describeControl prints a control with the endpoints that it covers, the controls that overlap it, and its TTL window.
-func describeControl(cmd *cobra.Command, g *globalFlags, conn *apiClient, id string) error {
-	v, r, err := decode[api.Control](readResponse(conn.GetControl(cmd.Context(), id)))
+func describeControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, id string) error {
+	v, r, err := cli.Decode[api.Control](cli.ReadResponse(conn.GetControl(cmd.Context(), id)))
 	if err != nil {
 		return err
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	printTable(out, controlHeading, [][]string{controlRow(v)})
+	cli.PrintTable(out, controlHeading, [][]string{controlRow(v)})
 	printControlDetails(out, v)
 	fmt.Fprintln(out)
 	printWindow(out, v)
@@ -368,13 +369,13 @@ func printControlDetails(w io.Writer, v api.Control) {
 	}
 	if len(v.Outages) > 0 {
 		fmt.Fprintln(w)
-		printWarnings(w, v.Outages)
+		cli.PrintWarnings(w, v.Outages)
 	}
 
 	if r := v.Ramp; r != nil {
-		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, roundDuration(r.Every), r.Done, len(r.Steps))
+		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, cli.RoundDuration(r.Every), r.Done, len(r.Steps))
 		if !r.NextAt.IsZero() {
-			fmt.Fprintf(w, ", next at %s", formatTimeMillis(r.NextAt))
+			fmt.Fprintf(w, ", next at %s", cli.FormatTimeMillis(r.NextAt))
 		}
 
 		fmt.Fprintln(w)
@@ -402,9 +403,9 @@ func printControlDetails(w io.Writer, v api.Control) {
 	fmt.Fprintln(w, "\nCovers")
 	var rows [][]string
 	for _, e := range v.Covers.Endpoints {
-		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), poolOf(e.Endpoint), string(e.Measured), orDash(e.OverriddenBy)})
+		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), cli.PoolOf(e.Endpoint), string(e.Measured), cli.OrDash(e.OverriddenBy)})
 	}
-	printTable(w, []string{"SERVER", "POOL", "MEASURED", "OVERRIDDEN BY"}, rows)
+	cli.PrintTable(w, []string{"SERVER", "POOL", "MEASURED", "OVERRIDDEN BY"}, rows)
 	if more := v.Covers.Count - len(rows); more > 0 {
 		fmt.Fprintf(w, "and %d more\n", more)
 	}

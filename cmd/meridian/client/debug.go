@@ -11,11 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func debugCommand(g *globalFlags) *cobra.Command {
+func debugCommand(g *cli.GlobalFlags) *cobra.Command {
 	var seconds int
 	c := &cobra.Command{
 		Use:   "debug [FILE]",
@@ -44,18 +45,18 @@ FILE must not exist. The default is meridian-debug-TIME.tar.gz; use - for standa
 				return err
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			fmt.Fprintf(cmd.ErrOrStderr(), "Profiling the node for %s.\n", countText(seconds, "second"))
+			fmt.Fprintf(cmd.ErrOrStderr(), "Profiling the node for %s.\n", cli.CountText(seconds, "second"))
 			archive, err := fetchDebugArchive(cmd.Context(), conn, seconds)
 			if err != nil {
 				return err
 			}
 			if file == "-" {
-				_, err = unescapedWriter(cmd.OutOrStdout()).Write(archive)
+				_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(archive)
 				return err
 			}
 
@@ -63,7 +64,7 @@ FILE must not exist. The default is meridian-debug-TIME.tar.gz; use - for standa
 				return err
 			}
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructuredValue(out, map[string]any{"file": file, "bytes": len(archive)}); done || err != nil {
+			if done, err := g.PrintStructuredValue(out, map[string]any{"file": file, "bytes": len(archive)}); done || err != nil {
 				return err
 			}
 			fmt.Fprintf(out, "Wrote %s: %s.\n", file, formatSize(int64(len(archive))))
@@ -78,7 +79,7 @@ FILE must not exist. The default is meridian-debug-TIME.tar.gz; use - for standa
 // checkDebugDestination returns an error if the archive cannot or must not go to file, so that nobody waits in vain.
 func checkDebugDestination(cmd *cobra.Command, file string) error {
 	switch _, err := os.Lstat(file); {
-	case file == "-" && isTerminal(cmd.OutOrStdout()):
+	case file == "-" && cli.IsTerminal(cmd.OutOrStdout()):
 		return errors.New("cannot write an archive to a terminal: give a file name or redirect standard output")
 	case file == "-":
 		return nil
@@ -95,12 +96,12 @@ func checkDebugDestination(cmd *cobra.Command, file string) error {
 }
 
 // fetchDebugArchive has a node profile itself, and returns the archive.
-func fetchDebugArchive(ctx context.Context, conn *apiClient, seconds int) ([]byte, error) {
-	conn.disableFailover() // another node's archive would mislead
-	conn.extendTimeout(ctx, time.Minute)
+func fetchDebugArchive(ctx context.Context, conn *cli.Connection, seconds int) ([]byte, error) {
+	conn.DisableFailover() // another node's archive would mislead
+	conn.ExtendTimeout(ctx, time.Minute)
 	res, err := conn.GetDebugArchive(ctx, &api.GetDebugArchiveParams{Seconds: seconds})
 	if err == nil && res.StatusCode >= 300 {
-		_, err = readResponse(res, nil)
+		_, err = cli.ReadResponse(res, nil)
 	}
 	if err != nil {
 		return nil, err

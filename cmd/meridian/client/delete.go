@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -25,7 +26,7 @@ func objectKindIDs() (list []string) {
 	return list
 }
 
-func deleteCommand(g *globalFlags) *cobra.Command {
+func deleteCommand(g *cli.GlobalFlags) *cobra.Command {
 	var dryRun, yes bool
 	o := &applyOptions{prune: true, hasRevision: true}
 	kinds := objectKindIDs()
@@ -54,28 +55,28 @@ use meridian zone delete, and for records meridian zone unset.`,
 	}
 
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and exit with 0")
-	c.Flags().BoolVar(&o.force, "force", false, forceUsage)
+	c.Flags().BoolVar(&o.force, "force", false, cli.ForceUsage)
 	o.records.addKeep(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
 // deleteObjects removes objects from the current configuration and applies the result.
-func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *applyOptions, dryRun, yes bool) error {
-	conn, err := g.connect()
+func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *applyOptions, dryRun, yes bool) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
-	r, err := readResponse(conn.GetConfig(cmd.Context(), withHeader("Accept", "application/json")))
+	r, err := cli.ReadResponse(conn.GetConfig(cmd.Context(), cli.WithHeader("Accept", "application/json")))
 	if err != nil {
 		return err
 	}
 
 	var cfg policy.Config
-	if err := json.Unmarshal(r.body, &cfg); err != nil {
+	if err := json.Unmarshal(r.Body, &cfg); err != nil {
 		return err
 	}
 
@@ -107,7 +108,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 		return err
 	}
 
-	revision, err := strconv.ParseUint(unquoteETag(r.revision()), 10, 64)
+	revision, err := strconv.ParseUint(cli.UnquoteETag(r.Revision()), 10, 64)
 	if err != nil {
 		return err
 	}
@@ -120,7 +121,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 		err = o.applyDocument(cmd, g, conn, text, yes)
 	}
 
-	if breaksMaxRemoved(err) { // a document does not show the rule that the objects were named
+	if cli.BreaksMaxRemoved(err) { // a document does not show the rule that the objects were named
 		return deleteByName(cmd, g, conn, deletionBatch(objects, o), nil, dryRun, yes)
 	}
 	return explainStillInUse(err, text)
@@ -130,7 +131,7 @@ func deleteObjects(cmd *cobra.Command, g *globalFlags, objects []string, o *appl
 // points into text, a generated document that the user has not seen.
 func explainStillInUse(err error, text []byte) error {
 	const maxProblems = 10
-	var r *apiError
+	var r *cli.APIError
 	var doc map[string][]struct {
 		Name, CIDR string
 		Names      []string
@@ -165,17 +166,17 @@ func explainStillInUse(err error, text []byte) error {
 }
 
 // completeDelete returns the completion of delete's arguments: first KIND/, then the names of that kind.
-func completeDelete(g *globalFlags, kinds []string) cobra.CompletionFunc {
+func completeDelete(g *cli.GlobalFlags, kinds []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		kind, _, ok := strings.Cut(prefix, "/")
 		if !ok {
-			return filterByPrefix(withTrailingSlashes(kinds), prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return cli.FilterByPrefix(withTrailingSlashes(kinds), prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
-		names := g.completions(cmd.Context(), kindNames(kind+"s"))
+		names := g.Completions(cmd.Context(), kindNames(kind+"s"))
 		for i := range names {
 			names[i] = kind + "/" + names[i]
 		}
-		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 

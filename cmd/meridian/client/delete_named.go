@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -87,49 +88,49 @@ func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {
 
 // deleteByName previews a batch of deletions, asks for confirmation, and applies it. A document that omits an endpoint
 // or an object would not delete it if it has an owner. owned holds the sentences from ownedAmong.
-func deleteByName(cmd *cobra.Command, g *globalFlags, conn *apiClient, batch api.Changes, owned []string, dryRun, yes bool) error {
+func deleteByName(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, batch api.Changes, owned []string, dryRun, yes bool) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	conn.extendTimeout(ctx, time.Minute) // computing the effect on answers is slow
-	plan, planned, err := decode[api.ConfigResult](readResponse(conn.PlanChanges(ctx, nil, batch)))
+	conn.ExtendTimeout(ctx, time.Minute) // computing the effect on answers is slow
+	plan, planned, err := cli.Decode[api.ConfigResult](cli.ReadResponse(conn.PlanChanges(ctx, nil, batch)))
 	if err != nil {
-		return withoutPositions(err)
+		return cli.WithoutPositions(err)
 	}
 
 	plan.Warnings = slices.Concat(owned, plan.Warnings)
 	if dryRun {
-		done, err := g.printStructured(out, planned.body)
+		done, err := g.PrintStructured(out, planned.Body)
 		if !done && err == nil {
-			printPlan(out, plan)
+			cli.PrintPlan(out, plan)
 		}
 		return err
 	}
 
-	question := "This deletes " + cmp.Or(deletionSummary(plan), countText(len(batch.Changes), "endpoint"))
-	for _, note := range slices.Concat(owned, warningsWithCode(message.ServiceEmpty, plan)) {
+	question := "This deletes " + cmp.Or(cli.DeletionSummary(plan), cli.CountText(len(batch.Changes), "endpoint"))
+	for _, note := range slices.Concat(owned, cli.WarningsWithCode(message.ServiceEmpty, plan)) {
 		question += "; " + note
 	}
 
-	if err := Confirm(cmd, yes, question+"."); err != nil {
+	if err := cli.Confirm(cmd, yes, question+"."); err != nil {
 		return err
 	}
 
 	var params api.PostChangesParams
 	deletesObject := func(item api.ChangeItem) bool { return item.DeleteObject != nil }
 	if !yes || slices.ContainsFunc(batch.Changes, deletesObject) { // servers that leave together must not refuse each other
-		params.IfMatch = planned.revision()
+		params.IfMatch = planned.Revision()
 	}
 
-	result, r, err := decode[api.ChangesResult](readResponse(conn.PostChanges(ctx, &params, batch)))
+	result, r, err := cli.Decode[api.ChangesResult](cli.ReadResponse(conn.PostChanges(ctx, &params, batch)))
 	if err != nil {
-		return withoutPositions(err)
+		return cli.WithoutPositions(err)
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	printChangesInFull(out, plan.Changes)
-	fmt.Fprintf(out, "Applied %s as revision %d.\n", changeCountText(plan), result.Revision)
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))
-	printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	cli.PrintChangesInFull(out, plan.Changes)
+	fmt.Fprintf(out, "Applied %s as revision %d.\n", cli.ChangeCountText(plan), result.Revision)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))
+	cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }

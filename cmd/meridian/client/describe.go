@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -20,8 +21,8 @@ import (
 // describableForms lists the object IDs that describe accepts, for help and errors.
 const describableForms = "region/NAME, pool/NAME, endpoint/POOL/NAME, service/NAME, zone/NAME or monitor/NAME"
 
-func describeCommand(g *globalFlags) *cobra.Command {
-	var w *watcher
+func describeCommand(g *cli.GlobalFlags) *cobra.Command {
+	var w *cli.Watcher
 	c := &cobra.Command{
 		Use:   "describe OBJECT",
 		Short: "Show one object in detail",
@@ -42,10 +43,10 @@ OBJECT is control/ID or one of
   meridian describe service/www.example.com -o json
   meridian describe control/c17
   meridian describe region/us-east -w`,
-		Args: exactlyOneArg("OBJECT", describableForms), ValidArgsFunction: completeDescribe(g),
+		Args: cli.ExactlyOneArg("OBJECT", describableForms), ValidArgsFunction: completeDescribe(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.run(cmd, g, func() error {
-				conn, err := g.connect()
+			return w.Run(cmd, g, func() error {
+				conn, err := g.Connect()
 				if err != nil {
 					return err
 				}
@@ -57,7 +58,7 @@ OBJECT is control/ID or one of
 				if err != nil {
 					return err
 				}
-				if done, err := g.printStructuredValue(cmd.OutOrStdout(), d); done || err != nil {
+				if done, err := g.PrintStructuredValue(cmd.OutOrStdout(), d); done || err != nil {
 					return err
 				}
 				return d.print(cmd)
@@ -65,7 +66,7 @@ OBJECT is control/ID or one of
 		},
 	}
 
-	w = addWatchFlag(c)
+	w = cli.AddWatchFlag(c)
 	return c
 }
 
@@ -95,43 +96,43 @@ type countryAnswer struct {
 }
 
 // describeObject collects the spec, references, health, controls and current answers of an object given as KIND/NAME.
-func describeObject(ctx context.Context, conn *apiClient, object string) (*objectDescription, error) {
+func describeObject(ctx context.Context, conn *cli.Connection, object string) (*objectDescription, error) {
 	kind, name, _ := strings.Cut(object, "/")
 	if name == "" {
 		return nil, fmt.Errorf("%q is not a valid object; give both its kind and its name, in one of these forms: %s", object, describableForms)
 	}
 
-	cfg, err := conn.config(ctx)
+	cfg, err := conn.Config(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	d := &objectDescription{Object: object, Uses: []string{}, UsedBy: []string{}, Health: []api.EndpointHealth{}, Controls: []api.Control{}, Answers: []countryAnswer{}}
-	var covered coverage
+	var covered cli.Coverage
 	switch kind {
 	case "region":
 		err = d.loadSpec(conn.GetRegion(ctx, name))
-		covered, _ = coverageOf(&cfg, object)
+		covered, _ = cli.CoverageOf(&cfg, object)
 	case "pool":
 		err = d.loadSpec(conn.GetPool(ctx, name))
-		covered, _ = coverageOf(&cfg, object)
+		covered, _ = cli.CoverageOf(&cfg, object)
 	case "endpoint":
 		d.singleEndpoint = true
 		err = d.loadEndpoint(ctx, conn, name)
-		covered, _ = coverageOf(&cfg, object)
+		covered, _ = cli.CoverageOf(&cfg, object)
 	case "service":
 		err = d.loadSpec(conn.GetService(ctx, name))
 		covered = d.serviceCoverage(&cfg)
 	case "monitor":
 		err = d.loadSpec(conn.GetMonitor(ctx, name))
-		covered = coverageWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return checkedBy(p, e, name) })
+		covered = cli.CoverageWhere(&cfg, object, func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool { return cli.CheckedBy(p, e, name) })
 	case "zone":
 		covered, err = d.loadZone(ctx, conn, &cfg, name)
 	default:
 		return nil, fmt.Errorf("cannot describe %q; use %s", object, describableForms)
 	}
 
-	if k, ok := findKind(kind); ok && isErrorKind(err, "not-found") {
+	if k, ok := findKind(kind); ok && cli.IsErrorKind(err, "not-found") {
 		return nil, k.withAvailableNames(ctx, conn, err)
 	}
 	if err != nil {
@@ -147,22 +148,22 @@ func describeObject(ctx context.Context, conn *apiClient, object string) (*objec
 	if err := d.loadControls(ctx, conn, &cfg, covered); err != nil {
 		return nil, err
 	}
-	return d, d.loadAnswers(ctx, conn, covered.services)
+	return d, d.loadAnswers(ctx, conn, covered.Services)
 }
 
 // loadSpec sets the object's spec and revision from an API response.
 func (d *objectDescription) loadSpec(res *http.Response, err error) error {
-	r, err := readResponse(res, err)
+	r, err := cli.ReadResponse(res, err)
 	if err != nil {
 		return err
 	}
-	d.Spec = r.body
-	d.Revision, _ = strconv.ParseUint(unquoteETag(r.revision()), 10, 64)
+	d.Spec = r.Body
+	d.Revision, _ = strconv.ParseUint(cli.UnquoteETag(r.Revision()), 10, 64)
 	return nil
 }
 
 // loadEndpoint fetches the pool of POOL/NAME and sets the spec to that endpoint's.
-func (d *objectDescription) loadEndpoint(ctx context.Context, c *apiClient, name string) error {
+func (d *objectDescription) loadEndpoint(ctx context.Context, c *cli.Connection, name string) error {
 	pool, endpoint, _ := strings.Cut(name, "/")
 	if err := d.loadSpec(c.GetPool(ctx, pool)); err != nil {
 		return err
@@ -188,24 +189,24 @@ func (d *objectDescription) loadEndpoint(ctx context.Context, c *apiClient, name
 		names = append(names, "endpoint/"+pool+"/"+e.Name)
 	}
 
-	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, shortList(names))
+	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, cli.ShortList(names))
 }
 
 // serviceCoverage returns the pools and endpoints that the described service uses.
-func (d *objectDescription) serviceCoverage(cfg *policy.Config) coverage {
+func (d *objectDescription) serviceCoverage(cfg *policy.Config) cli.Coverage {
 	var s policy.Service
 	if json.Unmarshal(d.Spec, &s) != nil {
-		return coverage{}
+		return cli.Coverage{}
 	}
 	pools := slices.Collect(cfg.PoolsOf(&s))
-	r := coverageWhere(cfg, d.Object, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return slices.Contains(pools, p.Name) })
-	r.services = []string{s.ID()}
+	r := cli.CoverageWhere(cfg, d.Object, func(_ *policy.Region, p *policy.Pool, _ *policy.Endpoint) bool { return slices.Contains(pools, p.Name) })
+	r.Services = []string{s.ID()}
 	return r
 }
 
 // loadZone sets the spec to the zone's apex records, and returns the services that have a name in the zone.
-func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *policy.Config, name string) (r coverage, err error) {
-	list, _, err := decode[api.ZoneList](readResponse(c.ListZones(ctx)))
+func (d *objectDescription) loadZone(ctx context.Context, c *cli.Connection, cfg *policy.Config, name string) (r cli.Coverage, err error) {
+	list, _, err := cli.Decode[api.ZoneList](cli.ReadResponse(c.ListZones(ctx)))
 	if err != nil {
 		return r, err
 	}
@@ -221,10 +222,10 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 		for _, z := range list.Items {
 			names = append(names, "zone/"+z.Name)
 		}
-		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(shortList(names), "none"))
+		return r, fmt.Errorf("there is no zone %q; available: %s", name, cmp.Or(cli.ShortList(names), "none"))
 	}
 
-	top, _, err := decode[api.RRsetPage](readResponse(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
+	top, _, err := cli.Decode[api.RRsetPage](cli.ReadResponse(c.ListRRsets(ctx, name, &api.ListRRsetsParams{Name: name, Limit: 1000})))
 	if err != nil {
 		return r, err
 	}
@@ -239,16 +240,16 @@ func (d *objectDescription) loadZone(ctx context.Context, c *apiClient, cfg *pol
 	for j := range cfg.Services {
 		s := &cfg.Services[j]
 		if slices.ContainsFunc(s.Owners(), func(n dnszone.Name) bool { return n.Under(apex) }) {
-			r.services = append(r.services, s.ID())
+			r.Services = append(r.Services, s.ID())
 		}
 	}
 	return r, err
 }
 
 // setReferences fills in Uses and UsedBy.
-func (d *objectDescription) setReferences(cfg *policy.Config, kind string, covered coverage) {
+func (d *objectDescription) setReferences(cfg *policy.Config, kind string, covered cli.Coverage) {
 	var pools []string
-	for _, p := range covered.pools {
+	for _, p := range covered.Pools {
 		pools = append(pools, "pool/"+p)
 	}
 
@@ -262,7 +263,7 @@ func (d *objectDescription) setReferences(cfg *policy.Config, kind string, cover
 		d.Uses = append(d.Uses, poolDependencies(cfg, d.Object)...)
 	}
 
-	for _, s := range covered.services {
+	for _, s := range covered.Services {
 		d.UsedBy = append(d.UsedBy, "service/"+s)
 	}
 }
@@ -282,7 +283,7 @@ func poolDependencies(cfg *policy.Config, object string) (list []string) {
 		}
 
 		for _, m := range cfg.Monitors {
-			if slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return checkedBy(p, &e, m.Name) }) {
+			if slices.ContainsFunc(p.Endpoints, func(e policy.Endpoint) bool { return cli.CheckedBy(p, &e, m.Name) }) {
 				list = append(list, "monitor/"+m.Name)
 			}
 		}
@@ -293,20 +294,20 @@ func poolDependencies(cfg *policy.Config, object string) (list []string) {
 
 // loadHealth fetches the health of the endpoints that the object covers. For a monitor, it keeps only that monitor's
 // checks.
-func (d *objectDescription) loadHealth(ctx context.Context, c *apiClient, kind, name string, covered coverage) error {
+func (d *objectDescription) loadHealth(ctx context.Context, c *cli.Connection, kind, name string, covered cli.Coverage) error {
 	if d.singleEndpoint {
-		h, _, err := decode[api.EndpointHealth](readResponse(c.GetHealth(ctx, name)))
+		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(c.GetHealth(ctx, name)))
 		d.Health = append(d.Health, h)
 		return err
 	}
 
-	if len(covered.endpoints) == 0 {
+	if len(covered.Endpoints) == 0 {
 		return nil
 	}
 
-	list, _, err := decode[api.HealthList](readResponse(c.ListHealth(ctx, nil)))
+	list, _, err := cli.Decode[api.HealthList](cli.ReadResponse(c.ListHealth(ctx, nil)))
 	for _, h := range list.Items {
-		if !covered.covers(h.Endpoint) {
+		if !covered.Covers(h.Endpoint) {
 			continue
 		}
 		if kind == "monitor" {
@@ -319,11 +320,11 @@ func (d *objectDescription) loadHealth(ctx context.Context, c *apiClient, kind, 
 }
 
 // loadControls fetches the controls that target the object or any endpoint that it covers.
-func (d *objectDescription) loadControls(ctx context.Context, c *apiClient, cfg *policy.Config, covered coverage) error {
-	list, _, err := decode[api.ControlList](readResponse(c.ListControls(ctx)))
+func (d *objectDescription) loadControls(ctx context.Context, c *cli.Connection, cfg *policy.Config, covered cli.Coverage) error {
+	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(c.ListControls(ctx)))
 	for _, v := range list.Items {
-		on, e := coverageOf(cfg, v.Target)
-		if v.Target == d.Object || (e == nil && slices.ContainsFunc(on.endpoints, covered.covers)) {
+		on, e := cli.CoverageOf(cfg, v.Target)
+		if v.Target == d.Object || (e == nil && slices.ContainsFunc(on.Endpoints, covered.Covers)) {
 			d.Controls = append(d.Controls, v)
 		}
 	}
@@ -338,13 +339,13 @@ const maxDescribedServices = 4
 
 // loadAnswers fetches each service's current answers for the sample countries. It tries AAAA only if there is no A
 // answer.
-func (d *objectDescription) loadAnswers(ctx context.Context, c *apiClient, services []string) error {
+func (d *objectDescription) loadAnswers(ctx context.Context, c *cli.Connection, services []string) error {
 	for _, s := range services[:min(len(services), maxDescribedServices)] {
 		for _, typ := range []string{"A", "AAAA"} {
 			found := false
 			for _, country := range sampleCountries {
 				clients := "country/" + country
-				e, _, err := decode[api.Explanation](readResponse(c.Explain(ctx, &api.ExplainParams{Name: s, Type: typ, Client: clients}, withHeader("Accept", "application/json"))))
+				e, _, err := cli.Decode[api.Explanation](cli.ReadResponse(c.Explain(ctx, &api.ExplainParams{Name: s, Type: typ, Client: clients}, cli.WithHeader("Accept", "application/json"))))
 				if err != nil {
 					return err
 				}
@@ -364,7 +365,7 @@ func (d *objectDescription) loadAnswers(ctx context.Context, c *apiClient, servi
 }
 
 // completeDescribe completes the one argument of meridian describe.
-func completeDescribe(g *globalFlags) cobra.CompletionFunc {
+func completeDescribe(g *cli.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 0 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
@@ -374,11 +375,11 @@ func completeDescribe(g *globalFlags) cobra.CompletionFunc {
 }
 
 // completeObject completes KIND/NAME.
-func completeObject(g *globalFlags) cobra.CompletionFunc {
+func completeObject(g *cli.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		kind, _, ok := strings.Cut(prefix, "/")
 		if !ok {
-			return filterByPrefix([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return cli.FilterByPrefix([]string{"region/", "pool/", "endpoint/", "service/", "zone/", "monitor/"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
 
 		from := kindNames(kind)
@@ -386,10 +387,10 @@ func completeObject(g *globalFlags) cobra.CompletionFunc {
 			from = endpointNames
 		}
 
-		names := g.completions(cmd.Context(), from)
+		names := g.Completions(cmd.Context(), from)
 		for i := range names {
 			names[i] = kind + "/" + names[i]
 		}
-		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -58,14 +59,14 @@ func (d *objectDescription) print(cmd *cobra.Command) error {
 			return err
 		}
 
-		printTableWithin(w, max(k.minWidth, lineWidth(w)), k.heading, rows)
+		cli.PrintTableWithin(w, max(k.minWidth, cli.LineWidth(w)), k.heading, rows)
 		if d.singleEndpoint {
 			if err := printEndpointHealth(w, items[0]); err != nil {
 				return err
 			}
 		} else if rows := ballotRows(d.Health); len(rows) > 0 {
 			fmt.Fprintln(w, "\nBallots")
-			printTable(w, []string{"ENDPOINT", "MONITOR", "STATUS", "BALLOTS"}, rows)
+			cli.PrintTable(w, []string{"ENDPOINT", "MONITOR", "STATUS", "BALLOTS"}, rows)
 		}
 	}
 
@@ -92,7 +93,7 @@ func trimSamples(h api.EndpointHealth) api.EndpointHealth {
 func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 	for _, h := range list {
 		for _, c := range h.Checks {
-			rows = append(rows, []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), c.Monitor, string(c.Verdict.Status), orDash(ballotText(c.Verdict.Ballots))})
+			rows = append(rows, []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), c.Monitor, string(c.Verdict.Status), cli.OrDash(ballotText(c.Verdict.Ballots))})
 		}
 	}
 	return rows
@@ -124,7 +125,7 @@ func (d *objectDescription) printControls(w io.Writer) {
 	for _, v := range d.Controls {
 		rows = append(rows, controlRow(v))
 	}
-	printTable(w, controlHeading, rows)
+	cli.PrintTable(w, controlHeading, rows)
 }
 
 // printAnswers prints the current answers. Countries that get the same answer share a row.
@@ -143,7 +144,7 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 		for _, e := range a.Endpoints {
 			endpoints = append(endpoints, strings.TrimPrefix(e, "endpoint/"))
 		}
-		k := same{a.Service + " " + a.Type, shares[i], orDash(strings.Join(a.Answers, ",")), orDash(strings.Join(endpoints, ","))}
+		k := same{a.Service + " " + a.Type, shares[i], cli.OrDash(strings.Join(a.Answers, ",")), cli.OrDash(strings.Join(endpoints, ","))}
 		if clients[k] == nil {
 			order = append(order, k)
 		}
@@ -154,5 +155,5 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 	for _, k := range order {
 		rows = append(rows, []string{k.service, strings.Join(clients[k], ","), k.share, k.answers, k.endpoints})
 	}
-	printTable(w, []string{"SERVICE", "CLIENTS", "SHARE", "ANSWER", "ENDPOINT"}, rows)
+	cli.PrintTable(w, []string{"SERVICE", "CLIENTS", "SHARE", "ANSWER", "ENDPOINT"}, rows)
 }

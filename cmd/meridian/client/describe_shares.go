@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"math"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
 // formatAnswerShares formats the share of each answer as a percentage. Answers to the same query must be adjacent.
@@ -42,9 +44,9 @@ func roundPercentages(shares []float64) []string {
 		if float64(rank) < math.Round(remainder) {
 			tenths[i]++
 		}
-		texts[i] = formatFloat(tenths[i]/10) + " %"
+		texts[i] = cli.FormatFloat(tenths[i]/10) + " %"
 		if tenths[i] == 0 && shares[i] > 0 {
-			texts[i] = formatPercent(shares[i])
+			texts[i] = cli.FormatPercent(shares[i])
 		}
 	}
 

@@ -7,10 +7,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func diffCommand(g *globalFlags) *cobra.Command {
+func diffCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "diff REVISION [REVISION]",
 		Short: "Show a revision's changes, or compare two revisions",
@@ -19,7 +20,7 @@ revisions to compare them.
 
 Exits with 2 if there are differences.`,
 		Example: "  meridian diff 17\n  meridian diff 12 17",
-		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: completeArgs(g, revisionNames, revisionNames),
+		Args:    cobra.RangeArgs(1, 2), ValidArgsFunction: cli.CompleteArgs(g, revisionNames, revisionNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := &api.GetRevisionParams{}
 			to, err := parseRevision(args[0])
@@ -33,18 +34,18 @@ Exits with 2 if there are differences.`,
 				return err
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			diff, r, err := decode[api.RevisionDiff](readResponse(conn.GetRevision(cmd.Context(), to, params)))
+			diff, r, err := cli.Decode[api.RevisionDiff](cli.ReadResponse(conn.GetRevision(cmd.Context(), to, params)))
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
-			done, err := g.printStructured(out, r.body)
+			done, err := g.PrintStructured(out, r.Body)
 			if err != nil {
 				return err
 			}
@@ -52,7 +53,7 @@ Exits with 2 if there are differences.`,
 				printDiff(out, diff)
 			}
 			if len(diff.Changes) > 0 {
-				return errFound
+				return cli.ErrFound
 			}
 
 			return nil
@@ -62,16 +63,16 @@ Exits with 2 if there are differences.`,
 
 func printDiff(out io.Writer, diff api.RevisionDiff) {
 	if v := diff.Revision; v.Revision != 0 && diff.From+1 == diff.To {
-		fmt.Fprintf(out, "Revision %d, %s by %s", v.Revision, formatTime(v.At), cmp.Or(v.ActorName, v.Actor, "the cluster"))
+		fmt.Fprintf(out, "Revision %d, %s by %s", v.Revision, cli.FormatTime(v.At), cmp.Or(v.ActorName, v.Actor, "the cluster"))
 		if v.Reason != "" {
 			fmt.Fprintf(out, ": %s", v.Reason)
 		}
 		fmt.Fprintln(out)
 	}
 
-	printChangesInFull(out, diff.Changes)
+	cli.PrintChangesInFull(out, diff.Changes)
 	if diff.More > 0 {
-		fmt.Fprintf(out, "and %s\n", countText(diff.More, "more difference"))
+		fmt.Fprintf(out, "and %s\n", cli.CountText(diff.More, "more difference"))
 	}
 	if len(diff.Changes) == 0 {
 		fmt.Fprintf(out, "The configuration and zones are the same at revisions %d and %d.\n", diff.From, diff.To)

@@ -19,6 +19,7 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsclient"
 	"github.com/meridian-gtm/meridian/policy"
@@ -48,7 +49,7 @@ type digAnswer struct {
 	fallback string // the listener of the node on this machine, whose public address NAT may hide from it
 }
 
-func digCommand(g *globalFlags) *cobra.Command {
+func digCommand(g *cli.GlobalFlags) *cobra.Command {
 	var q digQuery
 	c := &cobra.Command{
 		Use:   "dig NAME [TYPE]",
@@ -63,7 +64,7 @@ Exits with 1 if a node does not respond.`,
 		Example: `  meridian dig www.example.com
   meridian dig www.example.com AAAA --client 91.10.0.0/24
   meridian dig example.com SOA --server 127.0.0.1:5301 --tcp`,
-		Args: nameAndTypeArgs,
+		Args: cli.NameAndTypeArgs,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			name, err := dnszone.ASCIIName(args[0])
 			if err != nil {
@@ -93,7 +94,7 @@ Exits with 1 if a node does not respond.`,
 }
 
 // run queries all servers in parallel and prints their answers. It fails if any server does not respond.
-func (q *digQuery) run(cmd *cobra.Command, g *globalFlags) error {
+func (q *digQuery) run(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	msg, err := q.message()
 	if err != nil {
 		return err
@@ -111,8 +112,8 @@ func (q *digQuery) run(cmd *cobra.Command, g *globalFlags) error {
 
 	all.Wait()
 	out := cmd.OutOrStdout()
-	if g.output != "table" {
-		if _, err := g.printStructuredValue(out, list); err != nil {
+	if g.Output != "table" {
+		if _, err := g.PrintStructuredValue(out, list); err != nil {
 			return err
 		}
 	} else {
@@ -158,7 +159,7 @@ func (q *digQuery) message() (*dns.Msg, error) {
 }
 
 // targets returns an empty digAnswer for each server to query: those in --server, or else the DNS address of each node.
-func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, error) {
+func (q *digQuery) targets(ctx context.Context, g *cli.GlobalFlags) ([]digAnswer, error) {
 	var list []digAnswer
 	for _, s := range q.servers {
 		list = append(list, digAnswer{Server: withDNSPort(s)})
@@ -168,12 +169,12 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 		return list, nil
 	}
 
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return nil, err
 	}
 
-	status, err := fetchCluster(ctx, conn)
+	status, err := cli.FetchCluster(ctx, conn)
 	if err != nil {
 		return nil, err
 	}
@@ -181,7 +182,7 @@ func (q *digQuery) targets(ctx context.Context, g *globalFlags) ([]digAnswer, er
 	for _, m := range status.Members {
 		member := policy.Member{Cluster: m.Cluster, DNS: m.Dns, DNSAddress: m.DnsAddress}
 		target := digAnswer{Node: m.Node, Server: dnsaddr.Of(member)}
-		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.addresses(), isRemoteAPI) {
+		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.Addresses(), isRemoteAPI) {
 			target.fallback = dnsaddr.Local(member)
 		}
 		if target.Server != "" {
@@ -260,14 +261,14 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 		if a.Error != "" {
 			answers = a.Error
 		} else {
-			key := orDash(answers) + " (" + a.Status + ")"
+			key := cli.OrDash(answers) + " (" + a.Status + ")"
 			serversByAnswer[key] = append(serversByAnswer[key], cmp.Or(a.Node, a.Server))
 		}
-		rows = append(rows, []string{orDash(a.Node), a.Server, a.Status, ttl, scope, orDash(answers)})
+		rows = append(rows, []string{cli.OrDash(a.Node), a.Server, a.Status, ttl, scope, cli.OrDash(answers)})
 	}
 
 	slices.SortStableFunc(rows, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
-	printTable(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
+	cli.PrintTable(w, []string{"NODE", "SERVER", "STATUS", "TTL", "SCOPE", "ANSWER"}, rows)
 	switch answered := len(list) - countErrors(list); {
 	case len(serversByAnswer) > 1:
 		fmt.Fprintln(w, "The answers differ:")

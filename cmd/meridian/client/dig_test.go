@@ -72,7 +72,7 @@ func TestDig(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, out)
 	}
 
-	var list []digAnswer
+	var list []struct{ Answers []string }
 	out, _ = run("www.example.com", "--server", a, "-o", "json")
 	if err := json.Unmarshal([]byte(out), &list); err != nil || len(list) != 1 || fmt.Sprint(list[0].Answers) != "[192.0.2.1]" {
 		t.Errorf("dig -o json: decoding error %v, want one answer with 192.0.2.1: %s", err, out)

@@ -11,6 +11,7 @@ import (
 	"github.com/miekg/dns"
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/dnscheck"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
@@ -33,16 +34,16 @@ func (f *dnssecCheckFlags) addFlags(c *cobra.Command) {
 // validateArgs checks the arguments of either form of zone check.
 func (f *dnssecCheckFlags) validateArgs(cmd *cobra.Command, args []string) error {
 	if f.enabled {
-		return exactlyOneArg("ZONE", "such as example.com")(cmd, args)
+		return cli.ExactlyOneArg("ZONE", "such as example.com")(cmd, args)
 	}
 	if f.resolver != "" || f.anchorFile != "" || len(f.servers) > 0 {
 		return errors.New("--resolver, --trust-anchor and --server need --dnssec")
 	}
-	return exactlyOneArg("FILE", "a zone file, or - for standard input")(cmd, args)
+	return cli.ExactlyOneArg("FILE", "a zone file, or - for standard input")(cmd, args)
 }
 
-// run validates the live zone's DNSSEC and prints the report. It returns errFound unless the zone is secure.
-func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) error {
+// run validates the live zone's DNSSEC and prints the report. It returns cli.ErrFound unless the zone is secure.
+func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, name string) error {
 	zone, err := dnszone.ParseName(name)
 	if err != nil {
 		return err
@@ -58,7 +59,7 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) 
 		return fmt.Errorf("cannot check %s: %v", zone, err)
 	}
 
-	done, err := g.printStructuredValue(cmd.OutOrStdout(), report)
+	done, err := g.PrintStructuredValue(cmd.OutOrStdout(), report)
 	if err != nil {
 		return err
 	}
@@ -66,7 +67,7 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) 
 		printDNSSECReport(cmd.OutOrStdout(), report)
 	}
 	if report.Result != dnscheck.Secure {
-		return errFound
+		return cli.ErrFound
 	}
 
 	return nil
@@ -76,7 +77,7 @@ func (f *dnssecCheckFlags) run(cmd *cobra.Command, g *globalFlags, name string) 
 func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err error) {
 	anchors := []byte(dnscheck.RootAnchors)
 	if f.anchorFile != "" {
-		if anchors, err = readText(cmd, f.anchorFile); err != nil {
+		if anchors, err = cli.ReadText(cmd, f.anchorFile); err != nil {
 			return o, err
 		}
 	}
@@ -85,7 +86,7 @@ func (f *dnssecCheckFlags) options(cmd *cobra.Command) (o dnscheck.Options, err 
 		return o, fmt.Errorf("--trust-anchor %s: %w", f.anchorFile, err)
 	}
 
-	for _, server := range trimEach(f.servers) {
+	for _, server := range cli.TrimEach(f.servers) {
 		o.Servers = append(o.Servers, withDNSPort(server))
 	}
 
@@ -111,7 +112,7 @@ func withDNSPort(addr string) string {
 }
 
 func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
-	tags := func(list []uint16) string { return orDash(strings.Trim(fmt.Sprint(list), "[]")) }
+	tags := func(list []uint16) string { return cli.OrDash(strings.Trim(fmt.Sprint(list), "[]")) }
 	var rows [][]string
 	for _, link := range report.Chain {
 		expires := "-"
@@ -121,8 +122,8 @@ func printDNSSECReport(w io.Writer, report *dnscheck.Report) {
 		rows = append(rows, []string{link.Zone.String(), link.Result, tags(link.DS), tags(link.Keys), expires})
 	}
 
-	printTable(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
-	printWarnings(w, report.Warnings)
+	cli.PrintTable(w, []string{"ZONE", "RESULT", "DS", "KEYS", "SIGNED UNTIL"}, rows)
+	cli.PrintWarnings(w, report.Warnings)
 	for _, problem := range report.Problems {
 		fmt.Fprintln(w, "problem:", problem)
 	}

@@ -12,10 +12,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func draftCommand(g *globalFlags) *cobra.Command {
+func draftCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "draft",
 		Short: "Propose, review, canary and publish changes",
@@ -37,21 +38,21 @@ To require approved drafts for certain objects, add reviewRules to the configura
 	return c
 }
 
-func draftListCommand(g *globalFlags) *cobra.Command {
+func draftListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the drafts",
 		Example: "  meridian draft list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListDrafts(ctx)
 			}, func(out io.Writer, list api.DraftList) {
 				var rows [][]string
 				for _, v := range list.Items {
-					rows = append(rows, []string{v.Id, formatTime(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftStateText(v), reviewsText(v), v.Title})
+					rows = append(rows, []string{v.Id, cli.FormatTime(v.CreatedAt), cmp.Or(v.AuthorName, v.Author, "-"), draftStateText(v), reviewsText(v), v.Title})
 				}
-				printTable(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
+				cli.PrintTable(out, []string{"ID", "MADE", "BY", "STATE", "REVIEWS", "TITLE"}, rows)
 			})
 		},
 	}
@@ -78,19 +79,19 @@ func reviewsText(v api.Draft) string {
 		}
 		list = append(list, sign+cmp.Or(r.ActorName, r.Actor))
 	}
-	return orDash(strings.Join(list, " "))
+	return cli.OrDash(strings.Join(list, " "))
 }
 
 // withDraftIDArg makes c require and complete a draft ID, and returns c.
-func withDraftIDArg(g *globalFlags, c *cobra.Command) *cobra.Command {
-	c.Args = exactlyOneArg("ID", "a draft's ID from meridian draft list")
-	c.ValidArgsFunction = completeArgs(g, draftNames)
+func withDraftIDArg(g *cli.GlobalFlags, c *cobra.Command) *cobra.Command {
+	c.Args = cli.ExactlyOneArg("ID", "a draft's ID from meridian draft list")
+	c.ValidArgsFunction = cli.CompleteArgs(g, draftNames)
 	return c
 }
 
 // draftNames lists the open drafts with their titles, for completion.
-func draftNames(ctx context.Context, c *apiClient) (names []string) {
-	list, _, err := decode[api.DraftList](readResponse(listOpen(ctx, c.ListDrafts)))
+func draftNames(ctx context.Context, c *cli.Connection) (names []string) {
+	list, _, err := cli.Decode[api.DraftList](cli.ReadResponse(cli.ListOpen(ctx, c.ListDrafts)))
 	if err != nil {
 		return nil
 	}
@@ -103,23 +104,23 @@ func draftNames(ctx context.Context, c *apiClient) (names []string) {
 	return names
 }
 
-func draftShowCommand(g *globalFlags) *cobra.Command {
+func draftShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	return withDraftIDArg(g, &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a draft's changes, reviews and effect on clients",
 		Example: "  meridian draft show d17",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.GetDraft(ctx, args[0])
 			}, func(out io.Writer, v api.DraftShown) {
 				d := v.Draft
-				fmt.Fprintf(out, "%s  %s\n%s; created by %s, %s, based on revision %d\n", d.Id, d.Title, draftStateText(d), cmp.Or(d.AuthorName, d.Author, "-"), formatTime(d.CreatedAt), d.Base)
+				fmt.Fprintf(out, "%s  %s\n%s; created by %s, %s, based on revision %d\n", d.Id, d.Title, draftStateText(d), cmp.Or(d.AuthorName, d.Author, "-"), cli.FormatTime(d.CreatedAt), d.Base)
 				for _, w := range d.Reviews {
 					verdict := "approved"
 					if !w.Approve {
 						verdict = "rejected"
 					}
-					fmt.Fprintf(out, "%s by %s, %s", verdict, cmp.Or(w.ActorName, w.Actor), formatTime(w.At))
+					fmt.Fprintf(out, "%s by %s, %s", verdict, cmp.Or(w.ActorName, w.Actor), cli.FormatTime(w.At))
 					if w.Comment != "" {
 						fmt.Fprintf(out, ": %s", w.Comment)
 					}
@@ -127,7 +128,7 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 				}
 
 				if k := d.Canary; k != nil {
-					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), formatTime(k.StartedAt), formatTime(k.EndsAt))
+					fmt.Fprintf(out, "canary %s on %s, %s to %s", k.State, strings.Join(k.Nodes, ", "), cli.FormatTime(k.StartedAt), cli.FormatTime(k.EndsAt))
 					if len(k.AbortWhen) > 0 {
 						fmt.Fprintf(out, ", aborts when %s", strings.Join(k.AbortWhen, " or "))
 					}
@@ -146,14 +147,16 @@ func draftShowCommand(g *globalFlags) *cobra.Command {
 					fmt.Fprintf(out, "Cannot be published now: %s\n", v.Problem)
 				}
 				if len(v.Changes) == 0 { // it may not apply at all, so its effect is not known
-					printWarnings(out, v.Warnings)
+					cli.PrintWarnings(out, v.Warnings)
 					return
 				}
 
-				printWarningsAndEffects(out, v.Warnings, v.Effects, otherEffects{v.Records, v.Ttls, v.Rechecked, v.DependsOn, v.Others})
+				cli.PrintWarningsAndEffects(out, v.Warnings, v.Effects, cli.OtherEffects{
+					Records: v.Records, TTLs: v.Ttls, Rechecked: v.Rechecked, DependsOn: v.DependsOn, Others: v.Others,
+				})
 				fmt.Fprintln(out)
 				printDraftHealth(out, v)
-				printChangesInFull(out, v.Changes)
+				cli.PrintChangesInFull(out, v.Changes)
 			})
 		},
 	})
@@ -183,12 +186,12 @@ func printDraftHealth(out io.Writer, v api.DraftShown) {
 	}
 }
 
-func draftCreateCommand(g *globalFlags) *cobra.Command {
+func draftCreateCommand(g *cli.GlobalFlags) *cobra.Command {
 	var file, title, into string
 	var prune, force bool
 	var records recordFlags
 	var rollbackTo, undone uint64
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "create --title TEXT (-f FILE | --rollback REVISION | --undo REVISION)",
 		Short: "Create a draft from a document, a rollback or an undo",
@@ -207,7 +210,7 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 
 			body := map[string]any{"title": title}
 			if file != "" {
-				text, err := readText(cmd, file)
+				text, err := cli.ReadText(cmd, file)
 				if err != nil {
 					return err
 				}
@@ -223,18 +226,18 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 				body["rollback"], body["force"] = rollbackTo, force
 			}
 
-			return sendDraft(cmd, g, dryRun, into, body)
+			return cli.SendDraft(cmd, g, dryRun, into, body)
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
+	dryRun = cli.AddDryRunFlag(c)
 	c.Flags().StringVarP(&file, "file", "f", "", "configuration document in YAML or JSON (- for standard input)")
 	c.Flags().StringVar(&title, "title", "", "one-line summary of the change")
 	c.Flags().StringVar(&into, "into", "", "ID of an existing draft to replace")
 	c.Flags().BoolVar(&prune, "prune", false, "delete objects that are not in the document")
-	c.Flags().BoolVar(&force, "force", false, forceUsage)
+	c.Flags().BoolVar(&force, "force", false, cli.ForceUsage)
 	records.add(c)
-	addOverrideFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	c.Flags().Uint64Var(&undone, "undo", 0, "propose undoing this one revision")
 	c.Flags().Uint64Var(&rollbackTo, "rollback", 0, "propose rolling back to this revision")
 	_ = c.MarkFlagFilename("file", "yaml", "yml", "json")
@@ -243,26 +246,26 @@ Use --into to replace the content of an existing draft; this clears its reviews.
 
 // draftActionCommand makes c a command that takes a draft ID, sends call, and prints the result with after. --dry-run
 // prints impact.
-func draftActionCommand(g *globalFlags, c *cobra.Command, impact string, call func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
-	var dryRun *dryRunner
+func draftActionCommand(g *cli.GlobalFlags, c *cobra.Command, impact string, call func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error), after func(cmd *cobra.Command, id string, w api.WriteResult)) *cobra.Command {
+	var dryRun *cli.DryRunner
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		conn, err := g.connect()
+		conn, err := g.Connect()
 		if err != nil {
 			return err
 		}
 
 		send := func() (*http.Response, error) { return call(cmd, conn, args[0]) }
-		if done, err := dryRun.preview(cmd, g, conn, send, impact); done || err != nil {
+		if done, err := dryRun.Preview(cmd, g, conn, send, impact); done || err != nil {
 			return err
 		}
 
-		result, r, err := decode[api.WriteResult](readResponse(send()))
+		result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(send()))
 		if err != nil {
 			return err
 		}
 
 		out := cmd.OutOrStdout()
-		if done, err := g.printStructured(out, r.body); done || err != nil {
+		if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 			return err
 		}
 
@@ -270,12 +273,12 @@ func draftActionCommand(g *globalFlags, c *cobra.Command, impact string, call fu
 		return nil
 	}
 
-	dryRun = addDryRunFlag(c)
+	dryRun = cli.AddDryRunFlag(c)
 	return withDraftIDArg(g, c)
 }
 
 // draftReviewCommand returns draft approve or draft reject, depending on verdict.
-func draftReviewCommand(g *globalFlags, verdict string) *cobra.Command {
+func draftReviewCommand(g *cli.GlobalFlags, verdict string) *cobra.Command {
 	var comment string
 	done, short := "Approved", "Approve someone else's draft"
 	if verdict == "reject" {
@@ -285,16 +288,16 @@ func draftReviewCommand(g *globalFlags, verdict string) *cobra.Command {
 	c := &cobra.Command{Use: verdict + " ID", Short: short, Example: "  meridian draft " + verdict + " d17 --comment \"the weights add up\""}
 	c.Flags().StringVar(&comment, "comment", "", "review comment")
 	return draftActionCommand(g, c, "the draft's reviews only; no DNS answers change",
-		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
+		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
 			return conn.ReviewDraft(cmd.Context(), id, nil, api.ReviewWrite{Verdict: api.ReviewWriteVerdict(verdict), Comment: comment})
 		},
 		func(cmd *cobra.Command, id string, _ api.WriteResult) {
 			fmt.Fprintf(cmd.OutOrStdout(), "%s draft %s.\n", done, id)
-			printNoUndo(cmd.OutOrStdout(), "review the draft again; your latest review counts")
+			cli.PrintNoUndo(cmd.OutOrStdout(), "review the draft again; your latest review counts")
 		})
 }
 
-func draftCanaryCommand(g *globalFlags) *cobra.Command {
+func draftCanaryCommand(g *cli.GlobalFlags) *cobra.Command {
 	var body api.CanaryWrite
 	var end bool
 	c := &cobra.Command{
@@ -318,7 +321,7 @@ Endpoints that the draft adds are not probed until it is published.`,
 	c.Flags().BoolVar(&end, "end", false, "stop the canary now")
 
 	return draftActionCommand(g, c, "DNS answers from the canary nodes",
-		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
+		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
 			if end {
 				return conn.EndCanary(cmd.Context(), id, nil)
 			}
@@ -328,51 +331,51 @@ Endpoints that the draft adds are not probed until it is published.`,
 			out := cmd.OutOrStdout()
 			if end {
 				fmt.Fprintf(out, "Stopped the canary of draft %s.\n", id)
-				printNoUndo(out, "start a new canary")
+				cli.PrintNoUndo(out, "start a new canary")
 				return
 			}
 			fmt.Fprintf(out, "Draft %s is live on %s for %s. Follow it: meridian draft show %s\n", id, strings.Join(body.Nodes, ", "), body.For, id)
-			g.printWriteStatus(out, nil, w.Unpublished, w.Warnings)
-			printUndo(out, "draft", "canary", id, "--end")
+			g.PrintWriteStatus(out, nil, w.Unpublished, w.Warnings)
+			cli.PrintUndo(out, "draft", "canary", id, "--end")
 		})
 }
 
-func draftPublishCommand(g *globalFlags) *cobra.Command {
+func draftPublishCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "publish ID", Short: "Publish a draft to all nodes", Example: "  meridian draft publish d17"}
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	var keys, empty bool
 	return draftActionCommand(g, c, "the objects in the draft (see meridian draft show)",
-		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
-			shown, _, err := decode[api.DraftShown](readResponse(conn.GetDraft(cmd.Context(), id)))
-			keys = err == nil && slices.ContainsFunc(shown.Changes, startsDNSSECSteps) // publishing reports its own errors
+		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
+			shown, _, err := cli.Decode[api.DraftShown](cli.ReadResponse(conn.GetDraft(cmd.Context(), id)))
+			keys = err == nil && slices.ContainsFunc(shown.Changes, cli.StartsDNSSECSteps) // publishing reports its own errors
 			empty = err == nil && len(shown.Changes) == 0
 			return conn.PublishDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, w api.WriteResult) {
 			out := cmd.OutOrStdout()
 			fmt.Fprintf(out, "Published draft %s as revision %d.\n", id, w.Revision)
-			g.printWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
+			g.PrintWriteStatus(out, w.Nodes, w.Unpublished, w.Warnings)
 			if keys {
-				printNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
+				cli.PrintNoUndo(out, "a rollback restores the configuration, but never DNSSEC keys or steps; see meridian zone status")
 				return
 			}
 			if empty { // the revision may be somebody else's
-				printNoUndo(out, "the draft changed neither the configuration nor a zone")
+				cli.PrintNoUndo(out, "the draft changed neither the configuration nor a zone")
 				return
 			}
-			printUndo(out, "undo", strconv.FormatUint(w.Revision, 10))
+			cli.PrintUndo(out, "undo", strconv.FormatUint(w.Revision, 10))
 		})
 }
 
-func draftWithdrawCommand(g *globalFlags) *cobra.Command {
+func draftWithdrawCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "withdraw ID", Short: "Close a draft without publishing it", Example: "  meridian draft withdraw d17"}
 	return draftActionCommand(g, c, "the draft and its canary, if any",
-		func(cmd *cobra.Command, conn *apiClient, id string) (*http.Response, error) {
+		func(cmd *cobra.Command, conn *cli.Connection, id string) (*http.Response, error) {
 			return conn.WithdrawDraft(cmd.Context(), id, nil)
 		},
 		func(cmd *cobra.Command, id string, _ api.WriteResult) {
 			fmt.Fprintf(cmd.OutOrStdout(), "Withdrew draft %s.\n", id)
-			printNoUndo(cmd.OutOrStdout(), "create a new draft")
+			cli.PrintNoUndo(cmd.OutOrStdout(), "create a new draft")
 		})
 }

@@ -5,6 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -18,7 +19,7 @@ var targetFormsHelp = "  " + strings.Replace(targetForms, " endpoint/", "\n  end
 // placeFormsHelp leaves out services, whose clients a drain or share would leave nowhere to go.
 var placeFormsHelp = strings.Replace(targetFormsHelp, ", service/NAME", "", 1)
 
-func drainCommand(g *globalFlags) *cobra.Command {
+func drainCommand(g *cli.GlobalFlags) *cobra.Command {
 	f := &controlFlags{body: api.ControlRequest{Action: "drain"}}
 	c := &cobra.Command{
 		Use:   "drain TARGET --reason TEXT",
@@ -59,13 +60,13 @@ applies until the last step, even during a pause.`,
   meridian drain 192.0.2.10 --reason "disk is failing" --require-safe --timeout 30m
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
   meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,
-		Args: exactlyOneArg("TARGET", targetForms), ValidArgsFunction: completeArgs(g, targetNames),
+		Args: cli.ExactlyOneArg("TARGET", targetForms), ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
 
 	f.addFlags(c, g)
 	f.addRampFlags(c)
-	f.breakGlass.addFlags(c)
+	f.breakGlass.AddFlags(c)
 	c.Flags().BoolVar(&f.body.GiveWay, "give-way", false, "serve TARGET anyway while nothing else works")
 	c.Flags().BoolVar(&f.wait, "wait", false, "wait until the TTL window closes")
 	c.Flags().StringVar(&f.untilBelow, "until-below", "", "also wait until less than this share of the traffic remains, such as 1% (implies --wait)")

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -23,7 +24,7 @@ const maxPrintedRows = 20
 
 // postControl asks for a control. A node of an earlier release rejects a threshold as an unknown key, so it is asked again
 // without one. The command then judges the traffic itself.
-func postControl(ctx context.Context, conn *apiClient, params *api.CreateControlParams, body api.ControlRequest) (*http.Response, error) {
+func postControl(ctx context.Context, conn *cli.Connection, params *api.CreateControlParams, body api.ControlRequest) (*http.Response, error) {
 	res, err := conn.CreateControl(ctx, params, body)
 	if err != nil || body.UntilBelow == "" || res.StatusCode != http.StatusUnprocessableEntity {
 		return res, err
@@ -40,7 +41,7 @@ func postControl(ctx context.Context, conn *apiClient, params *api.CreateControl
 	}
 
 	body.UntilBelow, body.Floor = "", 0
-	conn.reuseRequestID() // nothing was written
+	conn.ReuseRequestID() // nothing was written
 	return conn.CreateControl(ctx, params, body)
 }
 
@@ -127,7 +128,7 @@ func printRows(w io.Writer, v api.Control) {
 		}
 	}
 
-	printTable(w, tail.Heading, cells)
+	cli.PrintTable(w, tail.Heading, cells)
 	if more := len(v.Verdict.Rows) - len(cells) + v.Verdict.More; more > 0 {
 		fmt.Fprintf(w, "Rows not shown: %d.\n", more)
 	}

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feed"
@@ -107,12 +108,12 @@ func logTraffic(node *webtest.Node, id string, start time.Time, before, after in
 // controlsOf returns the controls as the API shows them.
 func controlsOf(t *testing.T, addr string) []api.Control {
 	t.Helper()
-	conn, err := (&globalFlags{addr: addr, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	list, _, err := decode[api.ControlList](readResponse(conn.ListControls(t.Context())))
+	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(conn.ListControls(t.Context())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -205,14 +206,14 @@ func TestServersLearnOfDrains(t *testing.T) {
 	addr := apiServer(t, node).URL
 	out, _ := runLine(t, addr, "token create web --role drain-status", "")
 
-	conn, err := (&globalFlags{addr: addr, token: strings.Fields(out)[0], output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: addr, Token: strings.Fields(out)[0], Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	expect := func(want string) {
 		t.Helper()
-		got, _, err := decode[api.DrainStatus](readResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
+		got, _, err := cli.Decode[api.DrainStatus](cli.ReadResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
 		if err != nil || got.State != want || got.Drained != (want == "drained") {
 			t.Errorf("%+v, %v; want %s", got, err, want)
 		}
@@ -224,7 +225,7 @@ func TestServersLearnOfDrains(t *testing.T) {
 	node.SetTime(time.Unix(0, node.State().Clock))
 	expect("draining")
 
-	if _, err := conn.config(t.Context()); !isErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
+	if _, err := conn.Config(t.Context()); !cli.IsErrorKind(err, "forbidden") || !strings.Contains(err.Error(), "can only call GET /api/v1/drained") {
 		t.Errorf("reading the configuration: %v", err)
 	}
 }
@@ -241,12 +242,12 @@ func TestDrainOfARegionThatLostItsNode(t *testing.T) {
 		t.Errorf("drain --wait without ns3: exit code %d, want 1 and a timeout that names ns3: %s", code, out)
 	}
 
-	conn, err := (&globalFlags{addr: addr, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
-	list, _, err := decode[api.ControlList](readResponse(conn.ListControls(t.Context())))
+	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(conn.ListControls(t.Context())))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -256,7 +257,7 @@ func TestDrainOfARegionThatLostItsNode(t *testing.T) {
 
 	for since, want := range map[time.Duration]string{0: "draining", time.Minute: "drained"} {
 		node.SetTime(time.Unix(0, node.State().Clock).Add(since))
-		got, _, err := decode[api.DrainStatus](readResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
+		got, _, err := cli.Decode[api.DrainStatus](cli.ReadResponse(conn.GetDrained(t.Context(), &api.GetDrainedParams{Endpoint: "192.0.2.11"})))
 		if err != nil || got.State != want {
 			t.Errorf("after %v: %+v, %v", since, got, err)
 		}
@@ -335,21 +336,21 @@ services:
 	}
 
 	out, _ := runLine(t, addr, "token create main --role observer --scope pool/main", "")
-	conn, err := (&globalFlags{addr: addr, token: strings.Fields(out)[0], output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: addr, Token: strings.Fields(out)[0], Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 
 	send := func(service string) error {
 		o := api.Observation{Client: "91.10.3.77", Count: 1, Endpoint: "192.0.2.77", Service: service}
-		_, err := readResponse(conn.PutObservations(t.Context(), api.Observations{Observations: []api.Observation{o}}))
+		_, err := cli.ReadResponse(conn.PutObservations(t.Context(), api.Observations{Observations: []api.Observation{o}}))
 		return err
 	}
 
 	if err := send("shop.example.com"); err != nil {
 		t.Errorf("the endpoint's own service: %v", err)
 	}
-	if err := send("blog.example.com"); !isErrorKind(err, "forbidden") {
+	if err := send("blog.example.com"); !cli.IsErrorKind(err, "forbidden") {
 		t.Errorf("another service: %v", err)
 	}
 }
@@ -427,17 +428,5 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 		if out, code := runLine(t, addr, "drain pool/main --reason x --timeout 1ms --until-below 1%", ""); code != c.code || !strings.Contains(out, c.want) {
 			t.Errorf("case %+v: draining pool/main exited with %d, want %d and %q: %s", c, code, c.code, c.want, out)
 		}
-	}
-}
-
-func TestPulledLoadsAreNeverGuessed(t *testing.T) {
-	sample := func(region, value string) promSample {
-		return promSample{Metric: map[string]string{"region": region}, Value: [2]any{0, value}}
-	}
-	p := loadPull{target: "region/{region}", every: time.Minute}
-	loads, skipped := p.loads([]promSample{sample("a", "0"), sample("b", "NaN"), sample("", "1"), sample("c", "1"), sample("c", "2"), sample("d", "-1")})
-	if len(loads) != 1 || loads[0] != (api.LoadValue{Target: "region/a", MaxAge: "3m0s"}) || len(skipped) != 4 {
-		t.Errorf("got the loads %+v and skipped %q, want only region/a with a maximum age of 3m, and 4 skipped",
-			loads, skipped)
 	}
 }

@@ -10,10 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func drillCommand(g *globalFlags) *cobra.Command {
+func drillCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "drill",
 		Short: "Run failover drills and read their reports",
@@ -35,14 +36,14 @@ or an abort condition becomes true. It always removes its own controls.`,
 	return c
 }
 
-func drillPlansCommand(g *globalFlags) *cobra.Command {
+func drillPlansCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "plans",
 		Short:   "List the drill plans",
 		Example: "  meridian drill plans",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListDrillPlans(ctx)
 			}, func(out io.Writer, list api.DrillPlanList) {
 				var rows [][]string
@@ -51,9 +52,9 @@ func drillPlansCommand(g *globalFlags) *cobra.Command {
 					if p.Schedule != nil {
 						when = p.Schedule.Cron
 					}
-					rows = append(rows, []string{p.Name, drillPlanSummary(&p), orDash(p.Hold), orDash(p.Rto), when, orDash(p.Title)})
+					rows = append(rows, []string{p.Name, drillPlanSummary(&p), cli.OrDash(p.Hold), cli.OrDash(p.Rto), when, cli.OrDash(p.Title)})
 				}
-				printTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
+				cli.PrintTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
 			})
 		},
 	}
@@ -78,8 +79,8 @@ func drillPlanSummary(p *api.DrillPlan) string {
 }
 
 // drillPlanNames lists the drill plans with their titles, for completion.
-func drillPlanNames(ctx context.Context, c *apiClient) (names []string) {
-	list, _, err := decode[api.DrillPlanList](readResponse(c.ListDrillPlans(ctx)))
+func drillPlanNames(ctx context.Context, c *cli.Connection) (names []string) {
+	list, _, err := cli.Decode[api.DrillPlanList](cli.ReadResponse(c.ListDrillPlans(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -90,8 +91,8 @@ func drillPlanNames(ctx context.Context, c *apiClient) (names []string) {
 }
 
 // activeDrillNames lists the unfinished drill runs, for completion.
-func activeDrillNames(ctx context.Context, c *apiClient) (names []string) {
-	list, _, err := decode[api.DrillList](readResponse(listOpen(ctx, c.ListDrills)))
+func activeDrillNames(ctx context.Context, c *cli.Connection) (names []string) {
+	list, _, err := cli.Decode[api.DrillList](cli.ReadResponse(cli.ListOpen(ctx, c.ListDrills)))
 	if err != nil {
 		return nil
 	}
@@ -105,7 +106,7 @@ func activeDrillNames(ctx context.Context, c *apiClient) (names []string) {
 }
 
 // drillActionCommand returns drill abort or drill approve, depending on verb.
-func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
+func drillActionCommand(g *cli.GlobalFlags, verb string) *cobra.Command {
 	short := "Stop a drill and roll back its changes"
 	done := "Aborted"
 	undoHint := "start another drill"
@@ -115,12 +116,12 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 		undoHint = "abort the drill"
 	}
 
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Short: short, Example: "  meridian drill " + verb + " d17",
-		Args: exactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
+		Args: cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -131,15 +132,15 @@ func drillActionCommand(g *globalFlags, verb string) *cobra.Command {
 				}
 				return conn.AbortDrill(cmd.Context(), args[0], nil)
 			}
-			if done, err := dryRun.preview(cmd, g, conn, send, "the drill's targets"); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, send, "the drill's targets"); done || err != nil {
 				return err
 			}
 
-			return sendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) { printNoUndo(out, undoHint) })
+			return cli.SendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) { cli.PrintNoUndo(out, undoHint) })
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }

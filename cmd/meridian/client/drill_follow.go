@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -33,7 +34,7 @@ func (f *drillFollower) addFlags(c *cobra.Command) {
 func (f *drillFollower) enabled() bool { return f.wait || f.failOnMiss }
 
 // checkPlan returns an error if the drill has to meet a target but never could, so that it moves no traffic in vain.
-func (f *drillFollower) checkPlan(ctx context.Context, conn *apiClient, start drillOptions) error {
+func (f *drillFollower) checkPlan(ctx context.Context, conn *cli.Connection, start drillOptions) error {
 	switch {
 	case !f.failOnMiss:
 		return nil
@@ -43,7 +44,7 @@ func (f *drillFollower) checkPlan(ctx context.Context, conn *apiClient, start dr
 		return checkHasTarget(&api.DrillPlan{Rto: start.rto}, start.practice)
 	}
 
-	plan, _, err := decode[api.DrillPlan](readResponse(conn.GetDrillPlan(ctx, start.plan)))
+	plan, _, err := cli.Decode[api.DrillPlan](cli.ReadResponse(conn.GetDrillPlan(ctx, start.plan)))
 	if err != nil {
 		return err
 	}
@@ -62,8 +63,8 @@ func checkHasTarget(plan *api.DrillPlan, practice bool) error {
 }
 
 // run follows a run until it ends, and prints its result. It returns an error if the run fails or is aborted, and
-// errFound if it had to meet its target and did not.
-func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *apiClient, id string) error {
+// cli.ErrFound if it had to meet its target and did not.
+func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connection, id string) error {
 	ctx := cmd.Context()
 	r, err := followTimeline(ctx, out, cmd.ErrOrStderr(), conn, id)
 	if err != nil {
@@ -118,7 +119,7 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *apiClient, 
 		return err
 	}
 	if report.Met == nil || !*report.Met {
-		return errFound
+		return cli.ErrFound
 	}
 	return nil
 }
@@ -133,12 +134,12 @@ func openConnectionsText(r *api.ReportResidual) string {
 		return "The access logs show no request at the targets after the TTL window."
 	}
 	return fmt.Sprintf("%s from %s still reached the targets after the TTL window, as happens over open connections. %s",
-		countText(r.Count, "request"), countText(r.Clients, "client network"), advice)
+		cli.CountText(r.Count, "request"), cli.CountText(r.Clients, "client network"), advice)
 }
 
 // followTimeline prints a run's timeline as it grows, and to progress what its steps wait for. It returns the run once
 // it has ended.
-func followTimeline(ctx context.Context, out, progress io.Writer, conn *apiClient, id string) (api.Drill, error) {
+func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Connection, id string) (api.Drill, error) {
 	shown, index := 0, ""
 	var waits []string
 	last := time.Time{}
@@ -153,7 +154,7 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *apiClien
 			return nil
 		}
 
-		r, res, err := decode[api.Drill](readResponse(conn.GetDrill(ctx, id, query)))
+		r, res, err := cli.Decode[api.Drill](cli.ReadResponse(conn.GetDrill(ctx, id, query)))
 		if err != nil {
 			return r, err
 		}
@@ -178,7 +179,7 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *apiClien
 		}
 		waits = current
 
-		index = res.header.Get("X-Index")
+		index = res.Header.Get("X-Index")
 		if _, err := strconv.ParseUint(index, 10, 64); err != nil {
 			return r, errors.New("cannot follow the drill: the response has no X-Index header, which is needed to wait for the next update; check whether a proxy in front of the API removes it")
 		}
@@ -187,9 +188,9 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *apiClien
 
 // awaitReport polls for the report of a run that has ended, for up to reportWait. It does not use until=finished, which
 // nodes of earlier releases reject.
-func awaitReport(ctx context.Context, conn *apiClient, id string) (api.Report, error) {
+func awaitReport(ctx context.Context, conn *cli.Connection, id string) (api.Report, error) {
 	for deadline := time.Now().Add(reportWait); ; {
-		report, _, err := decode[api.Report](readResponse(conn.GetReport(ctx, id)))
+		report, _, err := cli.Decode[api.Report](cli.ReadResponse(conn.GetReport(ctx, id)))
 		if err == nil || time.Now().After(deadline) {
 			return report, err
 		}

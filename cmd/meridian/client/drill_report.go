@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -17,7 +18,7 @@ import (
 // reportMediaTypes maps the values of --as to the media types that the API knows them by.
 var reportMediaTypes = map[string]string{"markdown": "text/markdown", "html": "text/html", "junit": "application/xml"}
 
-func drillReportCommand(g *globalFlags) *cobra.Command {
+func drillReportCommand(g *cli.GlobalFlags) *cobra.Command {
 	var as string
 	c := &cobra.Command{
 		Use:   "report [ID]",
@@ -31,7 +32,7 @@ for new connections. Both forms support -o json.`,
 		Args:    cobra.MaximumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
+				return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) { return conn.ListReports(ctx) }, printDrillReports)
 			}
 
 			media, ok := reportMediaTypes[as]
@@ -39,26 +40,26 @@ for new connections. Both forms support -o json.`,
 				return fmt.Errorf("--as must be markdown, html or junit, not %q", as)
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
-			if g.output == "json" || g.output == "yaml" {
+			if g.Output == "json" || g.Output == "yaml" {
 				media = "application/json"
 			}
 
-			r, err := readResponse(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
+			r, err := cli.ReadResponse(conn.GetReport(cmd.Context(), args[0], func(_ context.Context, req *http.Request) error {
 				req.Header.Set("Accept", media)
 				return nil
 			}))
 			if err != nil {
 				return err
 			}
-			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
+			if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); done || err != nil {
 				return err
 			}
 
-			_, err = cmd.OutOrStdout().Write(r.body)
+			_, err = cmd.OutOrStdout().Write(r.Body)
 			return err
 		},
 	}
@@ -77,19 +78,19 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 			met = "no"
 		}
 
-		achieved := orDash(recoveryText(&v))
+		achieved := cli.OrDash(recoveryText(&v))
 		if o := v.Outage; o != nil && o.Total != "" { // a failover is timed from its first failed probe
-			achieved = roundDuration(o.Total)
+			achieved = cli.RoundDuration(o.Total)
 			if o.AtLeast {
 				achieved = "at least " + achieved
 			}
 			if s := o.Split; s != nil && s.Moved != "" {
-				achieved = fmt.Sprintf("%s, except %s", roundDuration(s.Moved), strings.Join(s.Lost, ","))
+				achieved = fmt.Sprintf("%s, except %s", cli.RoundDuration(s.Moved), strings.Join(s.Lost, ","))
 			}
 		}
-		rows = append(rows, []string{v.Id, orDash(v.Plan), formatTime(v.At.Ended), markPractice(v.Result, v.Practice), orDash(v.Code), orDash(v.Rto), achieved, met})
+		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), markPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, met})
 	}
-	printTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
+	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
 }
 
 // recoveryText returns a report's recovery time rounded for reading, or "" if it was not measured.

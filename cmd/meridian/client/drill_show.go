@@ -11,50 +11,51 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func drillListCommand(g *globalFlags) *cobra.Command {
+func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List drill runs",
 		Example: "  meridian drill list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListDrills(ctx)
 			}, func(out io.Writer, list api.DrillList) {
 				var rows [][]string
 				for _, r := range list.Items {
 					phase := markPractice(string(r.Phase), r.Practice)
 					rows = append(rows, []string{
-						r.Id, r.Plan.Name, formatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, orDash(r.Code),
-						orDash(r.Achieved), orDash(r.TargetResult),
+						r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, cli.OrDash(r.Code),
+						cli.OrDash(r.Achieved), cli.OrDash(r.TargetResult),
 					})
 				}
-				printTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
+				cli.PrintTable(out, []string{"ID", "PLAN", "MADE", "BY", "PHASE", "CODE", "RECOVERY", "TARGET"}, rows)
 			})
 		},
 	}
 }
 
-func drillShowCommand(g *globalFlags) *cobra.Command {
+func drillShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	var follow drillFollower
 	c := &cobra.Command{
 		Use:     "show ID",
 		Short:   "Show a drill's steps, checks and timeline",
 		Example: "  meridian drill show d17\n  meridian drill show d17 --wait",
-		Args:    exactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: completeArgs(g, activeDrillNames),
+		Args:    cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if follow.enabled() {
-				conn, err := g.connect()
+				conn, err := g.Connect()
 				if err != nil {
 					return err
 				}
 				return follow.run(cmd, cmd.OutOrStdout(), conn, args[0])
 			}
 
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.GetDrill(ctx, args[0])
 			}, printDrill)
 		},
@@ -73,7 +74,7 @@ func markPractice(text string, practice bool) string {
 }
 
 func printDrill(out io.Writer, r api.Drill) {
-	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), formatTime(r.CreatedAt))
+	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt))
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")
 	}
@@ -92,7 +93,7 @@ func printDrill(out io.Writer, r api.Drill) {
 	}
 
 	if !r.Over {
-		fmt.Fprintf(out, "Times out at %s.\n", formatTimeMillis(r.ExpiresAt))
+		fmt.Fprintf(out, "Times out at %s.\n", cli.FormatTimeMillis(r.ExpiresAt))
 	}
 	for _, text := range stepWaits(r) {
 		fmt.Fprintln(out, text)
@@ -118,9 +119,9 @@ func stepWaits(r api.Drill) (list []string) {
 			continue
 		}
 
-		until := "until " + formatTime(st.Until)
+		until := "until " + cli.FormatTime(st.Until)
 		if st.Until.IsZero() {
-			until = "at most until " + formatTime(r.ExpiresAt)
+			until = "at most until " + cli.FormatTime(r.ExpiresAt)
 		}
 		list = append(list, fmt.Sprintf("Step %s waits, %s, for %s.", st.Name, until, st.WaitingFor))
 	}
@@ -137,9 +138,9 @@ func printDrillSteps(out io.Writer, r api.Drill) {
 		if !st.EndedAt.IsZero() {
 			to = st.EndedAt.UTC().Format("15:04:05")
 		}
-		rows = append(rows, []string{st.Name, strings.TrimSpace(string(st.Kind) + " " + st.Text), string(st.State), from, to, orDash(st.Problem)})
+		rows = append(rows, []string{st.Name, strings.TrimSpace(string(st.Kind) + " " + st.Text), string(st.State), from, to, cli.OrDash(st.Problem)})
 	}
-	printTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
+	cli.PrintTable(out, []string{"STEP", "WHAT", "STATE", "FROM", "TO", "PROBLEM"}, rows)
 }
 
 // printTimelineEntry prints a line of a drill's timeline. It omits text that only repeats the phase.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -33,17 +34,17 @@ func (o drillOptions) request() api.DrillStart {
 	return body
 }
 
-func drillPreflightCommand(g *globalFlags) *cobra.Command {
+func drillPreflightCommand(g *cli.GlobalFlags) *cobra.Command {
 	var start drillOptions
 	c := &cobra.Command{
 		Use:     "preflight {PLAN | --outage TARGET}",
 		Short:   "Check whether a drill can start now",
 		Example: "  meridian drill preflight weekly\n  meridian drill preflight --outage region/us-east --rto 1m",
-		Args:    planOrOutage(&start), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		Args:    planOrOutage(&start), ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			name := cmp.Or(start.plan, "for "+strings.Join(start.outage, ", "))
 			failed := ""
-			err := callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			err := cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				if len(start.outage) > 0 {
 					return conn.PreflightOutage(ctx, &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto})
 				}
@@ -90,7 +91,7 @@ func planOrOutage(start *drillOptions) cobra.PositionalArgs {
 		case len(args) == 1:
 			start.plan = args[0]
 		}
-		return exactlyOneArg("PLAN", "a plan's name from meridian drill plans, or --outage TARGET")(cmd, args)
+		return cli.ExactlyOneArg("PLAN", "a plan's name from meridian drill plans, or --outage TARGET")(cmd, args)
 	}
 }
 
@@ -99,13 +100,13 @@ func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 	for _, c := range checks {
 		rows = append(rows, []string{string(c.Result), c.Name, c.Text})
 	}
-	printTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
+	cli.PrintTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
 }
 
-func drillStartCommand(g *globalFlags) *cobra.Command {
+func drillStartCommand(g *cli.GlobalFlags) *cobra.Command {
 	var start drillOptions
 	var follow drillFollower
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "start {PLAN | --outage TARGET}",
 		Short: "Start a drill",
@@ -124,9 +125,9 @@ watching. To stop the drill, run meridian drill abort.
 time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 		Example: "  meridian drill start --outage region/us-east --rto 1m --wait\n" +
 			"  meridian drill start weekly --reason \"game day\" --wait\n  meridian drill start weekly --practice\n  meridian drill start weekly --fail-on-missed-target",
-		Args: planOrOutage(&start), ValidArgsFunction: completeArgs(g, drillPlanNames),
+		Args: planOrOutage(&start), ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -137,21 +138,21 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 			impact := "the plan's targets (see meridian drill preflight)"
 			if len(start.outage) > 0 {
 				impact = "the clients of " + strings.Join(start.outage, ", ")
-				dryRun.validate = func() error { return checkOutage(cmd.Context(), conn, start) }
+				dryRun.Validate = func() error { return checkOutage(cmd.Context(), conn, start) }
 			}
 
 			send := func() (*http.Response, error) { return conn.StartDrill(cmd.Context(), nil, start.request()) }
-			if done, err := dryRun.preview(cmd, g, conn, send, impact); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, send, impact); done || err != nil {
 				return err
 			}
 
-			created, r, err := decode[api.DraftWritten](readResponse(send()))
+			created, r, err := cli.Decode[api.DraftWritten](cli.ReadResponse(send()))
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); err != nil {
+			if done, err := g.PrintStructured(out, r.Body); err != nil {
 				return err
 			} else if done {
 				out = cmd.ErrOrStderr() // standard output stays one document
@@ -168,15 +169,15 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 			fmt.Fprintf(out, "Started drill %s %s.\n", markPractice(created.Id, start.practice), what)
 			if !follow.enabled() {
 				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
-				printUndo(out, "drill", "abort", created.Id)
+				cli.PrintUndo(out, "drill", "abort", created.Id)
 				return nil
 			}
 			return follow.run(cmd, out, conn, created.Id)
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	addOutageFlags(c, &start)
 	c.Flags().StringVar(&start.hold, "hold", "", "with --outage: the `duration` for which it goes on after new connections have moved (default 1m)")
 	c.Flags().BoolVar(&start.practice, "practice", false, "run the checks and show the schedule without moving traffic")
@@ -185,9 +186,9 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 }
 
 // checkOutage returns an error unless a simulated outage passes its preflight.
-func checkOutage(ctx context.Context, conn *apiClient, start drillOptions) error {
+func checkOutage(ctx context.Context, conn *cli.Connection, start drillOptions) error {
 	params := &api.PreflightOutageParams{Outage: start.outage, Rto: start.rto}
-	v, _, err := decode[api.Preflight](readResponse(conn.PreflightOutage(ctx, params)))
+	v, _, err := cli.Decode[api.Preflight](cli.ReadResponse(conn.PreflightOutage(ctx, params)))
 	for _, c := range v.Checks {
 		if c.Result == "fail" {
 			return fmt.Errorf("the drill cannot start: the %s check failed: %s", c.Name, c.Text)

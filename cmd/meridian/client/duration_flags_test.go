@@ -13,7 +13,8 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 	flagLine := regexp.MustCompile(`(?m)^ +(?:-\w, )?--([a-z-]+) (?:string|duration)(.*)$`)
 	duration := regexp.MustCompile(`\b\d+[smhd]\b|how long|how often|longer than`)
 	found := 0
-	eachCommand(rootCommand(), func(c *cobra.Command) {
+	root := rootCommand()
+	eachCommand(root, func(c *cobra.Command) {
 		for _, m := range flagLine.FindAllStringSubmatch(c.LocalFlags().FlagUsages(), -1) {
 			name := m[1]
 			if !duration.MatchString(m[2]) || ((name == "since" || name == "until") && c.Name() != "residual") { // these refuse a number
@@ -27,7 +28,7 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 				t.Errorf("%s --%s 90: %v, want a number without a unit to be accepted", c.CommandPath(), name, err)
 			}
 
-			noteBareDurations(c)
+			root.PersistentPreRun(c, nil)
 			if !strings.Contains(errs.String(), "--"+name+" 90 has no unit, so it was read as 90 seconds (1m30s)") {
 				t.Errorf("%s --%s 90 does not say how it was read; add it to durationFlagNames", c.CommandPath(), name)
 			}

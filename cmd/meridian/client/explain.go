@@ -9,14 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // explainCommand returns meridian explain, which explains a DNS answer or a configuration field.
-func explainCommand(g *globalFlags) *cobra.Command {
+func explainCommand(g *cli.GlobalFlags) *cobra.Command {
 	var from, source, draft string
 	var assume []string
-	var w *watcher
+	var w *cli.Watcher
 	c := &cobra.Command{
 		Use:   "explain NAME [TYPE] | FIELD",
 		Short: "Explain a DNS answer or a configuration field",
@@ -47,7 +48,7 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
   meridian explain www.example.com --client country/DE --draft new.yaml
   meridian explain www.example.com --source 10.0.0.53
   meridian explain pool.endpoints.weight`,
-		Args: nameAndTypeArgs, ValidArgsFunction: completeExplain(g),
+		Args: cli.NameAndTypeArgs, ValidArgsFunction: completeExplain(g),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 1 && from == "" && source == "" && draft == "" && len(assume) == 0 {
 				if s, isRequired, ok, err := lookupField(args[0]); ok || err != nil {
@@ -61,14 +62,14 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 				}
 			}
 
-			if draft == "-" && w.every != "" {
+			if draft == "-" && w.Every != "" {
 				return errors.New("--watch cannot reread a draft from standard input on each refresh; save the proposed configuration to a file and pass that file to --draft")
 			}
-			return w.run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, source, draft, assume) })
+			return w.Run(cmd, g, func() error { return explainAnswer(cmd, g, args, from, source, draft, assume) })
 		},
 	}
 
-	w = addWatchFlag(c)
+	w = cli.AddWatchFlag(c)
 	c.Flags().StringVar(&from, "client", "", "address, prefix, city/Paris, country/DE or AS64500 (default: your address as the node sees it)")
 	c.Flags().StringVar(&source, "source", "", "address that the query comes from, which selects a service's inside or outside answer")
 	c.Flags().StringVar(&draft, "draft", "", "answer as if this YAML or JSON document were applied (- for standard input)")
@@ -80,8 +81,8 @@ trailing dot (pool.), a record type, --client, --assume or --draft.`,
 
 // explainAnswer asks the API to explain the answer to a query, optionally under a draft document, and prints the
 // explanation.
-func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, source, draft string, assume []string) error {
-	conn, err := g.connect()
+func explainAnswer(cmd *cobra.Command, g *cli.GlobalFlags, args []string, from, source, draft string, assume []string) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -92,47 +93,47 @@ func explainAnswer(cmd *cobra.Command, g *globalFlags, args []string, from, sour
 	}
 
 	media := "application/json"
-	if g.output == "table" {
+	if g.Output == "table" {
 		media = "text/plain"
 	}
 
 	call := func() (*http.Response, error) {
-		return conn.Explain(cmd.Context(), params, withHeader("Accept", media))
+		return conn.Explain(cmd.Context(), params, cli.WithHeader("Accept", media))
 	}
 	if draft != "" {
-		text, err := readText(cmd, draft)
+		text, err := cli.ReadText(cmd, draft)
 		if err != nil {
 			return err
 		}
 		call = func() (*http.Response, error) {
 			p := api.ExplainDraftParams(*params)
-			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), withHeader("Accept", media))
+			return conn.ExplainDraftWithBody(cmd.Context(), &p, "application/yaml", bytes.NewReader(text), cli.WithHeader("Accept", media))
 		}
 	}
 
-	r, err := readResponse(call())
+	r, err := cli.ReadResponse(call())
 	if err != nil {
 		return err
 	}
 
-	done, err := g.printStructured(cmd.OutOrStdout(), r.body)
+	done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body)
 	if !done && err == nil {
-		_, err = cmd.OutOrStdout().Write(r.body)
+		_, err = cmd.OutOrStdout().Write(r.Body)
 	}
 	return err
 }
 
 // completeExplain completes the arguments of explain: a service name or configuration field path, then a record type.
-func completeExplain(g *globalFlags) cobra.CompletionFunc {
+func completeExplain(g *cli.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 1 {
-			return filterByPrefix([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(prefix)), cobra.ShellCompDirectiveNoFileComp
+			return cli.FilterByPrefix([]string{"A", "AAAA", "CNAME", "HTTPS", "MX", "NS", "SOA", "SRV", "SVCB", "TXT"}, strings.ToUpper(prefix)), cobra.ShellCompDirectiveNoFileComp
 		}
 		if len(args) > 1 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 
-		names := filterByPrefix(g.completions(cmd.Context(), kindNames("services")), prefix)
+		names := cli.FilterByPrefix(g.Completions(cmd.Context(), kindNames("services")), prefix)
 		all, err := loadSchemas()
 		if err != nil {
 			return names, cobra.ShellCompDirectiveNoFileComp
@@ -152,21 +153,21 @@ func completeExplain(g *globalFlags) cobra.CompletionFunc {
 			what, _, _ := strings.Cut(p.resolve(all).Description, "\n")
 			names = append(names, path+p.name+"\t"+what)
 		}
-		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }
 
 // completeAssume completes the ACTION:TARGET value of explain --assume.
-func completeAssume(g *globalFlags) cobra.CompletionFunc {
+func completeAssume(g *cli.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		what, _, ok := strings.Cut(prefix, ":")
 		if !ok {
-			return filterByPrefix([]string{"down:", "up:", "failing:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+			return cli.FilterByPrefix([]string{"down:", "up:", "failing:", "drain:", "force-up:", "force-down:", "share:"}, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 		}
-		names := g.completions(cmd.Context(), targetNames)
+		names := g.Completions(cmd.Context(), cli.TargetNames)
 		for i := range names {
 			names[i] = what + ":" + names[i]
 		}
-		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
+		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

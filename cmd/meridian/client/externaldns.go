@@ -16,10 +16,11 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 )
 
-func externalDNSCommand(g *globalFlags) *cobra.Command {
+func externalDNSCommand(g *cli.GlobalFlags) *cobra.Command {
 	var listen, health string
 	var zones, shared, removable []string
 	c := &cobra.Command{
@@ -42,19 +43,19 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 		Example: "  meridian externaldns --zone example.com\n  meridian externaldns --health-listen :8080",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
 			log := slog.New(slog.NewTextHandler(cmd.ErrOrStderr(), nil))
-			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, trimEach(zones), log)
+			provider, err := externaldns.New(cmd.Context(), webhookCluster{conn}, cli.TrimEach(zones), log)
 			if err != nil {
 				return err
 			}
 
-			provider.SharePools(trimEach(shared))
-			provider.AllowRemoval(trimEach(removable))
+			provider.SharePools(cli.TrimEach(shared))
+			provider.AllowRemoval(cli.TrimEach(removable))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
 
@@ -92,10 +93,10 @@ func serveHTTP(ctx context.Context, flag, addr string, h http.Handler, log *slog
 }
 
 // webhookCluster implements [externaldns.Cluster] with an API client.
-type webhookCluster struct{ conn *apiClient }
+type webhookCluster struct{ conn *cli.Connection }
 
 // call sends a JSON request to the API and reads the response, within two minutes.
-func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*apiResponse, error) {
+func (w webhookCluster) call(ctx context.Context, method, path string, body []byte) (*cli.Response, error) {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 	req, err := http.NewRequestWithContext(ctx, method, strings.TrimSuffix(w.conn.Server, "/")+path, bytes.NewReader(body))
@@ -104,19 +105,19 @@ func (w webhookCluster) call(ctx context.Context, method, path string, body []by
 	}
 	req.Header.Set("Accept", "application/json")
 	req.Header.Set("Content-Type", "application/json")
-	return readResponse(w.conn.do(req))
+	return cli.ReadResponse(w.conn.Do(req))
 }
 
 // Get decodes the API resource at path into into, if that is not nil, and returns the resource's revision.
 func (w webhookCluster) Get(ctx context.Context, path string, into any) (uint64, error) {
 	r, err := w.call(ctx, http.MethodGet, path, nil)
 	if err == nil && into != nil {
-		err = json.Unmarshal(r.body, into)
+		err = json.Unmarshal(r.Body, into)
 	}
 	if err != nil || path == "/session" || path == "/cluster" { // these have no revision
 		return 0, err
 	}
-	return strconv.ParseUint(unquoteETag(strings.TrimPrefix(r.revision(), "W/")), 10, 64)
+	return strconv.ParseUint(cli.UnquoteETag(strings.TrimPrefix(r.Revision(), "W/")), 10, 64)
 }
 
 // Post sends body as JSON. If the API rejects it and a retry cannot help, the error wraps [externaldns.ErrRejected].
@@ -127,7 +128,7 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	}
 
 	_, err = w.call(ctx, http.MethodPost, path, data)
-	r, ok := errors.AsType[*apiError](err)
+	r, ok := errors.AsType[*cli.APIError](err)
 	if !ok || r.Status >= http.StatusInternalServerError || r.Status == http.StatusTooManyRequests {
 		return err
 	}
@@ -135,7 +136,7 @@ func (w webhookCluster) Post(ctx context.Context, path string, body any) error {
 	for i := range r.Problems { // these positions refer to a request that the operator never sees
 		r.Problems[i].Line, r.Problems[i].Pointer = 0, ""
 	}
-	if breaksMaxRemoved(r) { // without the advice to override it, which the provider cannot do
+	if cli.BreaksMaxRemoved(r) { // without the advice to override it, which the provider cannot do
 		return fmt.Errorf("%w: %w: %s", externaldns.ErrRejected, externaldns.ErrMassRemoval, r.Problems[0].Message)
 	}
 	return fmt.Errorf("%w: %w", externaldns.ErrRejected, r)

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
@@ -22,7 +23,7 @@ func (w *webhookFixture) wantRejected(why string, records ...string) {
 
 // restart replaces the provider with one that has other settings, and returns its log.
 func (w *webhookFixture) restart(token string, shared ...string) *strings.Builder {
-	conn, err := (&globalFlags{addr: w.addr, token: token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: token, Output: "table"}).Connect()
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -43,11 +44,11 @@ func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
 	intruder := webhookRecord("evil", "A", "192.0.2.66", "pool=web-eu")
 	w.wantRejected("belongs to service www.example.com", intruder)
 
-	conn, err := (&globalFlags{addr: w.addr, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
-	created, _, err := decode[api.TokenMade](readResponse(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
+	created, _, err := cli.Decode[api.TokenMade](cli.ReadResponse(conn.CreateToken(t.Context(), nil, api.TokenWrite{Name: "k8s", Role: "editor", Scopes: []string{"pool/*", "zone/*"}})))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -53,7 +54,7 @@ func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			w := newWebhookFixture(t)
 			w.write("create", http.StatusNoContent, c.before...)
-			conn, err := (&globalFlags{addr: w.addr, token: webtest.Token, output: "table"}).connect()
+			conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -42,7 +43,7 @@ func newWebhookFixture(t *testing.T) *webhookFixture {
 	}))
 	t.Cleanup(counted.Close)
 
-	conn, err := (&globalFlags{addr: counted.URL, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: counted.URL, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}

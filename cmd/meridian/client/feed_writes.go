@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -39,24 +40,24 @@ func parseMaxAge(text string) (string, error) {
 
 // sendMeasurements sends a write that has one item per argument, and prints the result. Errors in an item name its
 // argument. before runs first, and returns the command lines that undo the write.
-func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, args []string, done string, before func(*apiClient) (undo [][]string, err error), put func(*apiClient) (*http.Response, error)) error {
-	conn, err := g.connect()
+func sendMeasurements(cmd *cobra.Command, g *cli.GlobalFlags, dryRun *cli.DryRunner, args []string, done string, before func(*cli.Connection) (undo [][]string, err error), put func(*cli.Connection) (*http.Response, error)) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	undoLines, err := before(conn)
-	writeOnly := isErrorKind(err, "forbidden") // an observer may report loads, but not read them
+	writeOnly := cli.IsErrorKind(err, "forbidden") // an observer may report loads, but not read them
 	if err != nil && !writeOnly {
 		return err
 	}
-	if dryRun.enabled {
-		_, err := dryRun.preview(cmd, g, conn, func() (*http.Response, error) { return put(conn) })
+	if dryRun.Enabled {
+		_, err := dryRun.Preview(cmd, g, conn, func() (*http.Response, error) { return put(conn) })
 		return err
 	}
 
-	result, r, err := decode[api.WriteResult](readResponse(put(conn)))
-	var refused *apiError
+	result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(put(conn)))
+	var refused *cli.APIError
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
@@ -74,35 +75,35 @@ func sendMeasurements(cmd *cobra.Command, g *globalFlags, dryRun *dryRunner, arg
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
 	fmt.Fprintln(out, done)
-	g.printWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	g.PrintWriteStatus(out, nil, result.Unpublished, result.Warnings)
 	for _, words := range undoLines {
-		printUndo(out, words...)
+		cli.PrintUndo(out, words...)
 	}
 
 	if writeOnly {
-		printNoUndo(out, "this token cannot read the previous values")
+		cli.PrintNoUndo(out, "this token cannot read the previous values")
 	} else if len(undoLines) == 0 {
-		printNoUndo(out, "there was no previous value; new values expire automatically")
+		cli.PrintNoUndo(out, "there was no previous value; new values expire automatically")
 	}
 	return nil
 }
 
 // completeAssignments completes the NAME= part of arguments such as us-east=12.5, once at least after other arguments
 // are given.
-func completeAssignments(g *globalFlags, after int, from completionSource) cobra.CompletionFunc {
+func completeAssignments(g *cli.GlobalFlags, after int, from cli.CompletionSource) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) < after || strings.Contains(prefix, "=") {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		names := g.completions(cmd.Context(), from)
+		names := g.Completions(cmd.Context(), from)
 		for i := range names {
 			names[i] += "="
 		}
-		return filterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
+		return cli.FilterByPrefix(names, prefix), cobra.ShellCompDirectiveNoFileComp | cobra.ShellCompDirectiveNoSpace
 	}
 }

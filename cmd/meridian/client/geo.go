@@ -10,10 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func geoCommand(g *globalFlags) *cobra.Command {
+func geoCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{Use: "geo", Short: "Look up the location of IP addresses", Args: cobra.NoArgs}
 	c.AddCommand(&cobra.Command{
 		Use:   "lookup ADDRESS...",
@@ -36,8 +37,8 @@ single location.`,
 }
 
 // lookupPlaces asks the node for the location of each address and prints the results.
-func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error {
-	conn, err := g.connect()
+func lookupPlaces(cmd *cobra.Command, g *cli.GlobalFlags, addresses []string) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -45,22 +46,22 @@ func lookupPlaces(cmd *cobra.Command, g *globalFlags, addresses []string) error 
 	var items []json.RawMessage
 	var places []api.Where
 	for _, a := range addresses {
-		r, err := readResponse(conn.LookupPlace(cmd.Context(), &api.LookupPlaceParams{Address: a}))
+		r, err := cli.ReadResponse(conn.LookupPlace(cmd.Context(), &api.LookupPlaceParams{Address: a}))
 		if err != nil {
 			return err
 		}
 		var w api.Where
-		if err := json.Unmarshal(r.displayBody(), &w); err != nil {
+		if err := json.Unmarshal(r.DisplayBody(), &w); err != nil {
 			return err
 		}
-		items, places = append(items, r.body), append(places, w)
+		items, places = append(items, r.Body), append(places, w)
 	}
 
 	body, err := json.Marshal(map[string]any{"items": items})
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(cmd.OutOrStdout(), append(body, '\n')); done || err != nil {
+	if done, err := g.PrintStructured(cmd.OutOrStdout(), append(body, '\n')); done || err != nil {
 		return err
 	}
 
@@ -104,12 +105,12 @@ func printPlaces(w io.Writer, places []api.Where) {
 		}
 
 		place := strings.Join(slices.DeleteFunc([]string{p.City, p.Subdivision, p.Country, p.Continent}, func(s string) bool { return s == "" }), ", ")
-		rows = append(rows, []string{p.Address, orDash(place), point, p.Network, number, by})
+		rows = append(rows, []string{p.Address, cli.OrDash(place), point, p.Network, number, by})
 		credit(p.Database)
 		credit(p.AsnDatabase)
 	}
 
-	printTable(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
+	cli.PrintTable(w, []string{"ADDRESS", "PLACE", "COORDINATES", "NETWORK", "AS", "BY"}, rows)
 	for _, line := range credits {
 		fmt.Fprintln(w, line)
 	}

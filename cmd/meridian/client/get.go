@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -23,8 +24,8 @@ import (
 type resourceKind struct {
 	name  string
 	items string // what its rows are, if name does not say
-	list  func(*apiClient, context.Context) (*http.Response, error)
-	get   func(c *apiClient, ctx context.Context, name string) (*http.Response, error)
+	list  func(*cli.Connection, context.Context) (*http.Response, error)
+	get   func(c *cli.Connection, ctx context.Context, name string) (*http.Response, error)
 	// heading and rows define the table. A single object is printed as a list of one.
 	heading         []string
 	defaultLastCell string // the last column is omitted if every row has this value
@@ -35,13 +36,13 @@ type resourceKind struct {
 	minWidth        int                                              // the table is not cut to less
 }
 
-func getCommand(g *globalFlags) *cobra.Command {
+func getCommand(g *cli.GlobalFlags) *cobra.Command {
 	names := []string{"config", "records", "latency"}
 	var records api.ListRRsetsParams
 	var health api.ListHealthParams
 	var limit int
 	var period time.Duration
-	var w *watcher
+	var w *cli.Watcher
 
 	for _, k := range getKinds {
 		names = append(names, k.name)
@@ -99,11 +100,11 @@ goes down, it reports that once and tries the next address or waits.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.run(cmd, g, func() error { return runGet(cmd, g, args, names, records, health, limit, period) })
+			return w.Run(cmd, g, func() error { return runGet(cmd, g, args, names, records, health, limit, period) })
 		},
 	}
 
-	w = addWatchFlag(c)
+	w = cli.AddWatchFlag(c)
 	c.Flags().StringVar(&records.Type, "type", "", "filter records by type")
 	c.Flags().StringVar(&records.After, "after", "", "continue a list of records or latencies after this item")
 	c.Flags().StringVar(&health.State, "state", "", "filter health by state, such as down,degraded")
@@ -111,17 +112,17 @@ goes down, it reports that once and tries the next address or waits.`,
 	c.Flags().StringVar(&health.Region, "region", "", "filter health by region")
 	c.Flags().StringVar(&health.Q, "search", "", "filter health by words or an address, such as 192.0.2.10")
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
-	c.Flags().Var((*durationFlag)(&period), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
+	c.Flags().Var((*cli.DurationFlag)(&period), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
 	return c
 }
 
 // runGet prints the resource that args name. names lists the valid kinds, for errors.
-func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, period time.Duration) error {
-	if g.output == "hcl" && len(args) == 1 && args[0] == "config" {
+func runGet(cmd *cobra.Command, g *cli.GlobalFlags, args, names []string, records api.ListRRsetsParams, health api.ListHealthParams, limit int, period time.Duration) error {
+	if g.Output == "hcl" && len(args) == 1 && args[0] == "config" {
 		return printConfigHCL(cmd, *g)
 	}
 
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -143,7 +144,9 @@ func runGet(cmd *cobra.Command, g *globalFlags, args, names []string, records ap
 			return fmt.Errorf("--state, --pool, --region and --search only work with get health and no endpoint name; they filter the list of all endpoints, as in meridian get health --pool NAME")
 		}
 		k.items = "matching endpoints"
-		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, &health) }
+		k.list = func(c *cli.Connection, ctx context.Context) (*http.Response, error) {
+			return c.ListHealth(ctx, &health)
+		}
 	}
 
 	if k.name == "health" && len(args) == 2 && looksLikeHost(args[1]) {
@@ -170,23 +173,23 @@ func findKind(name string) (k resourceKind, ok bool) {
 }
 
 // printConfig prints the configuration document as YAML, or as JSON with -o json.
-func printConfig(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
+func printConfig(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
 	media := mediaYAML
-	if g.output == "json" {
+	if g.Output == "json" {
 		media = "application/json"
 	}
 
-	r, err := readResponse(conn.GetConfig(cmd.Context(), withHeader("Accept", media)))
+	r, err := cli.ReadResponse(conn.GetConfig(cmd.Context(), cli.WithHeader("Accept", media)))
 	if err != nil {
 		return err
 	}
 
-	_, err = unescapedWriter(cmd.OutOrStdout()).Write(r.body)
+	_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(r.Body)
 	return err
 }
 
 // fetchAndPrint prints all objects of the kind, or only the first in names.
-func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *apiClient, names []string) error {
+func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, names []string) error {
 	out := cmd.OutOrStdout()
 	call := func() (*http.Response, error) { return k.list(conn, cmd.Context()) }
 	if len(names) > 0 {
@@ -196,21 +199,21 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 		call = func() (*http.Response, error) { return k.get(conn, cmd.Context(), names[0]) }
 	}
 
-	r, err := readResponse(call())
-	if isErrorKind(err, "not-found") && len(names) > 0 {
+	r, err := cli.ReadResponse(call())
+	if cli.IsErrorKind(err, "not-found") && len(names) > 0 {
 		return k.withAvailableNames(cmd.Context(), conn, err)
 	}
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	items := []json.RawMessage{r.displayBody()}
+	items := []json.RawMessage{r.DisplayBody()}
 	if len(names) == 0 {
 		var list struct{ Items []json.RawMessage }
-		if err := json.Unmarshal(r.displayBody(), &list); err != nil {
+		if err := json.Unmarshal(r.DisplayBody(), &list); err != nil {
 			return err
 		}
 		items = list.Items
@@ -233,10 +236,10 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 	}
 
 	heading := k.addHealthColumn(cmd.Context(), conn, addOwnerColumn(k.heading, rows, ownersOf(items)), rows, items)
-	printTableWithin(out, max(k.minWidth, lineWidth(out)), heading, rows)
+	cli.PrintTableWithin(out, max(k.minWidth, cli.LineWidth(out)), heading, rows)
 	switch {
 	case len(names) > 0 && k.detail != nil:
-		return k.detail(out, r.displayBody())
+		return k.detail(out, r.DisplayBody())
 	case len(names) == 0 && k.footer != nil:
 		return k.footer(out, items)
 	}
@@ -244,16 +247,16 @@ func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *globalFlags, conn *ap
 }
 
 // withAvailableNames appends the names of the existing objects to a not-found error, unless it already lists them.
-func (k resourceKind) withAvailableNames(ctx context.Context, conn *apiClient, err error) error {
+func (k resourceKind) withAvailableNames(ctx context.Context, conn *cli.Connection, err error) error {
 	if strings.Contains(err.Error(), ";") {
 		return err
 	}
 	var names []string
-	for _, n := range listedNames(k.list)(ctx, conn) {
+	for _, n := range cli.ListedNames(k.list)(ctx, conn) {
 		name, _, _ := strings.Cut(n, "\t")
 		names = append(names, name)
 	}
-	return fmt.Errorf("%w; available: %s", err, cmp.Or(shortList(names), "none"))
+	return fmt.Errorf("%w; available: %s", err, cmp.Or(cli.ShortList(names), "none"))
 }
 
 // rowPerItem returns a resourceKind.rows function that decodes each item as a T and formats it with row.
@@ -292,28 +295,28 @@ func printPoolEndpoints(w io.Writer, body []byte) error {
 		}
 
 		addresses = append(addresses, slices.Sorted(maps.Keys(e.Records))...)
-		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), orDash(e.RegionOr(&p)), orDash(e.AZ), strconv.Itoa(e.WeightOr1())})
+		rows = append(rows, []string{e.Name, strings.Join(addresses, ","), cli.OrDash(e.RegionOr(&p)), cli.OrDash(e.AZ), strconv.Itoa(e.WeightOr1())})
 	}
 
 	fmt.Fprintln(w)
-	printTable(w, addOwnerColumn([]string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows, owners), rows)
+	cli.PrintTable(w, addOwnerColumn([]string{"ENDPOINT", "ADDRESS", "REGION", "AZ", "WEIGHT"}, rows, owners), rows)
 	return nil
 }
 
 // completeGet completes the kind and name arguments of get.
-func completeGet(g *globalFlags, kinds []string) cobra.CompletionFunc {
+func completeGet(g *cli.GlobalFlags, kinds []string) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) == 0 {
-			return filterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
+			return cli.FilterByPrefix(slices.Clone(kinds), prefix), cobra.ShellCompDirectiveNoFileComp
 		}
 
 		from := kindNames(args[0])
 		if args[0] == "records" {
-			from = zoneNames
+			from = cli.ZoneNames
 		}
 		if k, ok := findKind(args[0]); len(args) > 1 || (ok && k.get == nil) {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
-		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
+		return cli.FilterByPrefix(g.Completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy"
@@ -32,9 +33,9 @@ provider "meridian" {
 `
 
 // printConfigHCL prints the cluster as resource and import blocks.
-func printConfigHCL(cmd *cobra.Command, g globalFlags) error {
-	g.output = "json" // so that the responses' text is not escaped for a terminal
-	conn, err := g.connect()
+func printConfigHCL(cmd *cobra.Command, g cli.GlobalFlags) error {
+	g.Output = "json" // so that the responses' text is not escaped for a terminal
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -47,16 +48,16 @@ func printConfigHCL(cmd *cobra.Command, g globalFlags) error {
 	}
 
 	for _, owner := range slices.Sorted(maps.Keys(e.foreign)) {
-		e.notes = append(e.notes, fmt.Sprintf("# Left out: %s managed by %s.\n", countText(e.foreign[owner], "object"), tfconfig.Quote(owner)))
+		e.notes = append(e.notes, fmt.Sprintf("# Left out: %s managed by %s.\n", cli.CountText(e.foreign[owner], "object"), tfconfig.Quote(owner)))
 	}
 
-	_, err = io.WriteString(unescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+hclProvider+tfconfig.Write(e.blocks))
+	_, err = io.WriteString(cli.UnescapedWriter(cmd.OutOrStdout()), hclHeader+strings.Join(e.notes, "")+"\n"+tfconfig.Preamble+hclProvider+tfconfig.Write(e.blocks))
 	return err
 }
 
 // hclExport collects the blocks for a cluster.
 type hclExport struct {
-	conn    *apiClient
+	conn    *cli.Connection
 	blocks  []tfconfig.Block
 	notes   []string       // comments on what is left out
 	foreign map[string]int // the number of objects of each other owner
@@ -64,11 +65,11 @@ type hclExport struct {
 
 // get decodes the response at the path made of the given segments.
 func (e *hclExport) get(ctx context.Context, into any, path ...string) error {
-	r, err := readResponse(e.conn.get(ctx, path...))
+	r, err := cli.ReadResponse(e.conn.Get(ctx, path...))
 	if err != nil {
 		return err
 	}
-	d := json.NewDecoder(bytes.NewReader(r.body))
+	d := json.NewDecoder(bytes.NewReader(r.Body))
 	d.UseNumber()
 	return d.Decode(into)
 }
@@ -97,7 +98,7 @@ func (e *hclExport) addCredentials(ctx context.Context) error {
 		path, text string
 		into       any
 	}{{"secrets", "secrets", &secrets}, {"tsig-keys", "TSIG keys", &keys}} {
-		if err := e.get(ctx, list.into, list.path); isErrorKind(err, "forbidden") {
+		if err := e.get(ctx, list.into, list.path); cli.IsErrorKind(err, "forbidden") {
 			e.notes = append(e.notes, "# Left out: the "+list.text+", which this token may not list.\n")
 		} else if err != nil {
 			return err

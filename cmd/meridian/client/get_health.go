@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -15,9 +16,9 @@ import (
 func circuitsText(h api.EndpointHealth) string {
 	var list []string
 	for _, c := range h.Checks {
-		list = append(list, orDash(string(c.Circuit)))
+		list = append(list, cli.OrDash(string(c.Circuit)))
 	}
-	return orDash(strings.Join(list, ","))
+	return cli.OrDash(strings.Join(list, ","))
 }
 
 // agreementText formats, for each check, how many vantages currently agree with its verdict. It counts reports, because
@@ -34,7 +35,7 @@ func agreementText(h api.EndpointHealth) string {
 		list = append(list, fmt.Sprintf("%d/%d", agree, max(len(c.Verdict.Ballots), len(c.Reports))))
 	}
 
-	return orDash(strings.Join(list, ","))
+	return cli.OrDash(strings.Join(list, ","))
 }
 
 // printEndpointHealth prints the details of one endpoint's health from a JSON response: its verdicts, reports, samples
@@ -48,9 +49,9 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 	printHealthNotes(w, h)
 	for _, c := range h.Checks {
 		v := c.Verdict
-		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, colourStatus(w, string(v.Status)))
+		fmt.Fprintf(w, "\nMonitor %s: %s", c.Monitor, cli.ColourStatus(w, string(v.Status)))
 		if c.Circuit != "" {
-			fmt.Fprintf(w, ", circuit %s", colourStatus(w, string(c.Circuit)))
+			fmt.Fprintf(w, ", circuit %s", cli.ColourStatus(w, string(c.Circuit)))
 		}
 		if v.Status == "up" && v.Ramp < 100 {
 			fmt.Fprintf(w, " with %d %% of its clients", v.Ramp)
@@ -73,10 +74,10 @@ func printEndpointHealth(w io.Writer, body []byte) error {
 // printHealthNotes prints what is known of an endpoint apart from its checks.
 func printHealthNotes(w io.Writer, h api.EndpointHealth) {
 	if h.Why != "" {
-		fmt.Fprintf(w, "\n%s: %s\n", colourStatus(w, string(h.Effective)), h.Why)
+		fmt.Fprintf(w, "\n%s: %s\n", cli.ColourStatus(w, string(h.Effective)), h.Why)
 	}
 	if h.DrainReason != "" {
-		fmt.Fprintf(w, "\nDrained since %s: %s\n", formatTime(h.DrainedSince), h.DrainReason)
+		fmt.Fprintf(w, "\nDrained since %s: %s\n", cli.FormatTime(h.DrainedSince), h.DrainReason)
 	}
 	if h.FailureRate != nil && h.PoolFailureRate != nil && *h.FailureRate+*h.PoolFailureRate > 0 {
 		fmt.Fprintf(w, "\n%d%% of its recent probes failed, and %d%% of its pool's\n", *h.FailureRate, *h.PoolFailureRate)
@@ -139,7 +140,7 @@ func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
 	}
 
 	for _, cause := range causes {
-		fmt.Fprintf(w, "%s: %s\n", shortList(endpoints[cause]), cause)
+		fmt.Fprintf(w, "%s: %s\n", cli.ShortList(endpoints[cause]), cause)
 	}
 	for _, text := range notes {
 		fmt.Fprintln(w, text)
@@ -236,24 +237,24 @@ func printVantageReports(w io.Writer, c api.CheckHealth) {
 		if v.Against > 0 {
 			opinion += fmt.Sprintf(" (%d against)", v.Against)
 		}
-		rows = append(rows, []string{v.Vantage, opinion, orDash(ballots[v.Vantage]), orDash(roundDuration(v.Latency)), roundDuration(v.Age) + " ago", orDash(v.Error)})
+		rows = append(rows, []string{v.Vantage, opinion, cli.OrDash(ballots[v.Vantage]), cli.OrDash(cli.RoundDuration(v.Latency)), cli.RoundDuration(v.Age) + " ago", cli.OrDash(v.Error)})
 	}
 
 	if len(rows) > 0 {
-		printTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
+		cli.PrintTable(w, []string{"FROM", "SEES", "VOTED", "LATENCY", "REPORTED", "LAST ERROR"}, rows)
 	}
 }
 
 // printSignal prints the state of a signal, which takes the place of vantage reports for a signal monitor.
 func printSignal(w io.Writer, v api.HealthVoice) {
-	status, given := string(v.Status), roundDuration(v.Age)+" ago"
+	status, given := string(v.Status), cli.RoundDuration(v.Age)+" ago"
 	switch {
 	case v.Status == "unknown":
 		status, given = "-", "never"
 	case !v.Fresh:
 		status += " (stale)"
 	}
-	printTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVantagePrefix), status, given, orDash(v.Error)}})
+	cli.PrintTable(w, []string{"SIGNAL", "SAYS", "GIVEN", "WHY"}, [][]string{{strings.TrimPrefix(v.Vantage, policy.SignalVantagePrefix), status, given, cli.OrDash(v.Error)}})
 }
 
 // printLatestError prints the error of a check's newest failed probe in full, because it may end with its remedy.
@@ -284,15 +285,15 @@ func printSamples(w io.Writer, c api.CheckHealth) {
 		for _, s := range v.Samples {
 			p := s.Phases
 			rows = append(rows, []string{
-				v.Vantage, s.At.UTC().Format("15:04:05.0Z"), roundDuration(s.Took), orDash(roundDuration(p.Dns)), orDash(roundDuration(p.Connect)),
-				orDash(roundDuration(p.Tls)), orDash(roundDuration(p.FirstByte)), probeResultText(s) + certificateExpiryNote(s),
+				v.Vantage, s.At.UTC().Format("15:04:05.0Z"), cli.RoundDuration(s.Took), cli.OrDash(cli.RoundDuration(p.Dns)), cli.OrDash(cli.RoundDuration(p.Connect)),
+				cli.OrDash(cli.RoundDuration(p.Tls)), cli.OrDash(cli.RoundDuration(p.FirstByte)), probeResultText(s) + certificateExpiryNote(s),
 			})
 		}
 	}
 
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\nLast samples")
-		printTable(w, []string{"FROM", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
+		cli.PrintTable(w, []string{"FROM", "AT", "TOOK", "DNS", "CONNECT", "TLS", "1ST BYTE", "RESULT"}, rows)
 	}
 }
 
@@ -319,11 +320,11 @@ func certificateExpiryNote(s api.Evidence) string {
 func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 	var rows [][]string
 	for _, e := range edges {
-		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), string(e.Status), orDash(string(e.Circuit)), orDash(ballotText(e.Ballots))})
+		rows = append(rows, []string{e.At.UTC().Format("2006-01-02 15:04:05Z"), string(e.Was), string(e.Status), cli.OrDash(string(e.Circuit)), cli.OrDash(ballotText(e.Ballots))})
 	}
 	if len(rows) > 0 {
 		fmt.Fprintln(w, "\n"+title)
-		printTable(w, []string{"AT", "WAS", "IS", "CIRCUIT", "BALLOTS"}, rows)
+		cli.PrintTable(w, []string{"AT", "WAS", "IS", "CIRCUIT", "BALLOTS"}, rows)
 	}
 }
 

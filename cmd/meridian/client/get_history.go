@@ -9,12 +9,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // getHealthHistory prints an endpoint's health, or a service's availability, over the given period before now.
-func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args []string, period time.Duration) error {
+func getHealthHistory(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, args []string, period time.Duration) error {
 	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 || !strings.ContainsAny(args[1], "./") {
 		return fmt.Errorf("--history needs one endpoint or service: meridian get health POOL/ENDPOINT --history %v", period)
 	}
@@ -32,11 +33,11 @@ func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args 
 		period -= time.Minute // the start must still be in range when the node reads it
 	}
 
-	h, r, err := decode[api.EndpointHistory](readResponse(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
+	h, r, err := cli.Decode[api.EndpointHistory](cli.ReadResponse(conn.GetHealthHistory(cmd.Context(), args[1], &api.GetHealthHistoryParams{From: time.Now().Add(-period).UTC().Truncate(time.Second)})))
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
+	if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); done || err != nil {
 		return err
 	}
 
@@ -45,7 +46,7 @@ func getHealthHistory(cmd *cobra.Command, g *globalFlags, conn *apiClient, args 
 }
 
 func printHealthHistory(w io.Writer, h api.EndpointHistory) {
-	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", strings.TrimPrefix(h.Endpoint, "endpoint/"), formatTime(h.From), formatTime(h.To), roundDuration(h.Step))
+	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", strings.TrimPrefix(h.Endpoint, "endpoint/"), cli.FormatTime(h.From), cli.FormatTime(h.To), cli.RoundDuration(h.Step))
 	if len(h.Checks) == 0 {
 		fmt.Fprintln(w, "This endpoint has no monitor.")
 	}
@@ -60,7 +61,7 @@ func printHealthHistory(w io.Writer, h api.EndpointHistory) {
 		}
 
 		if len(rows) > 0 {
-			printTable(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
+			cli.PrintTable(w, []string{"VANTAGE", "MEAN", "LONGEST", "LOST"}, rows)
 		}
 		printVerdictChanges(w, "Changes", c.Changes)
 	}
@@ -127,7 +128,7 @@ func vantageSummaryRow(v api.VantageHistory) []string {
 
 	mean := "-"
 	if good > 0 {
-		mean = roundDuration((sum / time.Duration(good)).String())
+		mean = cli.RoundDuration((sum / time.Duration(good)).String())
 	}
-	return []string{v.Vantage, mean, roundDuration(longest.String()), fmt.Sprintf("%.2f %%", 100*lost/float64(max(1, len(v.Points))))}
+	return []string{v.Vantage, mean, cli.RoundDuration(longest.String()), fmt.Sprintf("%.2f %%", 100*lost/float64(max(1, len(v.Points))))}
 }

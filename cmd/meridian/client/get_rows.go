@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/location"
 	"github.com/meridian-gtm/meridian/policy/monitor"
@@ -30,9 +31,9 @@ var getKinds = func() []resourceKind {
 		}
 
 		k.name = o.Path
-		k.list = func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.get(ctx, o.Path) }
-		k.get = func(c *apiClient, ctx context.Context, n string) (*http.Response, error) {
-			return c.get(ctx, o.Path, n)
+		k.list = func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.Get(ctx, o.Path) }
+		k.get = func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+			return c.Get(ctx, o.Path, n)
 		}
 		list = append(list, k)
 	}
@@ -45,7 +46,7 @@ var objectColumns = map[string]resourceKind{
 	"regions": {
 		heading: []string{"NAME", "PLACE", "PROVIDER", "AZS"},
 		rows: rowPerItem(func(r policy.Region) []string {
-			return []string{r.Name, orDash(placeText(r.Place)), orDash(r.Provider), orDash(strings.Join(r.AZs, ","))}
+			return []string{r.Name, cli.OrDash(placeText(r.Place)), cli.OrDash(r.Provider), cli.OrDash(strings.Join(r.AZs, ","))}
 		}),
 		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Region, h.RegionState }),
 	},
@@ -62,7 +63,7 @@ var objectColumns = map[string]resourceKind{
 	"pools": {
 		heading: []string{"NAME", "REGION", "MONITOR", "ENDPOINTS", "NEEDS"},
 		rows: rowPerItem(func(p policy.Pool) []string {
-			return []string{p.Name, orDash(p.Region), orDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
+			return []string{p.Name, cli.OrDash(p.Region), cli.OrDash(p.Monitor), strconv.Itoa(len(p.Endpoints)), minAvailableText(&p)}
 		}),
 		detail: printPoolEndpoints,
 		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Pool, h.PoolState }),
@@ -70,7 +71,7 @@ var objectColumns = map[string]resourceKind{
 	"services": {
 		heading: []string{"NAME", "TTL", "STEERING"},
 		rows: rowPerItem(func(s policy.Service) []string {
-			name := withUnicodeName(s.ID())
+			name := cli.WithUnicodeName(s.ID())
 			if n := len(s.Owners()) - 1; n > 0 {
 				name += fmt.Sprintf(" +%d", n)
 			}
@@ -85,7 +86,7 @@ var objectColumns = map[string]resourceKind{
 			if p.DownWhen > 0 {
 				when = p.DownWhen.String()
 			}
-			return []string{p.Name, orDash(when)}
+			return []string{p.Name, cli.OrDash(when)}
 		}),
 	},
 	"zone-transfers": transferColumns,
@@ -102,7 +103,7 @@ var objectColumns = map[string]resourceKind{
 	"places": {
 		heading: []string{"NETWORK", "PLACE", "CITY", "SUBDIVISION", "COUNTRY", "CONTINENT"},
 		rows: rowPerItem(func(o location.Override) []string {
-			return []string{o.ID(), orDash(placeText(o.Place)), orDash(o.City), orDash(o.Subdivision), orDash(o.Country), orDash(o.Continent)}
+			return []string{o.ID(), cli.OrDash(placeText(o.Place)), cli.OrDash(o.City), cli.OrDash(o.Subdivision), cli.OrDash(o.Country), cli.OrDash(o.Continent)}
 		}),
 	},
 }
@@ -140,34 +141,38 @@ func genericRows(o policy.ObjectKind) func([]json.RawMessage) ([][]string, error
 var statusKinds = []resourceKind{
 	{
 		name: "notifications",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListNotifications(ctx) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListNotifications(ctx) },
 
 		heading: receiverHeading,
 		rows:    rowPerItem(receiverRow),
 	},
 	{
 		name: "revisions",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListRevisions(ctx, nil) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListRevisions(ctx, nil) },
 
 		heading: revisionHeading,
 		rows:    rowPerItem(revisionRow),
 	},
 	{
 		name: "zones",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListZones(ctx) },
-		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetZone(ctx, n) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListZones(ctx) },
+		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+			return c.GetZone(ctx, n)
+		},
 
 		heading:         []string{"ZONE", "RECORDS", "REVISION", "DNSSEC"},
 		defaultLastCell: "unsigned",
 		rows: rowPerItem(func(z api.ZoneSummary) []string {
-			return []string{withUnicodeName(z.Name), strconv.Itoa(z.Records), strconv.FormatUint(z.Revision, 10), cmp.Or(z.Dnssec, "unsigned")}
+			return []string{cli.WithUnicodeName(z.Name), strconv.Itoa(z.Records), strconv.FormatUint(z.Revision, 10), cmp.Or(z.Dnssec, "unsigned")}
 		}),
 		detail: printZoneRecords,
 	},
 	{
 		name: "controls",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListControls(ctx) },
-		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetControl(ctx, n) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListControls(ctx) },
+		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+			return c.GetControl(ctx, n)
+		},
 
 		heading: controlHeading,
 		rows:    rowPerItem(controlRow),
@@ -177,8 +182,10 @@ var statusKinds = []resourceKind{
 	primariesKind,
 	{
 		name: "health", items: "endpoints",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
-		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetHealth(ctx, n) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListHealth(ctx, nil) },
+		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+			return c.GetHealth(ctx, n)
+		},
 
 		heading:  []string{"ENDPOINT", "REGION", "MEASURED", "EFFECTIVE", "CIRCUIT", "AGREE", "SINCE", "CONTROLS", "ADDRESS"},
 		minWidth: 130, // a cut name or address is useless in an incident
@@ -187,25 +194,27 @@ var statusKinds = []resourceKind{
 			if at := cmp.Or(h.DrainedSince, h.DegradedSince, h.Since); !at.IsZero() {
 				since = at.UTC().Format("Jan 2 15:04:05Z")
 			}
-			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), orDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, orDash(strings.Join(h.Controls, ",")), orDash(strings.Join(h.Addresses, ","))}
+			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, cli.OrDash(strings.Join(h.Controls, ",")), cli.OrDash(strings.Join(h.Addresses, ","))}
 		}),
 		detail: printEndpointHealth,
 		footer: printHealthWarnings,
 	},
 	{
 		name: "loads",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListLoad(ctx) },
 
 		heading: []string{"TARGET", "LOAD", "SINCE", "UNTIL"}, // times are UTC, by the cluster's clock
 		rows: rowPerItem(func(l api.Load) []string {
-			return []string{l.Target, formatFloat(l.Value), formatTime(l.At), formatTime(l.ExpiresAt)}
+			return []string{l.Target, cli.FormatFloat(l.Value), cli.FormatTime(l.At), cli.FormatTime(l.ExpiresAt)}
 		}),
 	},
 	sourcesKind,
 	{
 		name: "signals",
-		list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
-		get:  func(c *apiClient, ctx context.Context, n string) (*http.Response, error) { return c.GetSignal(ctx, n) },
+		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListSignals(ctx) },
+		get: func(c *cli.Connection, ctx context.Context, n string) (*http.Response, error) {
+			return c.GetSignal(ctx, n)
+		},
 
 		heading: []string{"NAME", "STATUS", "BY", "SINCE", "UNTIL", "REASON"}, // times are UTC, by the cluster's clock
 		rows: rowPerItem(func(v api.Signal) []string {
@@ -213,12 +222,12 @@ var statusKinds = []resourceKind{
 			if v.Stale {
 				status += " (stale)"
 			}
-			return []string{v.Name, status, cmp.Or(v.ActorName, v.Actor, "-"), formatTime(v.At), formatTime(v.StaleAt), orDash(v.Reason)}
+			return []string{v.Name, status, cmp.Or(v.ActorName, v.Actor, "-"), cli.FormatTime(v.At), cli.FormatTime(v.StaleAt), cli.OrDash(v.Reason)}
 		}),
 	},
 	{
 		name:    "secrets",
-		list:    func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListSecrets(ctx) },
+		list:    func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListSecrets(ctx) },
 		heading: []string{"NAME"},
 		rows:    rowPerItem(func(s api.SecretName) []string { return []string{s.Name} }),
 	},

@@ -6,22 +6,23 @@ import (
 	"encoding/json"
 	"fmt"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // A healthColumn fetches the health of one kind of object, and returns a function that gives an item's cell.
-type healthColumn func(context.Context, *apiClient) (cell func(item json.RawMessage) string, err error)
+type healthColumn func(context.Context, *cli.Connection) (cell func(item json.RawMessage) string, err error)
 
 // addHealthColumn appends each item's health to its row, and returns the table's heading. It leaves the column out for
 // a node that is too old to tell, and shows "unknown" if the request fails.
-func (k resourceKind) addHealthColumn(ctx context.Context, conn *apiClient, heading []string, rows [][]string, items []json.RawMessage) []string {
+func (k resourceKind) addHealthColumn(ctx context.Context, conn *cli.Connection, heading []string, rows [][]string, items []json.RawMessage) []string {
 	if k.health == nil {
 		return heading
 	}
 
 	cell, err := k.health(ctx, conn)
-	if isErrorKind(err, "not-found") {
+	if cli.IsErrorKind(err, "not-found") {
 		return heading
 	}
 	if err != nil {
@@ -35,8 +36,8 @@ func (k resourceKind) addHealthColumn(ctx context.Context, conn *apiClient, head
 }
 
 // serviceHealth is the healthColumn of services. It shows what their clients get.
-func serviceHealth(ctx context.Context, conn *apiClient) (func(json.RawMessage) string, error) {
-	report, _, err := decode[api.StatusReport](readResponse(conn.GetStatus(ctx, &api.GetStatusParams{ByService: true})))
+func serviceHealth(ctx context.Context, conn *cli.Connection) (func(json.RawMessage) string, error) {
+	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, &api.GetStatusParams{ByService: true})))
 	return func(item json.RawMessage) string {
 		var s policy.Service
 		if json.Unmarshal(item, &s) != nil {
@@ -49,8 +50,8 @@ func serviceHealth(ctx context.Context, conn *apiClient) (func(json.RawMessage) 
 // endpointCounts returns the healthColumn of pools or regions. owner returns the name and state of the one that a
 // group counts towards.
 func endpointCounts(owner func(api.PoolHealth) (string, api.EndpointState)) healthColumn {
-	return func(ctx context.Context, conn *apiClient) (func(json.RawMessage) string, error) {
-		list, _, err := decode[api.PoolHealthList](readResponse(conn.ListPoolHealth(ctx)))
+	return func(ctx context.Context, conn *cli.Connection) (func(json.RawMessage) string, error) {
+		list, _, err := cli.Decode[api.PoolHealthList](cli.ReadResponse(conn.ListPoolHealth(ctx)))
 		sums := map[string]api.PoolHealth{}
 		for _, group := range list.Items {
 			name, state := owner(group)

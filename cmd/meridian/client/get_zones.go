@@ -8,13 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // getZones prints the list of zones, which meridian zone list shares with get zones.
-func getZones(cmd *cobra.Command, g *globalFlags) error {
-	conn, err := g.connect()
+func getZones(cmd *cobra.Command, g *cli.GlobalFlags) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -34,7 +35,7 @@ func printZoneRecords(w io.Writer, body []byte) error {
 }
 
 // getRecords prints a zone's records, up to limit RRsets.
-func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.ListRRsetsParams, limit int) error {
+func getRecords(cmd *cobra.Command, g *cli.GlobalFlags, args []string, params api.ListRRsetsParams, limit int) error {
 	if len(args) < 1 {
 		return fmt.Errorf("a zone is required: meridian get records ZONE [NAME]")
 	}
@@ -48,7 +49,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 		}
 	}
 
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -56,7 +57,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 	var all api.RRsetPage
 	all.Items, all.Next, err = fetchPages(limit, params.After, func(pageSize int, after string) ([]api.RRset, string, error) {
 		params.Limit, params.After = pageSize, after
-		page, _, err := decode[api.RRsetPage](readResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
+		page, _, err := cli.Decode[api.RRsetPage](cli.ReadResponse(conn.ListRRsets(cmd.Context(), args[0], &params)))
 		return page.Items, page.Next, err
 	})
 	if err != nil {
@@ -64,7 +65,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructuredValue(out, all); done || err != nil {
+	if done, err := g.PrintStructuredValue(out, all); done || err != nil {
 		return err
 	}
 
@@ -75,7 +76,7 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 
 	printRecords(out, all.Items)
 	if all.Next != "" {
-		fmt.Fprintf(out, "Next page: --after %s\n", ShellQuote(all.Next))
+		fmt.Fprintf(out, "Next page: --after %s\n", cli.ShellQuote(all.Next))
 	}
 	return nil
 }
@@ -84,11 +85,11 @@ func getRecords(cmd *cobra.Command, g *globalFlags, args []string, params api.Li
 var transferColumns = resourceKind{
 	heading: []string{"NAME", "ZONES", "SECONDARIES", "ALLOW", "KEY", "HEALTH", "CATALOG"},
 	rows: rowPerItem(func(t api.ZoneTransfer) []string {
-		list := func(items []string) string { return orDash(strings.Join(items, ",")) }
+		list := func(items []string) string { return cli.OrDash(strings.Join(items, ",")) }
 		health := "ignored"
 		if t.FollowHealth {
 			health = "followed"
 		}
-		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), orDash(t.Key), health, orDash(t.Catalog)}
+		return []string{t.Name, list(t.Zones), list(t.Secondaries), list(t.Allow), cli.OrDash(t.Key), health, cli.OrDash(t.Catalog)}
 	}),
 }

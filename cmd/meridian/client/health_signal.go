@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -16,10 +17,10 @@ import (
 )
 
 // signalCommand returns meridian signal, which reports up or down from an external system.
-func signalCommand(g *globalFlags) *cobra.Command {
+func signalCommand(g *cli.GlobalFlags) *cobra.Command {
 	var age, reason string
 	var forget, yes bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "signal NAME up|down",
 		Short: "Report up or down from an external system",
@@ -64,11 +65,11 @@ their effect.`,
 			}
 			return sendSignal(cmd, g, args[0], api.SignalPut{Status: api.SignalPutStatus(args[1]), MaxAge: lifetime, Reason: reason}, dryRun)
 		},
-		ValidArgsFunction: completeArgs(g, namesAt("signals"), fixedNames("up", "down")),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("signals"), fixedNames("up", "down")),
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
 	c.Flags().StringVar(&age, "max-age", "", "time until the signal goes stale, 1s to 720h (default 1m)")
 	c.Flags().StringVar(&reason, "reason", "", "reason shown in health and events, up to 200 bytes")
 	c.Flags().BoolVar(&forget, "delete", false, "delete the signal")
@@ -76,8 +77,8 @@ their effect.`,
 }
 
 // deleteSignal deletes a signal, after showing what depends on it and asking for confirmation.
-func deleteSignal(cmd *cobra.Command, g *globalFlags, name string, yes bool, dryRun *dryRunner) error {
-	conn, err := g.connect()
+func deleteSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, yes bool, dryRun *cli.DryRunner) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
@@ -88,22 +89,22 @@ func deleteSignal(cmd *cobra.Command, g *globalFlags, name string, yes bool, dry
 	}
 
 	call := func() (*http.Response, error) { return conn.DeleteSignal(cmd.Context(), name, nil) }
-	cfg, err := conn.config(cmd.Context())
+	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return err
 	}
 
 	impact := signalImpact(&cfg, name)
-	if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+	if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 		return err
 	}
 
 	if undoArgs[2] != "--delete" { // the signal exists
-		if err := Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+impact+"."); err != nil {
+		if err := cli.Confirm(cmd, yes, "This deletes signal "+name+", as if it had never been sent: "+impact+"."); err != nil {
 			return err
 		}
 	}
-	return sendMeasurements(cmd, g, dryRun, nil, "Deleted signal "+name+".", func(*apiClient) ([][]string, error) { return [][]string{undoArgs}, nil }, func(*apiClient) (*http.Response, error) { return call() })
+	return sendMeasurements(cmd, g, dryRun, nil, "Deleted signal "+name+".", func(*cli.Connection) ([][]string, error) { return [][]string{undoArgs}, nil }, func(*cli.Connection) (*http.Response, error) { return call() })
 }
 
 // signalImpact describes the monitors, endpoints and services that depend on a signal.
@@ -119,16 +120,16 @@ func signalImpact(cfg *policy.Config, name string) string {
 		return "no monitor uses it"
 	}
 
-	r := coverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
-		return slices.ContainsFunc(monitors, func(m string) bool { return checkedBy(p, e, m) })
+	r := cli.CoverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
+		return slices.ContainsFunc(monitors, func(m string) bool { return cli.CheckedBy(p, e, m) })
 	})
-	return countText(len(monitors), "monitor") + " (" + shortList(monitors) + ") using this signal; " + r.String()
+	return cli.CountText(len(monitors), "monitor") + " (" + cli.ShortList(monitors) + ") using this signal; " + r.String()
 }
 
 // signalUndoCommand returns the command line that restores a signal to its current state.
-func signalUndoCommand(ctx context.Context, conn *apiClient, name string) ([]string, error) {
-	v, _, err := decode[api.Signal](readResponse(conn.GetSignal(ctx, name)))
-	if isErrorKind(err, "not-found") {
+func signalUndoCommand(ctx context.Context, conn *cli.Connection, name string) ([]string, error) {
+	v, _, err := cli.Decode[api.Signal](cli.ReadResponse(conn.GetSignal(ctx, name)))
+	if cli.IsErrorKind(err, "not-found") {
 		return []string{"signal", name, "--delete"}, nil
 	}
 	undoArgs := []string{"signal", name, string(v.Status), "--max-age", units.Duration(v.StaleAt.Sub(v.At)).String()}
@@ -142,19 +143,19 @@ func signalUndoCommand(ctx context.Context, conn *apiClient, name string) ([]str
 var signalFlags = map[string]string{"/maxAge": "--max-age", "/reason": "--reason"}
 
 // sendSignal reports a signal's status and prints the result.
-func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.SignalPut, dryRun *dryRunner) error {
-	conn, err := g.connect()
+func sendSignal(cmd *cobra.Command, g *cli.GlobalFlags, name string, body api.SignalPut, dryRun *cli.DryRunner) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	call := func() (*http.Response, error) { return conn.PutSignal(cmd.Context(), name, nil, body) }
-	if dryRun.enabled {
-		cfg, err := conn.config(cmd.Context())
+	if dryRun.Enabled {
+		cfg, err := conn.Config(cmd.Context())
 		if err != nil {
 			return err
 		}
-		_, err = dryRun.preview(cmd, g, conn, call, signalImpact(&cfg, name))
+		_, err = dryRun.Preview(cmd, g, conn, call, signalImpact(&cfg, name))
 		return err
 	}
 
@@ -163,8 +164,8 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 		return err
 	}
 
-	result, r, err := decode[api.SignalWritten](readResponse(call()))
-	var refused *apiError
+	result, r, err := cli.Decode[api.SignalWritten](cli.ReadResponse(call()))
+	var refused *cli.APIError
 	if errors.As(err, &refused) {
 		for i := range refused.Problems {
 			p := &refused.Problems[i]
@@ -180,17 +181,17 @@ func sendSignal(cmd *cobra.Command, g *globalFlags, name string, body api.Signal
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, formatTime(result.StaleAt))
-	g.printWriteStatus(out, nil, result.Unpublished, result.Warnings)
-	printUndo(out, undoArgs...)
+	fmt.Fprintf(out, "Signal %s is %s. It goes stale at %s unless you send it again.\n", name, body.Status, cli.FormatTime(result.StaleAt))
+	g.PrintWriteStatus(out, nil, result.Unpublished, result.Warnings)
+	cli.PrintUndo(out, undoArgs...)
 	return nil
 }
 
 // fixedNames returns a completion source for a constant list.
-func fixedNames(names ...string) completionSource {
-	return func(context.Context, *apiClient) []string { return slices.Clone(names) }
+func fixedNames(names ...string) cli.CompletionSource {
+	return func(context.Context, *cli.Connection) []string { return slices.Clone(names) }
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
 // The help lists commands in the order in which they were added. Cobra has only this global setting for that, so it is
@@ -25,19 +27,19 @@ From three empty machines to a name that fails over (each command's --help says 
 
 Then add the records that service create prints at your DNS provider.
 
-Every node serves the manual at /docs, such as ` + defaultAddr + `/docs. It is also at
+Every node serves the manual at /docs, such as ` + cli.DefaultAddr + `/docs. It is also at
 https://github.com/meridian-gtm/meridian/tree/main/docs.`
 
-var rootGroups = []helpGroup{
-	{"Start", "demo init join service server notify"},
-	{"See what is happening", "status get describe explain dig probe incidents availability"},
-	{"Move traffic", "drain undrain share force lift resume drill capacity residual"},
-	{"Configure", "check plan apply delete draft safety switch import"},
-	{"DNS", "zone tsig geo"},
-	{"History", "history diff undo rollback audit"},
-	{"Run the cluster", "cluster backup schedule-backups restore recover debug serve"},
-	{"Access", "token user oidc secret context"},
-	{"Send data in", "observe load latency signal source externaldns"},
+var rootGroups = []cli.HelpGroup{
+	{Title: "Start", Names: "demo init join service server notify"},
+	{Title: "See what is happening", Names: "status get describe explain dig probe incidents availability"},
+	{Title: "Move traffic", Names: "drain undrain share force lift resume drill capacity residual"},
+	{Title: "Configure", Names: "check plan apply delete draft safety switch import"},
+	{Title: "DNS", Names: "zone tsig geo"},
+	{Title: "History", Names: "history diff undo rollback audit"},
+	{Title: "Run the cluster", Names: "cluster backup schedule-backups restore recover debug serve"},
+	{Title: "Access", Names: "token user oidc secret context"},
+	{Title: "Send data in", Names: "observe load latency signal source externaldns"},
 }
 
 func scriptingTopic() *cobra.Command {

@@ -5,13 +5,16 @@ import (
 	"context"
 	"io"
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -67,4 +70,17 @@ func loadedNode(t *testing.T) *webtest.Node {
 		}
 	}
 	return node
+}
+
+func setLivenessTimeout(t *testing.T, timeout time.Duration) {
+	usual := cli.LivenessTimeout
+	cli.LivenessTimeout = timeout
+	t.Cleanup(func() { cli.LivenessTimeout = usual })
+}
+
+// serveFunc returns the URL of a server with the given handler.
+func serveFunc(t *testing.T, handler http.HandlerFunc) string {
+	s := httptest.NewServer(handler)
+	t.Cleanup(s.Close)
+	return s.URL
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -24,7 +25,7 @@ var (
 // namesInSentence is how many names an event of the timeline gives in full.
 const namesInSentence = 4
 
-func incidentsCommand(g *globalFlags) *cobra.Command {
+func incidentsCommand(g *cli.GlobalFlags) *cobra.Command {
 	var params api.ListIncidentsParams
 	var since, until string
 	c := &cobra.Command{
@@ -39,7 +40,7 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
   meridian incidents www.example.com --since 2d --country BR
   meridian incidents i20260102-030405`,
 		Args:              cobra.MaximumNArgs(1),
-		ValidArgsFunction: completeArgs(g, kindNames("services")),
+		ValidArgsFunction: cli.CompleteArgs(g, kindNames("services")),
 		RunE: func(cmd *cobra.Command, args []string) (err error) {
 			switch name := strings.Join(args, ""); {
 			case incidentID.MatchString(name):
@@ -57,10 +58,10 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
 				return err
 			}
 
-			list := func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			list := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListIncidents(ctx, &params)
 			}
-			return callAndPrint(cmd, g, list, printIncidents)
+			return cli.CallAndPrint(cmd, g, list, printIncidents)
 		},
 	}
 
@@ -72,25 +73,27 @@ With an ID, print its timeline, who moved where, and the servers that failed. Wi
 }
 
 // showIncident prints the incident that has an ID.
-func showIncident(cmd *cobra.Command, g *globalFlags, id string) error {
+func showIncident(cmd *cobra.Command, g *cli.GlobalFlags, id string) error {
 	if slices.ContainsFunc([]string{"since", "until", "country", "limit"}, cmd.Flags().Changed) {
 		return fmt.Errorf("--since, --until, --country and --limit filter the list; leave them out to read %s", id)
 	}
 
-	get := func(ctx context.Context, conn *apiClient) (*http.Response, error) { return conn.GetIncident(ctx, id) }
-	return callAndPrint(cmd, g, get, printIncident)
+	get := func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+		return conn.GetIncident(ctx, id)
+	}
+	return cli.CallAndPrint(cmd, g, get, printIncident)
 }
 
 func printIncidents(out io.Writer, list api.IncidentList) {
 	var rows [][]string
 	for _, v := range list.Items {
-		rows = append(rows, []string{v.Id, formatTime(v.Began), lastedText(v), v.Title})
+		rows = append(rows, []string{v.Id, cli.FormatTime(v.Began), lastedText(v), v.Title})
 	}
 
 	if len(rows) == 0 {
 		fmt.Fprintln(out, "No matching incidents are on record. For drains, drills and edits, see: meridian audit")
 	} else {
-		printTable(out, []string{"ID", "BEGAN", "LASTED", "WHAT HAPPENED"}, rows)
+		cli.PrintTable(out, []string{"ID", "BEGAN", "LASTED", "WHAT HAPPENED"}, rows)
 	}
 
 	if list.More {
@@ -125,7 +128,7 @@ func printTimeline(out io.Writer, v api.Incident) {
 			date = day
 			fmt.Fprintf(out, "\nTimeline of %s, in UTC:\n", date)
 		}
-		fmt.Fprintf(out, "  %s  %s\n", e.At.UTC().Format(time.TimeOnly), escape(e.Text))
+		fmt.Fprintf(out, "  %s  %s\n", e.At.UTC().Format(time.TimeOnly), cli.Escape(e.Text))
 	}
 }
 
@@ -133,13 +136,13 @@ func printTimeline(out io.Writer, v api.Incident) {
 func printIncidentMoves(out io.Writer, moves []api.IncidentMove) {
 	var rows [][]string
 	for _, m := range moves {
-		countries := cmp.Or(shortListOf(m.Countries, len(m.Countries)), "any country")
-		rows = append(rows, []string{m.From, m.To, orDash(shortListOf(m.Services, m.ServiceCount)), countries})
+		countries := cmp.Or(cli.ShortListOf(m.Countries, len(m.Countries)), "any country")
+		rows = append(rows, []string{m.From, m.To, cli.OrDash(cli.ShortListOf(m.Services, m.ServiceCount)), countries})
 	}
 
 	if len(rows) > 0 {
 		fmt.Fprintln(out)
-		printTable(out, []string{"MOVED FROM", "TO", "CLIENTS OF", "IN"}, rows)
+		cli.PrintTable(out, []string{"MOVED FROM", "TO", "CLIENTS OF", "IN"}, rows)
 	}
 }
 
@@ -162,26 +165,26 @@ func printFailedServers(out io.Writer, v api.Incident) {
 
 	var rows [][]string
 	for _, s := range servers[:min(len(servers), 20)] {
-		row := []string{cmp.Or(s.Name, s.Address, strings.TrimPrefix(s.Endpoint, "endpoint/")), orDash(s.Region), orDash(s.Error)}
+		row := []string{cmp.Or(s.Name, s.Address, strings.TrimPrefix(s.Endpoint, "endpoint/")), cli.OrDash(s.Region), cli.OrDash(s.Error)}
 		rows = append(rows, row[:len(header)])
 	}
 
 	fmt.Fprintln(out)
-	printTable(out, header, rows)
+	cli.PrintTable(out, header, rows)
 	if total > len(rows) {
 		fmt.Fprintf(out, "and %d more\n", total-len(rows))
 	}
 }
 
 func printIncident(out io.Writer, v api.Incident) {
-	fmt.Fprintf(out, "%s (%s, %s)\n", escape(cmp.Or(v.Headline, v.Title)), v.Id, lastedText(v))
+	fmt.Fprintf(out, "%s (%s, %s)\n", cli.Escape(cmp.Or(v.Headline, v.Title)), v.Id, lastedText(v))
 
 	sentences := v.Notes
 	if len(v.Timeline) == 0 { // release 0.5.0 has none
 		sentences = v.Summary
 	}
 	for _, sentence := range sentences {
-		fmt.Fprintln(out, escape(sentence))
+		fmt.Fprintln(out, cli.Escape(sentence))
 	}
 
 	printTimeline(out, v)
@@ -190,7 +193,7 @@ func printIncident(out io.Writer, v api.Incident) {
 
 	fmt.Fprintln(out)
 	if v.ServiceCount > namesInSentence {
-		fmt.Fprintf(out, "Services: %s\n", shortListOf(v.Services, v.ServiceCount))
+		fmt.Fprintf(out, "Services: %s\n", cli.ShortListOf(v.Services, v.ServiceCount))
 	}
 	for _, r := range v.Reports {
 		fmt.Fprintf(out, "Timings: %s. For details, run: meridian drill report %s\n", timingsText(r.Outage), r.Id)
@@ -205,7 +208,7 @@ func timingsText(o *api.ReportOutage) string {
 	if o != nil {
 		for _, part := range [][2]string{{"detection", o.Detection}, {"publication", o.Publication}, {"caches", o.Caches}} {
 			if part[1] != "" {
-				parts = append(parts, part[0]+" "+roundDuration(part[1]))
+				parts = append(parts, part[0]+" "+cli.RoundDuration(part[1]))
 			}
 		}
 	}

@@ -11,11 +11,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func undrainCommand(g *globalFlags) *cobra.Command {
+func undrainCommand(g *cli.GlobalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "undrain TARGET|ID",
 		Short: "Return a drained target to service",
@@ -31,47 +32,47 @@ With --over, clients return gradually and the drain is lifted at the end.
 With --break-glass, a node that is behind suspends the drain until it catches up, for at
 most 24h.`,
 		Example: "  meridian undrain region/us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
-		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: completeArgs(g, controlNames("drain")),
+		Args:    cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: cli.CompleteArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
 
 // liftCommand returns meridian lift, which ends a drain, a share or a forced state.
-func liftCommand(g *globalFlags) *cobra.Command {
+func liftCommand(g *cli.GlobalFlags) *cobra.Command {
 	return liftControlsCommand(g, &cobra.Command{
 		Use:   "lift TARGET|ID",
 		Short: "Lift a drain, share or forced state",
 		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
 down. Other controls that cover the same endpoints still apply.`,
 		Example: "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:    exactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: completeArgs(g, controlNames("")),
+		Args:    cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
 	}, "", "drained or overridden")
 }
 
 // liftControlsCommand makes c a command that lifts controls by ID or target. A target matches controls with the given
 // action, or all controls if action is "". word completes the error "TARGET is not ...".
-func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) *cobra.Command {
-	var breakGlass breakGlassFlags
+func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word string) *cobra.Command {
+	var breakGlass cli.BreakGlassFlags
 	var over string
 	var wait liftWait
-	dryRun := addDryRunFlag(c)
+	dryRun := cli.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		params, err := gradualLiftParams(over)
 		if err != nil {
 			return err
 		}
-		if err := wait.parse(breakGlass.enabled); err != nil {
+		if err := wait.parse(breakGlass.Enabled); err != nil {
 			return err
 		}
-		if err := breakGlass.apply(g); err != nil {
+		if err := breakGlass.Apply(g); err != nil {
 			return err
 		}
 
-		conn, err := g.connect()
+		conn, err := g.Connect()
 		if err != nil {
 			return err
 		}
 
-		list, _, err := decode[api.ControlList](readResponse(conn.ListControls(cmd.Context())))
+		list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(conn.ListControls(cmd.Context())))
 		if err != nil {
 			return err
 		}
@@ -96,14 +97,14 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 			if drains := otherDrains(cmd, conn, target, list.Items); drains != nil {
 				return fmt.Errorf("nothing was lifted, because %s is not drained by its address, but %s", args[0], strings.Join(drains, "\nand "))
 			}
-			if cluster, err := fetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
+			if cluster, err := cli.FetchCluster(cmd.Context(), conn); err == nil && cluster.Leader == "" {
 				return fmt.Errorf("%s is not %s on node %s, but that node has no leader and may have missed changes; try again when meridian status shows one", args[0], word, cluster.Node)
 			}
 			if ended, ok := findEndedDrain(cmd, conn, args[0]); ok {
-				if done, err := g.printStructured(cmd.OutOrStdout(), []byte("[]\n")); !done && err == nil {
+				if done, err := g.PrintStructured(cmd.OutOrStdout(), []byte("[]\n")); !done && err == nil {
 					fmt.Fprintf(cmd.OutOrStdout(), "The drain of %s has already ended, after its last server was deleted.\n", ended.Target)
 				}
-				if !wait.enabled || dryRun.enabled {
+				if !wait.enabled || dryRun.Enabled {
 					return nil
 				}
 				return wait.await(cmd, g, conn, []api.Control{ended})
@@ -119,11 +120,11 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 				fmt.Fprintf(cmd.ErrOrStderr(), "warning: %s is another %s of %s, and stays in place\n", v.Id, v.Action, v.Target)
 			}
 		}
-		if found[0].Id != args[0] && !breakGlass.enabled {
+		if found[0].Id != args[0] && !breakGlass.Enabled {
 			warnOfOwners(cmd, conn, found)
 		}
 
-		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || dryRun.enabled {
+		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || dryRun.Enabled {
 			return err
 		}
 		for _, drain := range otherDrains(cmd, conn, target, list.Items) {
@@ -138,21 +139,21 @@ func liftControlsCommand(g *globalFlags, c *cobra.Command, action, word string) 
 
 	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
 	wait.addFlags(c)
-	breakGlass.addFlags(c)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	breakGlass.AddFlags(c)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
 // otherDrains describes the drains that cover the server of an address target through other targets.
-func otherDrains(cmd *cobra.Command, conn *apiClient, target string, controls []api.Control) (list []string) {
+func otherDrains(cmd *cobra.Command, conn *cli.Connection, target string, controls []api.Control) (list []string) {
 	address, ok := strings.CutPrefix(target, "address/")
 	if !ok {
 		return nil
 	}
 
 	// A failure here must not keep anybody from lifting a drain.
-	servers, _, _ := decode[api.ServerList](readResponse(conn.ListServers(cmd.Context(), &api.ListServersParams{Address: address})))
+	servers, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(cmd.Context(), &api.ListServersParams{Address: address})))
 	for _, v := range controls {
 		covers := func(s api.ServerSummary) bool { return slices.Contains(s.Controls, v.Id) }
 		if v.Action != "drain" || v.Target == target || !slices.ContainsFunc(servers.Items, covers) {
@@ -161,7 +162,7 @@ func otherDrains(cmd *cobra.Command, conn *apiClient, target string, controls []
 
 		scope := "with all of " + v.Target
 		if isEndpointID(v.Target) {
-			scope = "in pool " + poolOf(v.Target)
+			scope = "in pool " + cli.PoolOf(v.Target)
 		}
 		list = append(list, fmt.Sprintf("%s, by %s for %q; to lift that: meridian undrain %s", scope, cmp.Or(v.ActorName, v.Actor), v.Reason, v.Id))
 	}
@@ -169,8 +170,8 @@ func otherDrains(cmd *cobra.Command, conn *apiClient, target string, controls []
 }
 
 // findEndedDrain returns the drain with the ID or target in text, if it ended by itself when its endpoint was deleted.
-func findEndedDrain(cmd *cobra.Command, conn *apiClient, text string) (api.Control, bool) {
-	list, _, err := decode[api.EndedDrainList](readResponse(conn.ListEndedDrains(cmd.Context())))
+func findEndedDrain(cmd *cobra.Command, conn *cli.Connection, text string) (api.Control, bool) {
+	list, _, err := cli.Decode[api.EndedDrainList](cli.ReadResponse(conn.ListEndedDrains(cmd.Context())))
 	if err != nil { // an earlier release, which ends none
 		return api.Control{}, false
 	}
@@ -185,8 +186,8 @@ func findEndedDrain(cmd *cobra.Command, conn *apiClient, text string) (api.Contr
 }
 
 // warnOfOwners warns of each control that a drill or somebody other than the caller made.
-func warnOfOwners(cmd *cobra.Command, conn *apiClient, controls []api.Control) {
-	caller, _, err := decode[api.Session](readResponse(conn.GetSession(cmd.Context())))
+func warnOfOwners(cmd *cobra.Command, conn *cli.Connection, controls []api.Control) {
+	caller, _, err := cli.Decode[api.Session](cli.ReadResponse(conn.GetSession(cmd.Context())))
 	if err != nil {
 		return // that must not keep anybody from lifting a drain
 	}
@@ -241,34 +242,34 @@ func targetText(v api.Control) string {
 	if !isEndpointID(v.Target) || v.Covers == nil || len(v.Covers.Endpoints) == 0 || v.Covers.Endpoints[0].Server == "" {
 		return v.Target
 	}
-	return v.Covers.Endpoints[0].Server + " in pool " + poolOf(v.Target)
+	return v.Covers.Endpoints[0].Server + " in pool " + cli.PoolOf(v.Target)
 }
 
 // liftControls deletes the given controls, and prints the commands that would create them again.
-func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []api.Control, params *api.DeleteControlParams, dryRun *dryRunner) error {
+func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, found []api.Control, params *api.DeleteControlParams, dryRun *cli.DryRunner) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	var bodies []json.RawMessage
 	for i, v := range found {
 		call := func() (*http.Response, error) { return conn.DeleteControl(ctx, v.Id, params) }
-		if done, err := dryRun.preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, targetText(v), v.Id)); done || err != nil {
+		if done, err := dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("lifts the %s of %s (%s)", v.Action, targetText(v), v.Id)); done || err != nil {
 			if err != nil || i == len(found)-1 {
 				return err
 			}
 			continue
 		}
 
-		result, r, err := decode[api.WriteResult](readResponse(call()))
+		result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
 		if err != nil {
 			return fmt.Errorf("cannot lift %s on %s: %w", v.Id, v.Target, err)
 		}
 
-		bodies = append(bodies, r.body)
-		if g.output != "table" {
+		bodies = append(bodies, r.Body)
+		if g.Output != "table" {
 			continue
 		}
 
 		switch {
-		case g.breakGlass && !v.Local:
+		case g.BreakGlass && !v.Local:
 			fmt.Fprintf(out, "Suspended the drain of %s (%s) on this node.\n", v.Target, v.Id)
 		case params == nil:
 			fmt.Fprintf(out, "Lifted %s of %s (%s).\n", v.Action, targetText(v), v.Id)
@@ -277,20 +278,20 @@ func liftControls(cmd *cobra.Command, g *globalFlags, conn *apiClient, found []a
 		}
 
 		if i == len(found)-1 {
-			g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+			g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 		}
 	}
 
-	if g.output == "table" {
+	if g.Output == "table" {
 		for _, v := range found {
-			if v.Local || !g.breakGlass { // a suspended drain still exists
-				printUndo(out, recreateArgs(v)...)
+			if v.Local || !g.BreakGlass { // a suspended drain still exists
+				cli.PrintUndo(out, recreateArgs(v)...)
 			}
 		}
 		return nil
 	}
 
-	_, err := g.printStructuredValue(out, bodies)
+	_, err := g.PrintStructuredValue(out, bodies)
 	return err
 }
 

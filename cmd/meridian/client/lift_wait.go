@@ -15,6 +15,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -47,7 +48,7 @@ func (w *liftWait) parse(breakGlass bool) error {
 }
 
 // await returns once the target of the lifted controls is up and eligible on every reachable node.
-func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, lifted []api.Control) error {
+func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, lifted []api.Control) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 	if w.limit > 0 {
@@ -57,9 +58,9 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 	}
 
 	r := &readiness{conn: conn, target: lifted[0].Target, lifted: lifted}
-	announceWait(cmd, r.target+" to be up and eligible on every reachable node", time.Duration(w.limit))
+	cli.AnnounceWait(cmd, r.target+" to be up and eligible on every reachable node", time.Duration(w.limit))
 
-	out := g.progressOutput(cmd)
+	out := g.ProgressOutput(cmd)
 	last := "no node has answered"
 	for ctx.Err() == nil {
 		obstacle, err := r.obstacle(ctx)
@@ -68,7 +69,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 			fmt.Fprintln(out, r.summary())
 			return nil
 		case ctx.Err() != nil:
-		case err != nil && !isTransient(err):
+		case err != nil && !cli.IsTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", r.target, err)
 		case err != nil:
 			last = err.Error()
@@ -91,7 +92,7 @@ func (w *liftWait) await(cmd *cobra.Command, g *globalFlags, conn *apiClient, li
 
 // readiness finds out whether a target can serve.
 type readiness struct {
-	conn   *apiClient
+	conn   *cli.Connection
 	target string
 	lifted []api.Control
 
@@ -107,7 +108,7 @@ type readiness struct {
 func (r *readiness) obstacle(ctx context.Context) (string, error) {
 	if r.covered == nil {
 		var err error
-		if r.config, err = r.conn.config(ctx); err != nil {
+		if r.config, err = r.conn.Config(ctx); err != nil {
 			return "", err
 		}
 		r.covered = r.endpointsOf(r.target)
@@ -123,8 +124,8 @@ func (r *readiness) obstacle(ctx context.Context) (string, error) {
 }
 
 func (r *readiness) endpointsOf(target string) map[string]string {
-	covered, _ := coverageOf(&r.config, target) // a node has accepted the target
-	return covered.servers
+	covered, _ := cli.CoverageOf(&r.config, target) // a node has accepted the target
+	return covered.Servers
 }
 
 func sortedDistinct(list []string) []string {
@@ -148,7 +149,7 @@ func (r *readiness) overlaps(target string) bool {
 // remainingControl looks for the controls that the health of endpoints does not show: one that is being lifted
 // gradually, and those on a service.
 func (r *readiness) remainingControl(ctx context.Context) (string, error) {
-	list, _, err := decode[api.ControlList](readResponse(r.conn.ListControls(ctx)))
+	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(r.conn.ListControls(ctx)))
 	for _, c := range list.Items {
 		active := c.Phase != api.ControlPhasePlanned && c.Phase != api.ControlPhaseNear && c.Phase != api.ControlPhaseRefused
 		removes := c.Action == string(policy.Drain) || c.Action == string(policy.ForceDown)
@@ -162,7 +163,7 @@ func (r *readiness) remainingControl(ctx context.Context) (string, error) {
 
 // unfitEndpoint looks for endpoints that the responding node would not serve.
 func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
-	list, resp, err := decode[api.HealthList](readResponse(r.conn.ListHealth(ctx, &api.ListHealthParams{State: "degraded,down,drained,unknown"})))
+	list, resp, err := cli.Decode[api.HealthList](cli.ReadResponse(r.conn.ListHealth(ctx, &api.ListHealthParams{State: "degraded,down,drained,unknown"})))
 	if err != nil {
 		return "", err
 	}
@@ -180,10 +181,10 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 		}
 	}
 	if len(problems) > 0 {
-		return shortList(sortedDistinct(problems)), nil
+		return cli.ShortList(sortedDistinct(problems)), nil
 	}
 
-	index, err := strconv.ParseUint(resp.header.Get("X-Index"), 10, 64)
+	index, err := strconv.ParseUint(resp.Header.Get("X-Index"), 10, 64)
 	if err != nil {
 		return "", errors.New("the response lacks the header X-Index; a proxy may have removed it")
 	}
@@ -209,7 +210,7 @@ func whyUnfit(h api.EndpointHealth) string {
 
 // laggingNode looks for a reachable node whose answers may differ from those of the responding one.
 func (r *readiness) laggingNode(ctx context.Context) (string, error) {
-	cluster, err := fetchCluster(ctx, r.conn)
+	cluster, err := cli.FetchCluster(ctx, r.conn)
 	if err != nil {
 		return "", err
 	}
@@ -264,7 +265,7 @@ func removalAdvice(name string, e *policy.Endpoint) string {
 	default:
 		return fmt.Sprintf("%s is not back in service. To go on without it: meridian delete endpoint/%[1]s", name)
 	}
-	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, ShellQuote(host))
+	return fmt.Sprintf("Server %s is not back in service. To go on without it, in every service: meridian server remove %s", host, cli.ShellQuote(host))
 }
 
 // summary describes a target that is ready, and what is not known about it.
@@ -274,11 +275,11 @@ func (r *readiness) summary() string {
 	case len(r.covered) == 0:
 		return r.target + " covers no server."
 	case len(r.unmonitored) > 0:
-		text = r.target + " is eligible on every reachable node. Not monitored: " + shortList(sortedDistinct(r.unmonitored)) + "."
+		text = r.target + " is eligible on every reachable node. Not monitored: " + cli.ShortList(sortedDistinct(r.unmonitored)) + "."
 	}
 
 	if len(r.unreachable) > 0 {
-		text += " Not reached: " + shortList(r.unreachable) + "."
+		text += " Not reached: " + cli.ShortList(r.unreachable) + "."
 	}
 	return text
 }

@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // loadCommand returns meridian load, which reports the load on regions, pools, endpoints and services.
-func loadCommand(g *globalFlags) *cobra.Command {
+func loadCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "load",
 		Short: "Report the load on regions, pools, servers and services",
@@ -24,9 +25,9 @@ func loadCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-func loadSetCommand(g *globalFlags) *cobra.Command {
+func loadSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var age string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "set TARGET=VALUE...",
 		Short: "Set the load of one or more targets",
@@ -63,27 +64,29 @@ report it again.`,
 				return err
 			}
 
-			before := func(conn *apiClient) ([][]string, error) { return loadUndoCommands(cmd.Context(), conn, body.Loads) }
-			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *apiClient) (*http.Response, error) {
+			before := func(conn *cli.Connection) ([][]string, error) {
+				return loadUndoCommands(cmd.Context(), conn, body.Loads)
+			}
+			return sendMeasurements(cmd, g, dryRun, args, "Set "+strings.Join(args, ", ")+".", before, func(conn *cli.Connection) (*http.Response, error) {
 				return conn.PutLoad(cmd.Context(), nil, body)
 			})
 		},
 		ValidArgsFunction: completeAssignments(g, 0, loadTargetNames),
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	c.Flags().StringVar(&age, "max-age", "", "expire the values after this long, 1s to 24h (default 1m)")
 	return c
 }
 
 // loadUndoCommands returns the command lines that restore the loads which written replaces.
-func loadUndoCommands(ctx context.Context, conn *apiClient, written []api.LoadValue) (undoLines [][]string, err error) {
-	list, _, err := decode[api.LoadList](readResponse(conn.ListLoad(ctx)))
+func loadUndoCommands(ctx context.Context, conn *cli.Connection, written []api.LoadValue) (undoLines [][]string, err error) {
+	list, _, err := cli.Decode[api.LoadList](cli.ReadResponse(conn.ListLoad(ctx)))
 	words := []string{"load", "set"}
 	for _, l := range list.Items {
 		if slices.ContainsFunc(written, func(v api.LoadValue) bool { return v.Target == l.Target }) {
-			words = append(words, l.Target+"="+formatFloat(l.Value))
+			words = append(words, l.Target+"="+cli.FormatFloat(l.Value))
 		}
 	}
 
@@ -94,8 +97,8 @@ func loadUndoCommands(ctx context.Context, conn *apiClient, written []api.LoadVa
 }
 
 // loadTargetNames lists the targets that can have a reported load, for completion.
-func loadTargetNames(ctx context.Context, c *apiClient) (names []string) {
-	for _, n := range targetNames(ctx, c) {
+func loadTargetNames(ctx context.Context, c *cli.Connection) (names []string) {
+	for _, n := range cli.TargetNames(ctx, c) {
 		if !strings.HasPrefix(n, "provider/") && !strings.HasPrefix(n, "az/") && !strings.HasPrefix(n, "label/") {
 			names = append(names, n)
 		}

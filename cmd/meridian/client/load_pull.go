@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -33,7 +34,7 @@ type loadPull struct {
 }
 
 // loadPullCommand returns meridian load pull, which reports the results of a Prometheus query as loads.
-func loadPullCommand(g *globalFlags) *cobra.Command {
+func loadPullCommand(g *cli.GlobalFlags) *cobra.Command {
 	p := &loadPull{}
 	c := &cobra.Command{
 		Use:   "pull --prometheus URL --query PROMQL --target TARGET",
@@ -56,7 +57,7 @@ Report each endpoint by itself. A sum over a region hides a server whose exporte
 			if err := p.validate(); err != nil {
 				return err
 			}
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -87,7 +88,7 @@ func (p *loadPull) validate() error {
 }
 
 // run pulls the loads and prints them, then repeats at each interval until interrupted, unless p.once is set.
-func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
+func (p *loadPull) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
@@ -100,11 +101,11 @@ func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) erro
 	}
 
 	body, _ := json.Marshal(api.LoadPut{Loads: loads}) // the values are finite
-	if done, err := g.printStructured(cmd.OutOrStdout(), body); err != nil {
+	if done, err := g.PrintStructured(cmd.OutOrStdout(), body); err != nil {
 		return err
 	} else if !done {
 		for _, l := range loads {
-			fmt.Fprintf(cmd.OutOrStdout(), "Set %s=%s.\n", l.Target, formatFloat(l.Value))
+			fmt.Fprintf(cmd.OutOrStdout(), "Set %s=%s.\n", l.Target, cli.FormatFloat(l.Value))
 		}
 	}
 
@@ -125,7 +126,7 @@ func (p *loadPull) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) erro
 
 // pull runs the query once and reports its results. It returns the loads that were stored, and why others were not: one
 // stray series must not hold back the rest.
-func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.LoadValue, _ error) {
+func (p *loadPull) pull(ctx context.Context, conn *cli.Connection) (stored []api.LoadValue, _ error) {
 	samples, err := p.fetch(ctx, p.query)
 	if err != nil {
 		return nil, err
@@ -133,13 +134,13 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 
 	loads, skipped := p.loads(samples)
 	for len(loads) > 0 {
-		_, err := readResponse(conn.PutLoad(ctx, nil, api.LoadPut{Loads: loads}))
+		_, err := cli.ReadResponse(conn.PutLoad(ctx, nil, api.LoadPut{Loads: loads}))
 		if err == nil {
 			break
 		}
 
 		sent := slices.Clone(loads)
-		if refused, ok := errors.AsType[*apiError](err); ok {
+		if refused, ok := errors.AsType[*cli.APIError](err); ok {
 			for _, problem := range refused.Problems {
 				var i int
 				if _, err := fmt.Sscanf(problem.Pointer, "/loads/%d/", &i); err == nil && i >= 0 && i < len(sent) {
@@ -155,7 +156,7 @@ func (p *loadPull) pull(ctx context.Context, conn *apiClient) (stored []api.Load
 	}
 
 	if len(skipped) > 0 {
-		return loads, fmt.Errorf("skipped %s of the Prometheus query, which could not be stored as load measurements; the first problem was: %s", countText(len(skipped), "result"), skipped[0])
+		return loads, fmt.Errorf("skipped %s of the Prometheus query, which could not be stored as load measurements; the first problem was: %s", cli.CountText(len(skipped), "result"), skipped[0])
 	}
 	return loads, nil
 }

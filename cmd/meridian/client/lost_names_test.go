@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/externaldns"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -77,7 +78,7 @@ func TestWebhookDoesNotSplitAMassRemoval(t *testing.T) {
 		t.Errorf("the other changes were held back too: %s", body)
 	}
 
-	conn, err := (&globalFlags{addr: w.addr, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/accesslog"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/shipper"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -30,7 +31,7 @@ const maxObserveSource = 64
 const offerErrorsAfter = 15 * time.Second
 
 // observeCommand returns meridian observe, which follows access logs and uploads their request counts.
-func observeCommand(g *globalFlags) *cobra.Command {
+func observeCommand(g *cli.GlobalFlags) *cobra.Command {
 	o := &observer{}
 	c := &cobra.Command{
 		Use:   "observe FILE... --endpoint ENDPOINT",
@@ -84,13 +85,13 @@ container, whose host name changes, set a name that stays the same.`,
 // observer is one run of meridian observe.
 type observer struct {
 	shipper.Shipper
-	conn      *apiClient
+	conn      *cli.Connection
 	warnings  warnOnce
 	refusedAt time.Time // when a node last refused counts of errors
 }
 
 // connect checks the flags against the cluster's configuration, and learns how to recognize its probes.
-func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (err error) {
+func (o *observer) connect(ctx context.Context, g *cli.GlobalFlags, file string) (err error) {
 	if o.Endpoint == "" {
 		return errors.New("--endpoint is required to say which server wrote this access log: add --endpoint with an address, a host name or endpoint/POOL/NAME")
 	}
@@ -102,15 +103,15 @@ func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (er
 	host, _, _ = strings.Cut(host, ".")
 	name := host + ":" + filepath.Base(file)
 	o.Source = cmp.Or(o.Source, strings.ToValidUTF8(name[max(len(name)-maxObserveSource, 0):], ""))
-	if o.conn, err = g.connect(); err != nil {
+	if o.conn, err = g.Connect(); err != nil {
 		return err
 	}
-	if _, err := readResponse(o.conn.GetDrained(ctx, &api.GetDrainedParams{Endpoint: o.Endpoint})); err != nil { // checks the endpoint
+	if _, err := cli.ReadResponse(o.conn.GetDrained(ctx, &api.GetDrainedParams{Endpoint: o.Endpoint})); err != nil { // checks the endpoint
 		return err
 	}
 
-	traits, _, err := decode[api.ProbeTraits](readResponse(o.conn.GetProbeTraits(ctx, &api.GetProbeTraitsParams{Service: o.Service, Endpoint: o.Endpoint})))
-	if isErrorKind(err, "not-found") {
+	traits, _, err := cli.Decode[api.ProbeTraits](cli.ReadResponse(o.conn.GetProbeTraits(ctx, &api.GetProbeTraitsParams{Service: o.Service, Endpoint: o.Endpoint})))
+	if cli.IsErrorKind(err, "not-found") {
 		return o.readProbeTraits(ctx)
 	}
 
@@ -125,7 +126,7 @@ func (o *observer) connect(ctx context.Context, g *globalFlags, file string) (er
 
 // readProbeTraits works out how to recognize probes from the configuration, for a node of an earlier release.
 func (o *observer) readProbeTraits(ctx context.Context) error {
-	cfg, err := o.conn.config(ctx)
+	cfg, err := o.conn.Config(ctx)
 	if err != nil {
 		return err
 	}
@@ -142,7 +143,7 @@ func (o *observer) readProbeTraits(ctx context.Context) error {
 		}
 	}
 
-	cluster, err := fetchCluster(ctx, o.conn)
+	cluster, err := cli.FetchCluster(ctx, o.conn)
 	for _, m := range cluster.Members {
 		if at, err := netip.ParseAddrPort(m.Cluster); err == nil {
 			o.Probers = append(o.Probers, at.Addr())
@@ -197,7 +198,7 @@ func (o *observer) run(ctx context.Context, cmd *cobra.Command, paths []string) 
 		if ctx.Err() != nil {
 			return nil
 		}
-		if err != nil && !isTransient(err) {
+		if err != nil && !cli.IsTransient(err) {
 			return err
 		}
 		o.warnings.set("API", err)
@@ -249,13 +250,13 @@ func (o *observer) put(ctx context.Context, batch []policy.Observation, withErro
 		body.Observations = append(body.Observations, out)
 	}
 
-	_, err := readResponse(o.conn.PutObservations(ctx, body))
-	return withoutLineNumbers(err)
+	_, err := cli.ReadResponse(o.conn.PutObservations(ctx, body))
+	return cli.WithoutLineNumbers(err)
 }
 
 // refusesErrors reports whether err refuses the field "errors" of an observation. The node has then recorded nothing.
 func refusesErrors(err error) bool {
-	if refusal, ok := errors.AsType[*apiError](err); ok {
+	if refusal, ok := errors.AsType[*cli.APIError](err); ok {
 		for _, p := range refusal.Problems {
 			if strings.HasSuffix(p.Pointer, "/errors") {
 				return true

@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
-func oidcCommand(g *globalFlags) *cobra.Command {
+func oidcCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "oidc",
 		Short: "Manage single sign-on with OpenID Connect",
@@ -29,14 +30,14 @@ configuration document.`,
 	return c
 }
 
-func oidcShowCommand(g *globalFlags) *cobra.Command {
+func oidcShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "show",
 		Short:   "Print the OIDC settings in the format that set accepts",
 		Example: "  meridian oidc show > oidc.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.GetOIDC(ctx)
 			}, func(out io.Writer, v json.RawMessage) { fmt.Fprint(out, formatYAML(v)) })
 		},
@@ -55,9 +56,9 @@ func formatYAML(v any) string {
 // oidcLogoutImpact describes the effect of changing the OIDC settings on current sessions.
 const oidcLogoutImpact = "all OIDC users are logged out"
 
-func oidcSetCommand(g *globalFlags) *cobra.Command {
+func oidcSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var file string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "set -f FILE",
 		Short: "Configure OIDC login",
@@ -66,7 +67,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 		Example: "  meridian oidc set -f oidc.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			text, err := readText(cmd, file)
+			text, err := cli.ReadText(cmd, file)
 			if err != nil {
 				return err
 			}
@@ -84,7 +85,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 				return err
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -92,7 +93,7 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			call := func() (*http.Response, error) {
 				return conn.PutOIDCWithBody(cmd.Context(), nil, "application/json", bytes.NewReader(body))
 			}
-			if done, err := dryRun.preview(cmd, g, conn, call, oidcLogoutImpact); done {
+			if done, err := dryRun.Preview(cmd, g, conn, call, oidcLogoutImpact); done {
 				return err
 			}
 
@@ -100,18 +101,18 @@ fields. All OIDC users are logged out, because their roles may have changed.`,
 			if err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", printUndoHint)
+			return cli.SendWrite(cmd, g, call, "OIDC login now uses "+to.Issuer+". Existing OIDC sessions have ended.", printUndoHint)
 		},
 	}
 
 	c.Flags().StringVarP(&file, "file", "f", "", "settings in YAML or JSON (- for standard input)")
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
-func oidcDeleteCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func oidcDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	var yes bool
 	c := &cobra.Command{
 		Use:     "delete",
@@ -119,14 +120,14 @@ func oidcDeleteCommand(g *globalFlags) *cobra.Command {
 		Example: "  meridian oidc show > oidc.yaml && meridian oidc delete",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
 			call := func() (*http.Response, error) { return conn.DeleteOIDC(cmd.Context(), nil) }
 			impact := oidcLogoutImpact + " and cannot log in again"
-			if done, err := dryRun.preview(cmd, g, conn, call, impact); done {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done {
 				return err
 			}
 
@@ -134,30 +135,30 @@ func oidcDeleteCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This takes effect immediately: "+impact+"."); err != nil {
+			if err := cli.Confirm(cmd, yes, "This takes effect immediately: "+impact+"."); err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Turned off OIDC login.", printUndoHint)
+			return cli.SendWrite(cmd, g, call, "Turned off OIDC login.", printUndoHint)
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
 // prepareOIDCUndo reads the current OIDC settings and returns a function that prints how to restore them.
-func prepareOIDCUndo(ctx context.Context, conn *apiClient) (func(io.Writer), error) {
-	r, err := readResponse(conn.GetOIDC(ctx))
-	if isErrorKind(err, "not-found") {
-		return func(out io.Writer) { printUndo(out, "oidc", "delete") }, nil
+func prepareOIDCUndo(ctx context.Context, conn *cli.Connection) (func(io.Writer), error) {
+	r, err := cli.ReadResponse(conn.GetOIDC(ctx))
+	if cli.IsErrorKind(err, "not-found") {
+		return func(out io.Writer) { cli.PrintUndo(out, "oidc", "delete") }, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 
 	return func(out io.Writer) {
-		printNoUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+formatYAML(json.RawMessage(r.body)))
+		cli.PrintNoUndo(out, "save the previous settings below to a file and run meridian oidc set -f FILE\n"+formatYAML(json.RawMessage(r.Body)))
 	}, nil
 }

@@ -3,6 +3,8 @@ package client
 import (
 	"encoding/json"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
 // ownerIn returns the owner of an object or endpoint that is given as JSON, or "" if it has none.
@@ -29,7 +31,7 @@ func addOwnerColumn(heading []string, rows [][]string, owners []string) []string
 		return heading
 	}
 	for i := range rows {
-		rows[i] = append(rows[i], orDash(owners[i]))
+		rows[i] = append(rows[i], cli.OrDash(owners[i]))
 	}
 	return append(slices.Clip(heading), "MANAGED BY")
 }

@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -55,7 +56,7 @@ func TestCommandsRespectOwners(t *testing.T) {
 	for _, line := range []string{"explain app.example.com", "describe service/app.example.com", "get health", "safety"} {
 		w.wantOutput(line, "", true)
 	}
-	conn, err := (&globalFlags{addr: w.addr, token: webtest.Token, output: "table"}).connect()
+	conn, err := (&cli.GlobalFlags{Addr: w.addr, Token: webtest.Token, Output: "table"}).Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -63,7 +64,7 @@ func TestCommandsRespectOwners(t *testing.T) {
 	for i := range 3 {
 		writers.Go(func() {
 			e := api.Endpoint{Name: fmt.Sprint("e", i), Owner: new("terraform:eu"), Address: fmt.Sprint("192.0.2.", 70+i)}
-			if _, err := readResponse(conn.PutPoolEndpoint(t.Context(), "shared", e.Name, &api.PutPoolEndpointParams{IfNoneMatch: "*"}, e)); err != nil {
+			if _, err := cli.ReadResponse(conn.PutPoolEndpoint(t.Context(), "shared", e.Name, &api.PutPoolEndpointParams{IfNoneMatch: "*"}, e)); err != nil {
 				t.Error(err)
 			}
 		})

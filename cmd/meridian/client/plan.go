@@ -1,8 +1,12 @@
 package client
 
-import "github.com/spf13/cobra"
+import (
+	"github.com/spf13/cobra"
 
-func planCommand(g *globalFlags) *cobra.Command {
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+)
+
+func planCommand(g *cli.GlobalFlags) *cobra.Command {
 	o := &applyOptions{}
 	c := &cobra.Command{
 		Use:   "plan -f FILE",
@@ -25,13 +29,13 @@ if a new or changed health check fails whose endpoint would get clients.`,
 				return err
 			}
 			if len(plan.Changes) > 0 {
-				return errFound
+				return cli.ErrFound
 			}
 			return nil
 		},
 	}
 
 	o.addFlags(c)
-	addOverrideFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }

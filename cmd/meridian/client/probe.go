@@ -9,10 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func probeCommand(g *globalFlags) *cobra.Command {
+func probeCommand(g *cli.GlobalFlags) *cobra.Command {
 	var request api.ProbeRequest
 	c := &cobra.Command{
 		Use:   "probe POOL/ENDPOINT",
@@ -23,7 +24,7 @@ Use --vantage to probe from another node.
 Exits with 2 if the probe fails.`,
 		Example: `  meridian probe web-us-east/a
   meridian probe web-us-east/a --vantage ns2`,
-		ValidArgsFunction: completeArgs(g, endpointNames),
+		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
 				return fmt.Errorf("probe needs one POOL/ENDPOINT; meridian get health lists them")
@@ -31,27 +32,27 @@ Exits with 2 if the probe fails.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			r, err := readResponse(conn.ProbeEndpoint(cmd.Context(), args[0], request))
+			r, err := cli.ReadResponse(conn.ProbeEndpoint(cmd.Context(), args[0], request))
 			if err != nil {
 				return err
 			}
 
 			var p api.ProbeResult
-			if err := json.Unmarshal(r.displayBody(), &p); err != nil {
+			if err := json.Unmarshal(r.DisplayBody(), &p); err != nil {
 				return err
 			}
 
-			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
+			done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body)
 			if err == nil && !done {
 				printProbe(cmd.OutOrStdout(), p)
 			}
 			if err == nil && !p.Evidence.Ok {
-				err = errFound
+				err = cli.ErrFound
 			}
 			return err
 		},
@@ -59,7 +60,7 @@ Exits with 2 if the probe fails.`,
 
 	c.Flags().StringVar(&request.Vantage, "vantage", "", "node to probe from (default: the node you are connected to)")
 	c.Flags().StringVar(&request.Monitor, "monitor", "", "monitor to use, if the endpoint has several")
-	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, memberNames)) // fails only for an unknown flag
+	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, cli.MemberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c
 }
@@ -68,7 +69,7 @@ Exits with 2 if the probe fails.`,
 func printProbe(w io.Writer, p api.ProbeResult) {
 	e := p.Evidence
 	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", strings.TrimPrefix(p.Endpoint, "endpoint/"), p.Vantage, p.Monitor, p.Kind, probeResultText(e))
-	facts := []string{orDash(e.Address)}
+	facts := []string{cli.OrDash(e.Address)}
 	for _, fact := range []string{e.TlsVersion, e.Status} {
 		if fact != "" {
 			facts = append(facts, fact)
@@ -95,7 +96,7 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 			long = min(width-from, max(1, int(d*width/took)))
 		}
 
-		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, roundDuration(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
+		fmt.Fprintf(w, "  %-10s %8s  %s%s\n", name, cli.RoundDuration(text), strings.Repeat(" ", from), strings.Repeat("=", max(1, long)))
 		at += d
 	}
 
@@ -107,5 +108,5 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 	if at > 0 {
 		bar("other", (took - at).String()) // the body, further queries, or the phase that failed
 	}
-	fmt.Fprintf(w, "  %-10s %8s\n", "took", roundDuration(e.Took))
+	fmt.Fprintf(w, "  %-10s %8s\n", "took", cli.RoundDuration(e.Took))
 }

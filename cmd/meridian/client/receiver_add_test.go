@@ -27,18 +27,28 @@ func TestNotifyAddStoresWhatItsDryRunPrints(t *testing.T) {
 		"alertmanager": "--url https://am.example.com --secret-file -",
 	}
 
-	for _, k := range receiverKinds {
-		line := "notify add " + k.name + " " + flags[k.name]
-		printed := expectLine(t, addr, line+" --dry-run", "", 0, k.name+":")
+	suffixes := map[string]string{
+		"pagerduty": "key", "slack": "url", "teams": "url", "discord": "url",
+		"email": "password", "webhook": "key", "alertmanager": "authorization",
+	}
+
+	add, _, err := rootCommand().Find([]string{"notify", "add"})
+	if err != nil || len(add.ValidArgs) != len(suffixes) {
+		t.Fatalf("notify add has the kinds %q (%v), want those of %v", add.ValidArgs, err, suffixes)
+	}
+
+	for _, kind := range add.ValidArgs {
+		line := "notify add " + kind + " " + flags[kind]
+		printed := expectLine(t, addr, line+" --dry-run", "", 0, kind+":")
 		if out := expectLine(t, addr, line, "\ufeff "+secret+" \r\n", 2, "The test failed: connection refused"); strings.Contains(out, "password is wrong") {
 			t.Errorf("a refused connection is blamed on the password: %s", out)
 		}
 		expectLine(t, addr, "plan -f -", printed, 0, "No changes")
 		expectLine(t, addr, line, secret+"/other", 1, "already a receiver")
 
-		stored, _ := node.State().Secrets.Get(k.name + "-" + k.suffix)
+		stored, _ := node.State().Secrets.Get(kind + "-" + suffixes[kind])
 		if value, err := node.Open(stored.Name, stored.Sealed); string(value) != secret {
-			t.Errorf("%s has the secret %q (%v), want %q", k.name, value, err, secret)
+			t.Errorf("%s has the secret %q (%v), want %q", kind, value, err, secret)
 		}
 	}
 

@@ -10,10 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func notifyCommand(g *globalFlags) *cobra.Command {
+func notifyCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "notify",
 		Short: "Get paged: add, list and test receivers of alerts",
@@ -24,14 +25,14 @@ func notifyCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-func notifyListCommand(g *globalFlags) *cobra.Command {
+func notifyListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List receivers and their delivery status",
 		Example: "  meridian notify list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListNotifications(ctx)
 			}, func(out io.Writer, list api.ReceiverStatusList) {
 				var rows [][]string
@@ -42,20 +43,21 @@ func notifyListCommand(g *globalFlags) *cobra.Command {
 					fmt.Fprintln(out, "There are no receivers. Add one with meridian notify add.")
 					return
 				}
-				printTable(out, receiverHeading, rows)
+				cli.PrintTable(out, receiverHeading, rows)
 			})
 		},
 	}
 }
 
+// receiverHeading is the heading for the rows of receiverRow.
 var receiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // times are UTC, by the cluster's clock
 
 // receiverRow returns a receiver's row in the table of meridian notify list.
 func receiverRow(v api.ReceiverStatus) []string {
-	return []string{v.Name, string(v.Kind), formatTimeOrDash(v.LastSuccess), formatTimeOrDash(v.LastFailure), orDash(v.Failing)}
+	return []string{v.Name, string(v.Kind), cli.FormatTimeOrDash(v.LastSuccess), cli.FormatTimeOrDash(v.LastFailure), cli.OrDash(v.Failing)}
 }
 
-func notifyTestCommand(g *globalFlags) *cobra.Command {
+func notifyTestCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "test NAME",
 		Short: "Send a test notification",
@@ -64,9 +66,9 @@ opens is resolved immediately.
 
 Exits with 2 if delivery fails.`,
 		Example: "  meridian notify test oncall",
-		Args:    exactlyOneArg("NAME", "a notification receiver's name from meridian notify list"), ValidArgsFunction: completeArgs(g, namesAt("notifications")),
+		Args:    cli.ExactlyOneArg("NAME", "a notification receiver's name from meridian notify list"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("notifications")),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -78,7 +80,7 @@ Exits with 2 if delivery fails.`,
 
 			out := cmd.OutOrStdout()
 			failed := d.Status != api.DeliveryStatusDelivered
-			if done, err := g.printStructured(out, r.body); err != nil {
+			if done, err := g.PrintStructured(out, r.Body); err != nil {
 				return err
 			} else if !done && failed {
 				fmt.Fprintf(out, "Could not notify %s: %s\n", d.Receiver, d.Error)
@@ -87,7 +89,7 @@ Exits with 2 if delivery fails.`,
 			}
 
 			if failed {
-				return errFound
+				return cli.ErrFound
 			}
 			return nil
 		},
@@ -95,19 +97,19 @@ Exits with 2 if delivery fails.`,
 }
 
 // testReceiver has the leader send a test notification.
-func testReceiver(ctx context.Context, conn *apiClient, name string) (api.Delivery, *apiResponse, error) {
-	conn.extendTimeout(ctx, time.Minute) // longer than the leader waits for a silent receiver
-	return decode[api.Delivery](readResponse(conn.TestNotification(ctx, name)))
+func testReceiver(ctx context.Context, conn *cli.Connection, name string) (api.Delivery, *cli.Response, error) {
+	conn.ExtendTimeout(ctx, time.Minute) // longer than the leader waits for a silent receiver
+	return cli.Decode[api.Delivery](cli.ReadResponse(conn.TestNotification(ctx, name)))
 }
 
-func notifyDeliveriesCommand(g *globalFlags) *cobra.Command {
+func notifyDeliveriesCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "deliveries",
 		Short:   "List delivered, retrying and failed notifications",
 		Example: "  meridian notify deliveries",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListDeliveries(ctx)
 			}, func(out io.Writer, list api.DeliveryList) {
 				var rows [][]string
@@ -116,14 +118,14 @@ func notifyDeliveriesCommand(g *globalFlags) *cobra.Command {
 					if d.Error != "" {
 						what += " (" + d.Error + ")"
 					}
-					rows = append(rows, []string{formatTime(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
+					rows = append(rows, []string{cli.FormatTime(d.At), d.Receiver, string(d.Status), strconv.Itoa(d.Attempts), strconv.Itoa(d.Notices), what})
 				}
 
 				if len(rows) == 0 {
 					fmt.Fprintln(out, "No deliveries yet.")
 					return
 				}
-				printTable(out, []string{"AT", "RECEIVER", "STATUS", "TRIES", "NOTICES", "WHAT"}, rows)
+				cli.PrintTable(out, []string{"AT", "RECEIVER", "STATUS", "TRIES", "NOTICES", "WHAT"}, rows)
 			})
 		},
 	}

@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // residualCommand returns meridian residual, which lists the clients that still reach drained endpoints.
-func residualCommand(g *globalFlags) *cobra.Command {
+func residualCommand(g *cli.GlobalFlags) *cobra.Command {
 	var since string
 	c := &cobra.Command{
 		Use:   "residual ID|TARGET",
@@ -27,7 +28,7 @@ The data comes from access logs that you send with meridian observe or PUT /api/
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
 		Example: "  meridian residual c17\n  meridian residual region/us-east --since 2h",
-		Args:    exactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"), ValidArgsFunction: completeArgs(g, controlNames("")),
+		Args:    cli.ExactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"), ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {
@@ -44,16 +45,16 @@ Give a control's ID, or a TARGET with --since. TARGET is one of
 				return errors.New("--since only works with a target, such as region/us-east; when you give the ID of a drain or other traffic override, such as c17, leave out --since")
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			list, r, err := decode[api.ResidualList](readResponse(conn.GetResidual(cmd.Context(), &params)))
+			list, r, err := cli.Decode[api.ResidualList](cli.ReadResponse(conn.GetResidual(cmd.Context(), &params)))
 			if err != nil {
 				return err
 			}
-			if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
+			if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); done || err != nil {
 				return err
 			}
 
@@ -71,11 +72,11 @@ func printResidualClients(w io.Writer, list api.ResidualList) {
 		fmt.Fprintf(w, "No data from unreachable nodes: %s.\n", strings.Join(list.Missing, ", "))
 	}
 	if len(list.Items) == 0 && !list.Measured {
-		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", formatTime(list.Since))
+		fmt.Fprintf(w, "Not measured: no uploaded logs cover the target after %s.\n", cli.FormatTime(list.Since))
 		return
 	}
 	if len(list.Items) == 0 {
-		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", formatTime(list.Since))
+		fmt.Fprintf(w, "The uploaded logs show no clients after %s.\n", cli.FormatTime(list.Since))
 		return
 	}
 
@@ -85,10 +86,10 @@ func printResidualClients(w io.Writer, list api.ResidualList) {
 		if r.Asn != 0 {
 			asn = fmt.Sprint("AS", r.Asn)
 		}
-		rows = append(rows, []string{r.Client, asn, orDash(r.Country), r.To, fmt.Sprint(r.Count), formatTimeMillis(r.LastAt), r.After, orDash(r.Source)})
+		rows = append(rows, []string{r.Client, asn, cli.OrDash(r.Country), r.To, fmt.Sprint(r.Count), cli.FormatTimeMillis(r.LastAt), r.After, cli.OrDash(r.Source)})
 	}
 
-	printTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
+	cli.PrintTable(w, []string{"CLIENTS", "ASN", "COUNTRY", "TO", "COUNT", "LAST", "AFTER", "SOURCE"}, rows)
 	if more := list.Total - len(list.Items); more > 0 {
 		fmt.Fprintf(w, "Networks not shown: %d.\n", more)
 	}

@@ -13,6 +13,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -21,7 +22,7 @@ import (
 // restoreJob holds the flags and the open backup file of one restore command.
 type restoreJob struct {
 	access, controls, force, yes bool
-	passphrase                   passphraseSource
+	passphrase                   cli.PassphraseSource
 
 	file           *os.File
 	size           int64
@@ -29,7 +30,7 @@ type restoreJob struct {
 	passphraseText string
 }
 
-func restoreCommand(g *globalFlags) *cobra.Command {
+func restoreCommand(g *cli.GlobalFlags) *cobra.Command {
 	r := &restoreJob{}
 	var dryRun bool
 	c := &cobra.Command{
@@ -50,14 +51,14 @@ rules.`,
 		Example: `  meridian restore meridian.backup --dry-run
   meridian restore meridian.backup --reason "bad import at 03:00"
   meridian restore meridian.backup --passphrase-file passphrase --addr http://192.0.2.53:8080`,
-		Args: exactlyOneArg("FILE", "a backup, or - for standard input"),
+		Args: cli.ExactlyOneArg("FILE", "a backup, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := r.open(cmd, args[0]); err != nil {
 				return err
 			}
 			defer r.file.Close()
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -68,25 +69,25 @@ rules.`,
 			}
 
 			if dryRun {
-				if done, err := g.printStructured(cmd.OutOrStdout(), planned.body); done || err != nil {
+				if done, err := g.PrintStructured(cmd.OutOrStdout(), planned.Body); done || err != nil {
 					return err
 				}
 				fmt.Fprintf(cmd.OutOrStdout(), "The backup is %s.\n", r.header)
-				printPlan(cmd.OutOrStdout(), plan)
+				cli.PrintPlan(cmd.OutOrStdout(), plan)
 				return nil
 			}
-			return r.restore(cmd, g, conn, plan, planned.revision())
+			return r.restore(cmd, g, conn, plan, planned.Revision())
 		},
 	}
 
-	r.passphrase.addFileFlag(c)
+	r.passphrase.AddFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
 	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users and OIDC settings; newer tokens and users are kept")
 	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains and other overrides")
-	c.Flags().BoolVar(&r.force, "force", false, forceUsage)
-	addYesFlag(c, &r.yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	c.Flags().BoolVar(&r.force, "force", false, cli.ForceUsage)
+	cli.AddYesFlag(c, &r.yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -105,10 +106,10 @@ func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 		r.size, err = r.file.Seek(0, io.SeekCurrent)
 	}
 	if err == nil {
-		r.passphraseText, err = r.passphrase.read(cmd)
+		r.passphraseText, err = r.passphrase.Read(cmd)
 	}
-	if err == nil && r.header.Lock != nil && r.passphraseText == "" && isTerminal(cmd.InOrStdin()) {
-		r.passphraseText, err = promptHidden(cmd, "Backup passphrase (leave empty to restore without secrets)")
+	if err == nil && r.header.Lock != nil && r.passphraseText == "" && cli.IsTerminal(cmd.InOrStdin()) {
+		r.passphraseText, err = cli.PromptHidden(cmd, "Backup passphrase (leave empty to restore without secrets)")
 	}
 	if err != nil {
 		r.file.Close()
@@ -136,14 +137,14 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 }
 
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
-func (r *restoreJob) send(cmd *cobra.Command, conn *apiClient, params *api.RestoreParams) (api.ConfigResult, *apiResponse, error) {
-	conn.extendTimeout(cmd.Context(), 15*time.Minute)
+func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.RestoreParams) (api.ConfigResult, *cli.Response, error) {
+	conn.ExtendTimeout(cmd.Context(), 15*time.Minute)
 	params.Access = r.access
 	params.Controls = &r.controls
 	params.Force = r.force
 	params.XPassphrase = r.passphraseText
 
-	p, stop := startProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
+	p, stop := cli.StartProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
 		if numBytes < r.size {
 			return fmt.Sprintf("%s of %s uploaded", formatSize(numBytes), formatSize(r.size))
 		}
@@ -152,10 +153,10 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *apiClient, params *api.Resto
 	defer stop()
 
 	body := func() (io.ReadCloser, error) {
-		p.transferred.Store(0)
+		p.Transferred.Store(0)
 		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.size), p)), nil
 	}
-	return decode[api.ConfigResult](readResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
+	return cli.Decode[api.ConfigResult](cli.ReadResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
 		req.GetBody, req.ContentLength = body, r.size // GetBody allows a retry at another node
 		return nil
 	})))
@@ -163,55 +164,55 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *apiClient, params *api.Resto
 
 // restore confirms and applies a planned restore, and prints the result. It fails if the cluster is no longer at
 // revision.
-func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient, plan api.ConfigResult, revision string) error {
-	if why := warningsWithCode(message.NeedsForce, plan); len(why) > 0 {
+func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, plan api.ConfigResult, revision string) error {
+	if why := cli.WarningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
 
 	out := cmd.OutOrStdout()
 	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
-	if impact := r.confirmationText(plan, isTerminal(cmd.InOrStdin())); impact != "" && !empty {
-		if err := Confirm(cmd, r.yes, impact); err != nil {
+	if impact := r.confirmationText(plan, cli.IsTerminal(cmd.InOrStdin())); impact != "" && !empty {
+		if err := cli.Confirm(cmd, r.yes, impact); err != nil {
 			return err
 		}
 	}
 
 	result, answer, err := r.send(cmd, conn, &api.RestoreParams{IfMatch: revision})
-	if isErrorKind(err, "stale") {
+	if cli.IsErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change to the cluster after this restore was planned, so nothing was restored; preview again with --dry-run"))
 	}
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(out, answer.body); done || err != nil {
+	if done, err := g.PrintStructured(out, answer.Body); done || err != nil {
 		return err
 	}
 
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, "No changes: the cluster already matches the backup %s.\n", r.header)
-		printWarnings(out, result.Warnings)
+		cli.PrintWarnings(out, result.Warnings)
 		return nil
 	}
 
 	const maxChanges = 20
-	printChanges(out, lineWidth(out), plan.Changes[:min(len(plan.Changes), maxChanges)])
+	cli.PrintChanges(out, cli.LineWidth(out), plan.Changes[:min(len(plan.Changes), maxChanges)])
 	if more := len(plan.Changes) + plan.More - maxChanges; more > 0 {
-		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", countText(more, "more change"))
+		fmt.Fprintf(out, "and %s (--dry-run lists up to 1,000)\n", cli.CountText(more, "more change"))
 	}
 
 	fmt.Fprintf(out, "Restored the backup %s, as revision %d.\n", r.header, result.Revision)
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if r.header.Zones > 0 {
 		fmt.Fprintln(out, "If nodes have other addresses than at the time of the backup, run: meridian zone nameservers")
 	}
 
 	switch {
 	case empty:
-		printNoUndo(out, "the cluster was empty before")
+		cli.PrintNoUndo(out, "the cluster was empty before")
 	case saved:
-		printUndo(out, "restore", before, "--force")
+		cli.PrintUndo(out, "restore", before, "--force")
 	default:
-		printNoUndo(out, "the previous state could not be saved; try meridian rollback")
+		cli.PrintNoUndo(out, "the previous state could not be saved; try meridian rollback")
 	}
 
 	return nil
@@ -222,16 +223,16 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *globalFlags, conn *apiClient
 func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) string {
 	var lines []string
 	if terminal {
-		lines = append(warningsWithCode(message.OwnedChanged, plan), warningsWithCode(message.NameserverMoved, plan)...)
+		lines = append(cli.WarningsWithCode(message.OwnedChanged, plan), cli.WarningsWithCode(message.NameserverMoved, plan)...)
 	}
 
-	if gone := deletionSummary(plan); gone != "" {
+	if gone := cli.DeletionSummary(plan); gone != "" {
 		lines = append(lines, "This deletes "+gone+".")
 	}
 	if n := countDeletedRRsets(plan); n > 0 {
-		lines = append(lines, "This deletes "+countText(n, "set")+" of records that the backup does not have.")
+		lines = append(lines, "This deletes "+cli.CountText(n, "set")+" of records that the backup does not have.")
 	}
-	return strings.Join(append(lines, warningsWithCode(message.ControlBack, plan)...), "\n")
+	return strings.Join(append(lines, cli.WarningsWithCode(message.ControlBack, plan)...), "\n")
 }
 
 // countDeletedRRsets returns the number of RRsets that a plan deletes from zones that remain.
@@ -256,8 +257,8 @@ func countDeletedRRsets(plan api.ConfigResult) (n int) {
 
 // backUpCurrentState saves a backup of the cluster so that the restore can be undone. empty reports that this backup
 // has no zones or services.
-func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *apiClient, plan api.ConfigResult) (file string, saved, empty bool) {
-	dir, err := undoDir()
+func (r *restoreJob) backUpCurrentState(cmd *cobra.Command, conn *cli.Connection, plan api.ConfigResult) (file string, saved, empty bool) {
+	dir, err := cli.UndoDir()
 	if err != nil || len(plan.Changes) == 0 {
 		return "", false, false
 	}

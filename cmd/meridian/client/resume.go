@@ -9,13 +9,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // resumeCommand returns meridian resume, which lets an endpoint recover that a monitor with resume: manual holds down.
-func resumeCommand(g *globalFlags) *cobra.Command {
+func resumeCommand(g *cli.GlobalFlags) *cobra.Command {
 	var reason string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "resume POOL/ENDPOINT --reason TEXT",
 		Short: "Return a server to service after a manual hold",
@@ -26,13 +27,13 @@ endpoint has recovered.
 
 Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 		Example: `  meridian resume db-eu/a --reason "data verified"`,
-		Args:    exactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"), ValidArgsFunction: completeArgs(g, endpointNames),
+		Args:    cli.ExactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"), ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("resuming a server needs a reason: add --reason TEXT for the next person on call")
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -40,25 +41,25 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 			call := func() (*http.Response, error) {
 				return conn.ResumeEndpoint(cmd.Context(), args[0], nil, api.ResumeRequest{Reason: reason})
 			}
-			if dryRun.enabled {
-				h, _, err := decode[api.EndpointHealth](readResponse(conn.GetHealth(cmd.Context(), args[0])))
+			if dryRun.Enabled {
+				h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(cmd.Context(), args[0])))
 				if err != nil {
 					return err
 				}
-				_, err = dryRun.preview(cmd, g, conn, call, fmt.Sprintf("%s (measured: %s, effective: %s)", strings.TrimPrefix(h.Endpoint, "endpoint/"), h.Measured, h.Effective))
+				_, err = dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("%s (measured: %s, effective: %s)", strings.TrimPrefix(h.Endpoint, "endpoint/"), h.Measured, h.Effective))
 				return err
 			}
 
 			name := strings.TrimPrefix(args[0], "endpoint/")
 			done := fmt.Sprintf("Resumed %s. It returns to service once the vantages agree it is up. Reason: %s", name, reason)
-			return sendWrite(cmd, g, call, done, func(out io.Writer) {
-				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", ShellQuote(name))
-				printNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
+			return cli.SendWrite(cmd, g, call, done, func(out io.Writer) {
+				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cli.ShellQuote(name))
+				cli.PrintNoUndo(out, "to keep it out of service, run meridian drain endpoint/"+name+" --reason TEXT")
 			})
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
+	dryRun = cli.AddDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c
 }

@@ -11,10 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func historyCommand(g *globalFlags) *cobra.Command {
+func historyCommand(g *cli.GlobalFlags) *cobra.Command {
 	var limit int
 	var before uint64
 	c := &cobra.Command{
@@ -29,14 +30,14 @@ creates a revision; health verdicts do not.
 		Example: "  meridian history\n  meridian history -n 5 --before 17",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListRevisions(ctx, &api.ListRevisionsParams{Limit: limit, Before: before})
 			}, func(out io.Writer, page api.RevisionPage) {
 				var rows [][]string
 				for _, v := range page.Items {
 					rows = append(rows, revisionRow(v))
 				}
-				printTable(out, revisionHeading, rows)
+				cli.PrintTable(out, revisionHeading, rows)
 				if page.Next != 0 {
 					fmt.Fprintf(out, "More: meridian history --before %d\n", page.Next)
 				}
@@ -53,8 +54,8 @@ var revisionHeading = []string{"REVISION", "AT", "WHO", "WHAT", "OBJECT", "WHY",
 
 func revisionRow(v api.Revision) []string {
 	return []string{
-		strconv.FormatUint(v.Revision, 10), formatTime(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), countText(v.Objects, "object")), orDash(v.Reason),
-		orDash(v.Summary),
+		strconv.FormatUint(v.Revision, 10), cli.FormatTime(v.At), cmp.Or(v.ActorName, v.Actor, "-"), v.Kind, cmp.Or(objectText(v.Object, v.ObjectName, v.Practice), cli.CountText(v.Objects, "object")), cli.OrDash(v.Reason),
+		cli.OrDash(v.Summary),
 	}
 }
 
@@ -67,8 +68,8 @@ func objectText(object, tokenName string, practice bool) string {
 }
 
 // revisionNames lists the newest revisions with their kind, author and reason, for completion.
-func revisionNames(ctx context.Context, c *apiClient) []string {
-	page, _, err := decode[api.RevisionPage](readResponse(c.ListRevisions(ctx, nil)))
+func revisionNames(ctx context.Context, c *cli.Connection) []string {
+	page, _, err := cli.Decode[api.RevisionPage](cli.ReadResponse(c.ListRevisions(ctx, nil)))
 	if err != nil {
 		return nil
 	}

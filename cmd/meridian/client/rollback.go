@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -17,7 +18,7 @@ import (
 // revertAction holds the parts and flags that rollback and undo share. Both preview, confirm, and then write at the
 // previewed revision.
 type revertAction struct {
-	send      func(context.Context, *apiClient, uint64, api.RollbackParams) (*http.Response, error)
+	send      func(context.Context, *cli.Connection, uint64, api.RollbackParams) (*http.Response, error)
 	undoArg   func(created uint64) uint64 // the argument with which the same command reverses this one
 	unchanged string                      // format: the given revision
 	done      string                      // format: the given revision, the new revision
@@ -25,9 +26,9 @@ type revertAction struct {
 	dryRun, force, yes bool
 }
 
-func rollbackCommand(g *globalFlags) *cobra.Command {
+func rollbackCommand(g *cli.GlobalFlags) *cobra.Command {
 	v := &revertAction{
-		send: func(ctx context.Context, conn *apiClient, rev uint64, p api.RollbackParams) (*http.Response, error) {
+		send: func(ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams) (*http.Response, error) {
 			return conn.Rollback(ctx, rev, &p)
 		},
 		undoArg:   func(created uint64) uint64 { return created - 1 },
@@ -48,9 +49,9 @@ deleting objects. Controls, tokens, secrets and members are not affected.`,
 	})
 }
 
-func undoCommand(g *globalFlags) *cobra.Command {
+func undoCommand(g *cli.GlobalFlags) *cobra.Command {
 	v := &revertAction{
-		send: func(ctx context.Context, conn *apiClient, rev uint64, p api.RollbackParams) (*http.Response, error) {
+		send: func(ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams) (*http.Response, error) {
 			return conn.UndoRevision(ctx, rev, &api.UndoRevisionParams{DryRun: p.DryRun, Force: p.Force, IfMatch: p.IfMatch})
 		},
 		undoArg:   func(created uint64) uint64 { return created },
@@ -75,68 +76,68 @@ deleting objects. If a review rule applies, use meridian draft create --undo.`,
 }
 
 // command adds the argument, flags and action to c, which supplies the help text.
-func (a *revertAction) command(g *globalFlags, c *cobra.Command) *cobra.Command {
-	c.Args = exactlyOneArg("REVISION", "from meridian history")
-	c.ValidArgsFunction = completeArgs(g, revisionNames)
+func (a *revertAction) command(g *cli.GlobalFlags, c *cobra.Command) *cobra.Command {
+	c.Args = cli.ExactlyOneArg("REVISION", "from meridian history")
+	c.ValidArgsFunction = cli.CompleteArgs(g, revisionNames)
 	c.RunE = func(cmd *cobra.Command, args []string) error { return a.run(cmd, g, args[0]) }
 	c.Flags().BoolVar(&a.dryRun, "dry-run", false, "preview the changes and their effect on clients")
-	c.Flags().BoolVar(&a.force, "force", false, forceUsage)
-	addYesFlag(c, &a.yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	c.Flags().BoolVar(&a.force, "force", false, cli.ForceUsage)
+	cli.AddYesFlag(c, &a.yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
 // confirm asks before objects are deleted, and on a terminal also before the endpoints of an owner are changed.
 func (a *revertAction) confirm(cmd *cobra.Command, plan api.ConfigResult) error {
 	var question strings.Builder
-	if isTerminal(cmd.InOrStdin()) {
-		printWarnings(&question, warningsWithCode(message.OwnedChanged, plan))
+	if cli.IsTerminal(cmd.InOrStdin()) {
+		cli.PrintWarnings(&question, cli.WarningsWithCode(message.OwnedChanged, plan))
 	}
-	if impact := deletionSummary(plan); impact != "" {
+	if impact := cli.DeletionSummary(plan); impact != "" {
 		question.WriteString("This deletes " + impact + ".")
 	}
 
 	if question.Len() == 0 {
 		return nil
 	}
-	return Confirm(cmd, a.yes, strings.TrimSpace(question.String()))
+	return cli.Confirm(cmd, a.yes, strings.TrimSpace(question.String()))
 }
 
 // run previews, confirms and applies the rollback or undo of the revision in arg.
-func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error {
+func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) error {
 	rev, err := parseRevision(arg)
 	if err != nil {
 		return err
 	}
 
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	plan, planned, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: a.force})))
+	plan, planned, err := cli.Decode[api.ConfigResult](cli.ReadResponse(a.send(ctx, conn, rev, api.RollbackParams{DryRun: true, Force: a.force})))
 	if err != nil {
 		return err
 	}
 
 	if a.dryRun {
-		if done, err := g.printStructured(out, planned.body); done || err != nil {
+		if done, err := g.PrintStructured(out, planned.Body); done || err != nil {
 			return err
 		}
 
 		if len(plan.Changes) == 0 {
 			fmt.Fprintf(out, a.unchanged, rev)
-			printWarnings(out, plan.Warnings)
+			cli.PrintWarnings(out, plan.Warnings)
 			return nil
 		}
 
-		printPlan(out, plan)
+		cli.PrintPlan(out, plan)
 		return nil
 	}
 
-	if why := warningsWithCode(message.NeedsForce, plan); len(why) > 0 {
+	if why := cli.WarningsWithCode(message.NeedsForce, plan); len(why) > 0 {
 		return errors.New(why[0])
 	}
 
@@ -144,35 +145,35 @@ func (a *revertAction) run(cmd *cobra.Command, g *globalFlags, arg string) error
 		return err
 	}
 
-	result, r, err := decode[api.ConfigResult](readResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.revision()})))
-	if isErrorKind(err, "stale") {
+	result, r, err := cli.Decode[api.ConfigResult](cli.ReadResponse(a.send(ctx, conn, rev, api.RollbackParams{Force: a.force, IfMatch: planned.Revision()})))
+	if cli.IsErrorKind(err, "stale") {
 		return errors.Join(err, errors.New("someone else made a change to the cluster after this command read it, so nothing was changed; preview again with --dry-run"))
 	}
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
 	if len(plan.Changes) == 0 {
 		fmt.Fprintf(out, a.unchanged, rev)
-		printWarnings(out, result.Warnings)
+		cli.PrintWarnings(out, result.Warnings)
 		return nil
 	}
 
-	printChangesInFull(out, plan.Changes)
+	cli.PrintChangesInFull(out, plan.Changes)
 	if plan.More > 0 {
-		fmt.Fprintf(out, "and %s\n", countText(plan.More, "more change"))
+		fmt.Fprintf(out, "and %s\n", cli.CountText(plan.More, "more change"))
 	}
 
 	fmt.Fprintf(out, a.done, rev, result.Revision)
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	if len(warningsWithCode(message.NoRollback, result)) > 0 {
-		printNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if len(cli.WarningsWithCode(message.NoRollback, result)) > 0 {
+		cli.PrintNoUndo(out, "this change is too large for the history; apply your own copy of the document and zones")
 		return nil
 	}
 
-	printUndo(out, cmd.Name(), strconv.FormatUint(a.undoArg(result.Revision), 10))
+	cli.PrintUndo(out, cmd.Name(), strconv.FormatUint(a.undoArg(result.Revision), 10))
 	return nil
 }

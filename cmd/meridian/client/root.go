@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
 // writesLogs annotates the commands that run servers. Their logs quote values, so their output is not escaped.
@@ -16,10 +18,10 @@ const writesLogs = "writes-logs"
 
 // Run executes one command line of root and returns its exit code.
 func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, out, errs io.Writer) int {
-	root.SetArgs(joinWatchArgs(args))
+	root.SetArgs(cli.JoinWatchArgs(args))
 	root.SetIn(in)
 	if cmd, _, err := root.Find(args); err != nil || cmd.Annotations[writesLogs] == "" {
-		out, errs = escapingWriter{out}, escapingWriter{errs}
+		out, errs = cli.EscapedWriter(out), cli.EscapedWriter(errs)
 	}
 
 	root.SetOut(out)
@@ -27,15 +29,15 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	completeHelpTopics(root)
 	err := root.ExecuteContext(ctx)
 	if err == nil {
-		return exitOK
+		return cli.ExitOK
 	}
 
-	end := exitCodeError{exitError, err}
+	end := cli.ExitCodeError{Code: cli.ExitError, Cause: err}
 	errors.As(err, &end)
-	if end.cause != nil {
-		fmt.Fprintln(errs, "Error:", strings.ReplaceAll(end.cause.Error(), "\n", "\n  "))
+	if end.Cause != nil {
+		fmt.Fprintln(errs, "Error:", strings.ReplaceAll(end.Cause.Error(), "\n", "\n  "))
 	}
-	return end.code
+	return end.Code
 }
 
 // Command returns the root command, with the client commands and own, the commands that run nodes. commit identifies
@@ -51,7 +53,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		SilenceUsage: true, SilenceErrors: true,
 	}
 
-	g := addGlobalFlags(root)
+	g := cli.AddGlobalFlags(root)
 	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), observeCommand(g)})
 	for _, c := range servers {
 		if c.Annotations == nil {
@@ -60,7 +62,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		c.Annotations[writesLogs] = "true"
 	}
 
-	addGrouped(root, rootGroups, append(servers,
+	cli.AddGrouped(root, rootGroups, append(servers,
 		serviceCommand(g), serverCommand(g), notifyCommand(g),
 		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), digCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
 		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), drillCommand(g), capacityCommand(g), residualCommand(g),
@@ -72,7 +74,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		loadCommand(g), latencyCommand(g), signalCommand(g), sourceCommand(g),
 		versionCommand(g, version, commit), scriptingTopic(),
 	)...)
-	eachCommand(root, g.finishCommand)
+	eachCommand(root, g.FinishCommand)
 	return root
 }
 
@@ -83,3 +85,10 @@ func eachCommand(c *cobra.Command, visit func(*cobra.Command)) {
 		eachCommand(sub, visit)
 	}
 }
+
+// Confirm prints a warning and asks the user whether to continue. It returns nil if yes is set or the user agrees.
+// Without a terminal, it fails unless yes is set.
+func Confirm(cmd *cobra.Command, yes bool, impact string) error { return cli.Confirm(cmd, yes, impact) }
+
+// ShellQuote quotes a word for a shell, if it needs quoting.
+func ShellQuote(word string) string { return cli.ShellQuote(word) }

@@ -11,12 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // switchCommand returns meridian switch, which manages the switches that gate safety rules.
-func switchCommand(g *globalFlags) *cobra.Command {
+func switchCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "switch",
 		Short: "Manage the switches that gate safety rules",
@@ -28,16 +29,16 @@ func switchCommand(g *globalFlags) *cobra.Command {
 }
 
 // switchSetCommand returns switch on or switch off.
-func switchSetCommand(g *globalFlags, word string, on bool) *cobra.Command {
+func switchSetCommand(g *cli.GlobalFlags, word string, on bool) *cobra.Command {
 	var reason string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   word + " NAME --reason TEXT",
 		Short: "Turn a switch " + word,
 		Long: "Turn a switch " + word + `. A safety rule with gate: NAME allows changes to the controls
 it covers only while that switch is on.`,
 		Example: "  meridian switch " + word + " change-window --reason CHG-4711",
-		Args:    exactlyOneArg("NAME", "such as change-window"),
+		Args:    cli.ExactlyOneArg("NAME", "such as change-window"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("changing a switch needs a reason: add --reason TEXT for the next person on call (a safety switch allows or blocks traffic changes, such as drains)")
@@ -46,7 +47,7 @@ it covers only while that switch is on.`,
 				return err
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -54,12 +55,12 @@ it covers only while that switch is on.`,
 			call := func() (*http.Response, error) {
 				return conn.PutSwitch(cmd.Context(), args[0], nil, api.SwitchPut{On: on, Reason: reason})
 			}
-			if dryRun.enabled {
+			if dryRun.Enabled {
 				impact, err := switchImpact(cmd, conn, args[0])
 				if err != nil {
 					return err
 				}
-				_, err = dryRun.preview(cmd, g, conn, call, impact)
+				_, err = dryRun.Preview(cmd, g, conn, call, impact)
 				return err
 			}
 
@@ -67,18 +68,18 @@ it covers only while that switch is on.`,
 			if err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { printUndo(out, undoArgs...) })
+			return cli.SendWrite(cmd, g, call, "Switch "+args[0]+" is "+word+".", func(out io.Writer) { cli.PrintUndo(out, undoArgs...) })
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
+	dryRun = cli.AddDryRunFlag(c)
 	c.Flags().StringVar(&reason, "reason", "", "reason, shown to other operators and in the audit log (required)")
 	return c
 }
 
 // fetchSwitches fetches all switches, keyed by name.
-func fetchSwitches(cmd *cobra.Command, conn *apiClient) (map[string]api.Switch, error) {
-	list, _, err := decode[api.SwitchList](readResponse(conn.ListSwitches(cmd.Context())))
+func fetchSwitches(cmd *cobra.Command, conn *cli.Connection) (map[string]api.Switch, error) {
+	list, _, err := cli.Decode[api.SwitchList](cli.ReadResponse(conn.ListSwitches(cmd.Context())))
 	found := map[string]api.Switch{}
 	for _, v := range list.Items {
 		found[v.Name] = v
@@ -87,7 +88,7 @@ func fetchSwitches(cmd *cobra.Command, conn *apiClient) (map[string]api.Switch, 
 }
 
 // switchUndoCommand returns the command line that restores a switch to its current state.
-func switchUndoCommand(cmd *cobra.Command, conn *apiClient, name string) ([]string, error) {
+func switchUndoCommand(cmd *cobra.Command, conn *cli.Connection, name string) ([]string, error) {
 	all, err := fetchSwitches(cmd, conn)
 	v, ok := all[name]
 	switch {
@@ -100,8 +101,8 @@ func switchUndoCommand(cmd *cobra.Command, conn *apiClient, name string) ([]stri
 }
 
 // switchImpact describes the safety rules that a switch gates.
-func switchImpact(cmd *cobra.Command, conn *apiClient, name string) (string, error) {
-	cfg, err := conn.config(cmd.Context())
+func switchImpact(cmd *cobra.Command, conn *cli.Connection, name string) (string, error) {
+	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return "", err
 	}
@@ -116,17 +117,17 @@ func switchImpact(cmd *cobra.Command, conn *apiClient, name string) (string, err
 	if len(rules) == 0 {
 		return "no safety rule uses switch " + name, nil
 	}
-	return countText(len(rules), "safety rule") + " (" + shortList(rules) + ") gated by switch " + name, nil
+	return cli.CountText(len(rules), "safety rule") + " (" + cli.ShortList(rules) + ") gated by switch " + name, nil
 }
 
-func switchListCommand(g *globalFlags) *cobra.Command {
+func switchListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the switches",
 		Example: "  meridian switch list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSwitches(ctx) }, printSwitches)
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) { return c.ListSwitches(ctx) }, printSwitches)
 		},
 	}
 }
@@ -143,21 +144,21 @@ func printSwitches(out io.Writer, list api.SwitchList) {
 		if v.On {
 			is = "on"
 		}
-		rows = append(rows, []string{v.Name, is, cmp.Or(v.ActorName, v.Actor), formatTime(v.At), orDash(strings.Join(v.Rules, ", ")), v.Reason})
+		rows = append(rows, []string{v.Name, is, cmp.Or(v.ActorName, v.Actor), cli.FormatTime(v.At), cli.OrDash(strings.Join(v.Rules, ", ")), v.Reason})
 	}
-	printTable(out, []string{"NAME", "IS", "BY", "SINCE", "RULES", "REASON"}, rows)
+	cli.PrintTable(out, []string{"NAME", "IS", "BY", "SINCE", "RULES", "REASON"}, rows)
 }
 
-func switchDeleteCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func switchDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:     "delete NAME",
 		Short:   "Delete a switch",
 		Long:    "Delete a switch. A deleted switch counts as off. You cannot delete one that a safety rule uses.",
 		Example: "  meridian switch delete change-window",
-		Args:    exactlyOneArg("NAME", "a safety switch's name from meridian switch list"),
+		Args:    cli.ExactlyOneArg("NAME", "a safety switch's name from meridian switch list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -167,7 +168,7 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
 
@@ -175,11 +176,11 @@ func switchDeleteCommand(g *globalFlags) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { printUndo(out, undoArgs...) })
+			return cli.SendWrite(cmd, g, call, "Deleted switch "+args[0]+".", func(out io.Writer) { cli.PrintUndo(out, undoArgs...) })
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }

@@ -7,10 +7,12 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
 // printFieldDoc prints the documentation of a configuration field and lists its subfields.
-func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequired bool) error {
+func printFieldDoc(g *cli.GlobalFlags, w io.Writer, path string, s *schema, isRequired bool) error {
 	all, err := loadSchemas()
 	if err != nil {
 		return err
@@ -22,7 +24,7 @@ func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequir
 		f.Fields = append(f.Fields, p.doc(path+"."+p.name, slices.Contains(required, p.name)))
 	}
 
-	if done, err := g.printStructuredValue(w, f); done || err != nil {
+	if done, err := g.PrintStructuredValue(w, f); done || err != nil {
 		return err
 	}
 
@@ -32,7 +34,7 @@ func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequir
 	}
 
 	fmt.Fprintf(w, "%s  (%s%s)\n", f.Path, f.Type, need)
-	for _, l := range wrapText(f.Description, maxLineWidth-2) {
+	for _, l := range wrapText(f.Description, cli.MaxLineWidth-2) {
 		fmt.Fprintln(w, "  "+l)
 	}
 
@@ -60,10 +62,10 @@ func printFieldDoc(g *globalFlags, w io.Writer, path string, s *schema, isRequir
 		if c.Required {
 			what = strings.TrimSpace("(required) " + what)
 		}
-		rows = append(rows, []string{strings.TrimPrefix(c.Path, path+"."), c.Type, orDash(what)})
+		rows = append(rows, []string{strings.TrimPrefix(c.Path, path+"."), c.Type, cli.OrDash(what)})
 	}
 
-	printTable(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
+	cli.PrintTable(w, []string{"FIELD", "TYPE", "WHAT"}, rows)
 	return nil
 }
 
@@ -115,7 +117,7 @@ func exampleText(n yaml.Node) string {
 	}
 
 	text, err := yaml.Marshal(&n)
-	if err == nil && len(text) > maxLineWidth-12 {
+	if err == nil && len(text) > cli.MaxLineWidth-12 {
 		plain(&n, 0)
 		var b strings.Builder
 		e := yaml.NewEncoder(&b)

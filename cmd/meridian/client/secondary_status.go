@@ -8,10 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func secondaryStatusCommand(g *globalFlags) *cobra.Command {
+func secondaryStatusCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "status [ZONE]",
 		Aliases: []string{"list"},
@@ -25,12 +26,14 @@ func secondaryStatusCommand(g *globalFlags) *cobra.Command {
   bogus    the primary's signatures have expired; validating resolvers reject the zone
   held     dropped zones or new members of a catalog wait for meridian zone secondary approve`,
 		Example: "  meridian zone secondary status\n  meridian zone secondary status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, namesAt("secondary-zones")),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secondary-zones")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) == 0 {
-				return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSecondaryStatus(ctx) }, printSecondaryList)
+				return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
+					return c.ListSecondaryStatus(ctx)
+				}, printSecondaryList)
 			}
-			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) {
 				return c.GetSecondaryStatus(ctx, args[0])
 			}, printSecondaryZone)
 		},
@@ -49,17 +52,17 @@ func printSecondaryList(w io.Writer, list api.SecondaryStatusList) {
 		if z.Primary != "" {
 			serial = fmt.Sprint(z.Serial)
 		}
-		rows = append(rows, []string{z.Name, z.State, serial, secondarySizeText(z), fmt.Sprint(len(z.Hidden)), formatTimeOrDash(z.RefreshedAt)})
+		rows = append(rows, []string{z.Name, z.State, serial, secondarySizeText(z), fmt.Sprint(len(z.Hidden)), cli.FormatTimeOrDash(z.RefreshedAt)})
 	}
-	printTable(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
+	cli.PrintTable(w, []string{"ZONE", "STATE", "SERIAL", "SIZE", "HIDDEN", "REFRESHED"}, rows)
 }
 
 // secondarySizeText formats the number of zones in a catalog, or of records in a zone.
 func secondarySizeText(z api.SecondaryStatus) string {
 	if z.Catalog {
-		return countText(z.Members, "zone")
+		return cli.CountText(z.Members, "zone")
 	}
-	return countText(z.Records, "record")
+	return cli.CountText(z.Records, "record")
 }
 
 // printSecondarySummary prints the zone's state and what needs attention.
@@ -72,7 +75,7 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 
 	var warnings []string
 	if z.State == "bogus" {
-		warnings = append(warnings, "the primary's signatures expired at "+formatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
+		warnings = append(warnings, "the primary's signatures expired at "+cli.FormatTime(z.SignaturesExpireAt)+", so validating resolvers reject those records; sign the zone again there, and raise its serial")
 	}
 
 	warnings = append(warnings, z.Unsteered...)
@@ -81,26 +84,26 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 	}
 
 	if len(z.Skipped) > 0 {
-		warnings = append(warnings, "skipped members that already exist here: "+shortList(z.Skipped))
+		warnings = append(warnings, "skipped members that already exist here: "+cli.ShortList(z.Skipped))
 	}
 
 	warnings = append(warnings, z.Overridden...)
 	warnings = append(warnings, z.Unanswered...)
-	printWarnings(w, warnings)
+	cli.PrintWarnings(w, warnings)
 
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
-		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", ShellQuote(z.Name))
+		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", cli.ShellQuote(z.Name))
 	}
 	if z.Hold != "" {
-		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, shortList(z.Held))
-		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", ShellQuote(z.Name))
+		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, cli.ShortList(z.Held))
+		fmt.Fprintf(w, "Fix the catalog, or run: meridian zone secondary approve %s\n", cli.ShellQuote(z.Name))
 	}
 }
 
 // awaitingMembersText lists the new members of a catalog that need approval.
 func awaitingMembersText(z api.SecondaryStatus) string {
-	return shortListOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
+	return cli.ShortListOf(z.Awaiting, len(z.Awaiting)+z.MoreAwaiting)
 }
 
 func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
@@ -117,10 +120,10 @@ func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
 	}
 
 	line(z.MemberOf != "", "Catalog", z.MemberOf)
-	line(z.Primary != "", "Transferred", fmt.Sprintf("%s by %s from %s", formatTime(z.TransferredAt), how, z.Primary))
-	line(z.Primary != "", "Refreshed", formatTime(z.RefreshedAt))
-	line(!z.ExpiresAt.IsZero(), "Expires", formatTime(z.ExpiresAt))
-	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+formatTime(z.SignaturesExpireAt))
-	line(z.Problem != "", "Failing", "since "+formatTime(z.FailingSince))
+	line(z.Primary != "", "Transferred", fmt.Sprintf("%s by %s from %s", cli.FormatTime(z.TransferredAt), how, z.Primary))
+	line(z.Primary != "", "Refreshed", cli.FormatTime(z.RefreshedAt))
+	line(!z.ExpiresAt.IsZero(), "Expires", cli.FormatTime(z.ExpiresAt))
+	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+cli.FormatTime(z.SignaturesExpireAt))
+	line(z.Problem != "", "Failing", "since "+cli.FormatTime(z.FailingSince))
 	line(z.Problem != "", "Error", z.Problem)
 }

@@ -8,12 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func secretCommand(g *globalFlags) *cobra.Command {
+func secretCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secret",
 		Short: "Manage credentials and who may use them",
@@ -24,10 +25,10 @@ func secretCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-func secretSetCommand(g *globalFlags) *cobra.Command {
+func secretSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var file string
 	var binding *api.SecretBinding
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "set NAME",
 		Short: "Create or replace a secret",
@@ -46,61 +47,61 @@ its binding.`,
 		Example: `  meridian secret set db-password < password.txt
   cat client.crt client.key | meridian secret set db-client
   meridian secret set db-password`,
-		Args: exactlyOneArg("NAME", "such as db-password"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
+		Args: cli.ExactlyOneArg("NAME", "such as db-password"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			value, err := readSecretValue(cmd, file)
+			value, err := cli.ReadSecretValue(cmd, file)
 			if err != nil {
 				return err
 			}
 
-			list, _, err := decode[api.SecretList](readResponse(conn.ListSecrets(cmd.Context())))
+			list, _, err := cli.Decode[api.SecretList](cli.ReadResponse(conn.ListSecrets(cmd.Context())))
 			if err != nil {
 				return err
 			}
 
 			existed := slices.ContainsFunc(list.Items, func(s api.SecretName) bool { return s.Name == args[0] })
 			out := cmd.OutOrStdout()
-			if dryRun.enabled { // the real request would reveal the value
+			if dryRun.Enabled { // the real request would reveal the value
 				return previewSecretWrite(cmd, g, conn, args[0], bindingOrNil(binding), existed)
 			}
 
-			result, r, err := decode[api.WriteResult](readResponse(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: bindingOrNil(binding)})))
+			result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(conn.PutSecret(cmd.Context(), args[0], nil, api.SecretWrite{Value: value, Binding: bindingOrNil(binding)})))
 			if err != nil {
-				return withoutPositions(err)
+				return cli.WithoutPositions(err)
 			}
-			if done, err := g.printStructured(out, r.body); done || err != nil {
+			if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 				return err
 			}
 
 			fmt.Fprintf(out, "Saved secret %s.\n", args[0])
-			g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+			g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 			if existed {
-				printNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
+				cli.PrintNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
 			} else {
-				printUndo(out, "secret", "delete", args[0])
+				cli.PrintUndo(out, "secret", "delete", args[0])
 			}
 			return nil
 		},
 	}
 
-	binding, dryRun = addBindingFlags(c), addDryRunFlag(c)
-	addReasonFlag(c, g)
+	binding, dryRun = addBindingFlags(c), cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	c.Flags().StringVarP(&file, "file", "f", "-", "read the value from this file (- for standard input)")
 	return c
 }
 
 // previewSecretWrite implements secret set --dry-run. It prints the request with a placeholder for the value.
-func previewSecretWrite(cmd *cobra.Command, g *globalFlags, conn *apiClient, name string, binding *api.SecretBinding, existed bool) error {
-	cfg, err := conn.config(cmd.Context())
+func previewSecretWrite(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, name string, binding *api.SecretBinding, existed bool) error {
+	cfg, err := conn.Config(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -110,8 +111,8 @@ func previewSecretWrite(cmd *cobra.Command, g *globalFlags, conn *apiClient, nam
 		what = "replaces the existing secret"
 	}
 
-	_, err = (&dryRunner{enabled: true}).preview(cmd, g, conn, func() (*http.Response, error) {
-		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: secretPlaceholder, Binding: binding})
+	_, err = (&cli.DryRunner{Enabled: true}).Preview(cmd, g, conn, func() (*http.Response, error) {
+		return conn.PutSecret(cmd.Context(), name, nil, api.SecretWrite{Value: cli.SecretPlaceholder, Binding: binding})
 	}, what+"; "+secretUsersText(&cfg, name))
 	return err
 }
@@ -130,47 +131,47 @@ func secretUsersText(cfg *policy.Config, name string) string {
 	if len(monitors) == 0 {
 		return "no monitor uses it"
 	}
-	return countText(len(monitors), "monitor") + " (" + shortList(monitors) + ") would use it"
+	return cli.CountText(len(monitors), "monitor") + " (" + cli.ShortList(monitors) + ") would use it"
 }
 
-func secretDeleteCommand(g *globalFlags) *cobra.Command {
+func secretDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "delete NAME",
 		Short: "Delete a secret",
 		Long: `Delete a secret, after confirmation. You cannot delete one that is in use. Changing a key in
 the web UI stores a new secret, so delete the old one here.`,
 		Example: "  meridian secret delete db-password",
-		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
+		Args:    cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			cfg, err := conn.config(cmd.Context())
+			cfg, err := conn.Config(cmd.Context())
 			if err != nil {
 				return err
 			}
 
 			impact := "secret " + args[0] + "; " + secretUsersText(&cfg, args[0])
 			call := func() (*http.Response, error) { return conn.DeleteSecret(cmd.Context(), args[0], nil) }
-			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
+			if err := cli.Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
 				return err
 			}
 
-			return sendWrite(cmd, g, call, "Deleted secret "+args[0]+".", func(out io.Writer) {
-				printNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
+			return cli.SendWrite(cmd, g, call, "Deleted secret "+args[0]+".", func(out io.Writer) {
+				cli.PrintNoUndo(out, "the old value cannot be recovered; set it again from your own copy")
 			})
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -31,10 +32,10 @@ func bindingOrNil(b *api.SecretBinding) *api.SecretBinding {
 }
 
 // secretBindCommand returns meridian secret bind, which limits a secret to some uses and destinations.
-func secretBindCommand(g *globalFlags) *cobra.Command {
+func secretBindCommand(g *cli.GlobalFlags) *cobra.Command {
 	var binding *api.SecretBinding
 	var current bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "bind NAME",
 		Short: "Limit a secret to some uses and destinations",
@@ -51,13 +52,13 @@ that the name may have.`,
 		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
   meridian secret bind hook-key --to https://alerts.example.com/meridian
   meridian secret bind db-password --current`,
-		Args: exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
+		Args: cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
 				return errors.New("say how the secret may be used: give --use for its purposes, --to for the hosts it may be sent to, or --current to allow only what it does now; to remove all limits, run meridian secret unbind")
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -74,16 +75,16 @@ that the name may have.`,
 			}
 
 			call := func() (*http.Response, error) { return conn.BindSecret(cmd.Context(), args[0], nil, *binding) }
-			if done, err := dryRun.preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
 			}
-			return withoutLineNumbers(sendWrite(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), bindingUndoPrinter(old)))
+			return cli.WithoutLineNumbers(cli.SendWrite(cmd, g, call, fmt.Sprintf("Bound secret %s: %s.", args[0], bindingText(binding)), bindingUndoPrinter(old)))
 		},
 	}
 
-	binding, dryRun = addBindingFlags(c), addDryRunFlag(c)
+	binding, dryRun = addBindingFlags(c), cli.AddDryRunFlag(c)
 	c.Flags().BoolVar(&current, "current", false, "allow the uses and destinations that the secret has now")
-	addReasonFlag(c, g)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -109,16 +110,16 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 	return nil
 }
 
-func secretUnbindCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func secretUnbindCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:     "unbind NAME",
 		Short:   "Remove a secret's binding",
 		Long:    "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
 		Example: "  meridian secret unbind db-password",
-		Args:    exactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: completeArgs(g, namesAt("secrets")),
+		Args:    cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -129,15 +130,15 @@ func secretUnbindCommand(g *globalFlags) *cobra.Command {
 			}
 
 			call := func() (*http.Response, error) { return conn.UnbindSecret(cmd.Context(), args[0], nil) }
-			if done, err := dryRun.preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, "secret "+args[0]); done || err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Secret "+args[0]+" has no binding now.", bindingUndoPrinter(old))
+			return cli.SendWrite(cmd, g, call, "Secret "+args[0]+" has no binding now.", bindingUndoPrinter(old))
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -145,7 +146,7 @@ func secretUnbindCommand(g *globalFlags) *cobra.Command {
 func bindingUndoPrinter(old api.SecretAccess) func(io.Writer) {
 	return func(out io.Writer) {
 		if old.Binding == nil {
-			printUndo(out, "secret", "unbind", old.Name)
+			cli.PrintUndo(out, "secret", "unbind", old.Name)
 			return
 		}
 
@@ -156,13 +157,13 @@ func bindingUndoPrinter(old api.SecretAccess) func(io.Writer) {
 		for _, to := range old.Binding.Destinations {
 			words = append(words, "--to", to)
 		}
-		printUndo(out, words...)
+		cli.PrintUndo(out, words...)
 	}
 }
 
 // fetchSecretAccess returns the binding, uses and holders of the named secret.
-func fetchSecretAccess(ctx context.Context, conn *apiClient, name string) (api.SecretAccess, error) {
-	list, _, err := decode[api.SecretAccessList](readResponse(conn.ListSecretAccess(ctx)))
+func fetchSecretAccess(ctx context.Context, conn *cli.Connection, name string) (api.SecretAccess, error) {
+	list, _, err := cli.Decode[api.SecretAccessList](cli.ReadResponse(conn.ListSecretAccess(ctx)))
 	if err != nil {
 		return api.SecretAccess{}, err
 	}
@@ -175,7 +176,7 @@ func fetchSecretAccess(ctx context.Context, conn *apiClient, name string) (api.S
 
 // secretAccessCommand returns meridian secret access, which lists each secret with the identities that could redirect
 // it.
-func secretAccessCommand(g *globalFlags) *cobra.Command {
+func secretAccessCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "access",
 		Short: "List each secret with who could redirect it",
@@ -185,7 +186,7 @@ confines them to destinations that they do not control.`,
 		Example: "  meridian secret access\n  meridian secret access -o json",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, c *apiClient) (*http.Response, error) { return c.ListSecretAccess(ctx) }, printSecretAccess)
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, c *cli.Connection) (*http.Response, error) { return c.ListSecretAccess(ctx) }, printSecretAccess)
 		},
 	}
 }
@@ -223,7 +224,7 @@ func printSecretAccess(w io.Writer, list api.SecretAccessList) {
 	}
 
 	if !list.Enforced {
-		printWarnings(w, []string{"scopes and bindings do not protect secrets until the cluster is at feature level 12; see meridian cluster upgrade"})
+		cli.PrintWarnings(w, []string{"scopes and bindings do not protect secrets until the cluster is at feature level 12; see meridian cluster upgrade"})
 	}
 }
 

@@ -10,10 +10,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func serverCommand(g *globalFlags) *cobra.Command {
+func serverCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "server",
 		Short: "List, add, replace and remove the servers behind your services",
@@ -30,7 +31,7 @@ meridian cluster and meridian serve.`,
 	return c
 }
 
-func serverListCommand(g *globalFlags) *cobra.Command {
+func serverListCommand(g *cli.GlobalFlags) *cobra.Command {
 	var filter api.ListServersParams
 	c := &cobra.Command{
 		Use:   "list [ADDRESS]",
@@ -38,10 +39,10 @@ func serverListCommand(g *globalFlags) *cobra.Command {
 		Long: `List each server once, with the services that use its address. HEALTH is degraded if it is down
 for only some of them; --service shows what one of them sees.`,
 		Example: "  meridian server list\n  meridian server list --service www.gtm.example.com\n  meridian server list 192.0.2.10 -o json",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, serverAddresses),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			filter.Address = cmp.Or(args...)
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListServers(ctx, &filter)
 			}, printServers)
 		},
@@ -56,22 +57,22 @@ func printServers(w io.Writer, list api.ServerList) {
 	var rows [][]string
 	var owners []string
 	for _, s := range mergeFamilies(list.Items) {
-		rows = append(rows, []string{s.Address, orDash(s.Region), string(s.State), orDash(shortList(s.Services)), orDash(s.Why)})
+		rows = append(rows, []string{s.Address, cli.OrDash(s.Region), string(s.State), cli.OrDash(cli.ShortList(s.Services)), cli.OrDash(s.Why)})
 		owners = append(owners, strings.Join(s.Owners, ", "))
 	}
-	printTable(w, addOwnerColumn([]string{"SERVER", "REGION", "HEALTH", "SERVICES", "WHY"}, rows, owners), rows)
+	cli.PrintTable(w, addOwnerColumn([]string{"SERVER", "REGION", "HEALTH", "SERVICES", "WHY"}, rows, owners), rows)
 }
 
 // serverAddresses lists the servers, for completion.
-func serverAddresses(ctx context.Context, conn *apiClient) (addresses []string) {
-	list, _, _ := decode[api.ServerList](readResponse(conn.ListServers(ctx, nil)))
+func serverAddresses(ctx context.Context, conn *cli.Connection) (addresses []string) {
+	list, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, nil)))
 	for _, s := range list.Items {
 		addresses = append(addresses, s.Address)
 	}
 	return addresses
 }
 
-func serverAddCommand(g *globalFlags) *cobra.Command {
+func serverAddCommand(g *cli.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "addServer"}}
 	var places []string
 	c := &cobra.Command{
@@ -115,7 +116,7 @@ a steering tree with weighted, geo or nested branches that gains a region.`,
 	return c
 }
 
-func serverReplaceCommand(g *globalFlags) *cobra.Command {
+func serverReplaceCommand(g *cli.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "replaceServer"}}
 	c := &cobra.Command{
 		Use:   "replace OLD NEW",
@@ -129,7 +130,7 @@ A drain of the old address does not cover the new one; the command warns of that
 		Example: `  meridian server replace 192.0.2.10 192.0.2.20
   meridian server replace 192.0.2.10 192.0.2.20 --service www.gtm.example.com --dry-run
   meridian server replace 192.0.2.10+2001:db8::10 192.0.2.20+2001:db8::20`,
-		ValidArgsFunction: completeArgs(g, serverAddresses),
+		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if len(args) != 2 {
 				return errors.New("give the old and the new address, as in: meridian server replace 192.0.2.10 192.0.2.20")
@@ -145,7 +146,7 @@ A drain of the old address does not cover the new one; the command warns of that
 	return c
 }
 
-func serverRemoveCommand(g *globalFlags) *cobra.Command {
+func serverRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 	e := &serviceEdit{outline: api.EditOutline{Action: "removeServer"}, deletes: true}
 	c := &cobra.Command{
 		Use:   "remove ADDRESS",
@@ -156,7 +157,7 @@ which clients move, asks you to confirm, and says how long the server must keep 
 The last server of a region takes its pool along. That of a service cannot be removed; use
 meridian service delete. To take a server out only for a while, use meridian drain ADDRESS.`,
 		Example: "  meridian server remove 192.0.2.11\n  meridian server remove 192.0.2.11 --service www.gtm.example.com --yes",
-		Args:    exactlyOneArg("ADDRESS", "from meridian server list"), ValidArgsFunction: completeArgs(g, serverAddresses),
+		Args:    cli.ExactlyOneArg("ADDRESS", "from meridian server list"), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e.outline.Address = args[0]
 			return e.run(cmd, g)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -20,9 +21,9 @@ func looksLikeHost(text string) bool {
 }
 
 // getServerHealth prints the server with an address, and its probes in each pool. Programs get its endpoints' health.
-func getServerHealth(cmd *cobra.Command, g *globalFlags, conn *apiClient, address string) error {
+func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, address string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	servers, _, err := decode[api.ServerList](readResponse(conn.ListServers(ctx, &api.ListServersParams{Address: address})))
+	servers, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &api.ListServersParams{Address: address})))
 	if err != nil {
 		return err
 	}
@@ -33,7 +34,7 @@ func getServerHealth(cmd *cobra.Command, g *globalFlags, conn *apiClient, addres
 	var failing, working []api.EndpointHealth
 	for _, server := range servers.Items {
 		host, _, _ := strings.Cut(server.Address, "+")
-		found, _, err := decode[api.HealthList](readResponse(conn.ListHealth(ctx, &api.ListHealthParams{Q: host})))
+		found, _, err := cli.Decode[api.HealthList](cli.ReadResponse(conn.ListHealth(ctx, &api.ListHealthParams{Q: host})))
 		if err != nil {
 			return err
 		}
@@ -50,13 +51,13 @@ func getServerHealth(cmd *cobra.Command, g *globalFlags, conn *apiClient, addres
 	}
 
 	all := slices.Concat(failing, working)
-	if done, err := g.printStructuredValue(out, map[string]any{"items": all}); done || err != nil {
+	if done, err := g.PrintStructuredValue(out, map[string]any{"items": all}); done || err != nil {
 		return err
 	}
 
 	printServers(out, servers)
 	for _, listed := range all[:min(len(all), maxHealthPools)] {
-		h, _, err := decode[api.EndpointHealth](readResponse(conn.GetHealth(ctx, strings.TrimPrefix(listed.Endpoint, "endpoint/"))))
+		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(ctx, strings.TrimPrefix(listed.Endpoint, "endpoint/"))))
 		if err != nil {
 			return err
 		}
@@ -64,7 +65,7 @@ func getServerHealth(cmd *cobra.Command, g *globalFlags, conn *apiClient, addres
 	}
 
 	if more := len(all) - maxHealthPools; more > 0 {
-		fmt.Fprintf(out, "\nand %s (-o json lists them)\n", countText(more, "more pool"))
+		fmt.Fprintf(out, "\nand %s (-o json lists them)\n", cli.CountText(more, "more pool"))
 	}
 	return nil
 }
@@ -76,7 +77,7 @@ func printPoolProbes(w io.Writer, h api.EndpointHealth) {
 	}
 
 	for _, c := range h.Checks {
-		fmt.Fprintf(w, "\nPool %s, monitor %s: %s\n", h.Pool, c.Monitor, colourStatus(w, string(c.Verdict.Status)))
+		fmt.Fprintf(w, "\nPool %s, monitor %s: %s\n", h.Pool, c.Monitor, cli.ColourStatus(w, string(c.Verdict.Status)))
 		printHoldReason(w, h.Endpoint, c.Verdict)
 		printVantageReports(w, c)
 		printLatestError(w, c)

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -47,7 +48,7 @@ func mergeServer(parts []api.ServerSummary) api.ServerSummary {
 			reasons = append(reasons, s.Why)
 		}
 		if s.State != "up" {
-			exceptions = append(exceptions, string(s.State)+" in pool "+shortList(poolsOf(s.Endpoints)))
+			exceptions = append(exceptions, string(s.State)+" in pool "+cli.ShortList(poolsOf(s.Endpoints)))
 		}
 	}
 
@@ -71,7 +72,7 @@ func mergeServer(parts []api.ServerSummary) api.ServerSummary {
 
 func poolsOf(endpoints []string) (pools []string) {
 	for _, id := range endpoints {
-		pools = append(pools, poolOf(id))
+		pools = append(pools, cli.PoolOf(id))
 	}
 	return pools
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -19,7 +20,7 @@ const (
 	placeUsage = "a region's airport code, cloud region, city (\"Portland, OR\") or LAT,LON, as `REGION=PLACE`"
 )
 
-func serviceCommand(g *globalFlags) *cobra.Command {
+func serviceCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "service",
 		Short: "Create, list, update and delete names that fail over between servers",
@@ -42,7 +43,7 @@ type serviceOptions struct {
 	noProbe, yes    bool
 }
 
-func serviceCreateCommand(g *globalFlags) *cobra.Command {
+func serviceCreateCommand(g *cli.GlobalFlags) *cobra.Command {
 	o := &serviceOptions{}
 	c := &cobra.Command{
 		Use:   "create NAME --check URL --server REGION=ADDRESS...",
@@ -71,7 +72,7 @@ is a cloud region, an airport code or a city, or else from its server's address.
       --server us-east=192.0.2.10 --server eu-central=198.51.100.10
   meridian service create mq.gtm.example.com --check tcp://:5672 --failover \
       --server main=192.0.2.20,192.0.2.21 --server spare=198.51.100.20 --dry-run > mq.yaml`,
-		Args: exactlyOneArg("NAME", "such as www.gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
+		Args: cli.ExactlyOneArg("NAME", "such as www.gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			o.outline.Name = args[0]
 			if err := o.parseFlags(); err != nil {
@@ -90,9 +91,9 @@ is a cloud region, an airport code or a city, or else from its server's address.
 	f.BoolVar(&o.outline.ReplaceRecords, "replace-records", false, "take the place of the zone's records at this name")
 	f.BoolVar(&o.noProbe, "no-probe", false, "create the service without probing its servers first")
 	f.Bool("dry-run", false, "print the objects as a document for apply, without probing or changing anything")
-	addYesFlag(c, &o.yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddYesFlag(c, &o.yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -138,55 +139,55 @@ func parseServers(what string, texts, places []string) (servers []api.ServerOutl
 }
 
 // create has the node build the objects, probes the servers, and applies the change.
-func (o *serviceOptions) create(cmd *cobra.Command, g *globalFlags) error {
-	conn, err := g.connect()
+func (o *serviceOptions) create(cmd *cobra.Command, g *cli.GlobalFlags) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	s, r, err := decode[api.ServiceSuggestion](readResponse(conn.SuggestService(ctx, o.outline)))
+	s, r, err := cli.Decode[api.ServiceSuggestion](cli.ReadResponse(conn.SuggestService(ctx, o.outline)))
 	if err != nil {
-		return withFlagNames(err)
+		return cli.WithFlagNames(err)
 	}
 
-	c, err := planCreation(ctx, g, conn, r, "service "+s.Name)
+	c, err := cli.PlanCreation(ctx, g, conn, r, "service "+s.Name)
 	if err != nil {
 		return err
 	}
 
-	warnings := slices.Concat(s.Warnings, c.plan.Warnings)
-	if g.dryRun {
-		noteDryRun(cmd, warnings)
+	warnings := slices.Concat(s.Warnings, c.Plan.Warnings)
+	if g.DryRun {
+		cli.NoteDryRun(cmd, warnings)
 		if hint := o.applyHint(s.Zone); hint != "" {
 			fmt.Fprintln(cmd.ErrOrStderr(), hint)
 			s.Notes = append(s.Notes, hint)
 		}
-		return printServiceDocument(out, g, s, c.fields["document"])
+		return printServiceDocument(out, g, s, c.Fields["document"])
 	}
 
-	progress := g.progressOutput(cmd)
+	progress := g.ProgressOutput(cmd)
 	fmt.Fprintln(progress, strings.Join(s.Notes, "\n"))
-	printWarnings(progress, warnings)
+	cli.PrintWarnings(progress, warnings)
 	if !o.noProbe {
-		if err := c.probe(ctx, progress, "created", "Correct --check or --server. If no clients use this name yet, you can pass --no-probe"); err != nil {
+		if err := c.Probe(ctx, progress, "created", "Correct --check or --server. If no clients use this name yet, you can pass --no-probe"); err != nil {
 			return err
 		}
 	}
 
 	// A new zone affects nobody until it is delegated, so a script need not confirm it.
-	if s.Zone != nil && o.outline.Zone == "" && isTerminal(cmd.InOrStdin()) {
+	if s.Zone != nil && o.outline.Zone == "" && cli.IsTerminal(cmd.InOrStdin()) {
 		offer := fmt.Sprintf("No zone contains %s, so this also creates zone %s, served by your nodes.", s.Name, s.Zone.Name)
-		if err := Confirm(cmd, o.yes, offer); err != nil {
+		if err := cli.Confirm(cmd, o.yes, offer); err != nil {
 			return err
 		}
 	}
 
 	next := "Check the servers with: meridian status"
 	if s.Zone != nil {
-		next = delegationHint(s.Zone.Name)
+		next = cli.DelegationHint(s.Zone.Name)
 	}
-	return c.apply(cmd, g, s.Steps, next)
+	return c.Apply(cmd, g, s.Steps, next)
 }
 
 // applyHint returns what apply needs besides the document of a dry run, or "".
@@ -201,9 +202,9 @@ func (o *serviceOptions) applyHint(newZone *api.ZoneSuggestion) string {
 }
 
 // printServiceDocument prints a suggestion's objects for apply. In YAML, comments hold the rest.
-func printServiceDocument(w io.Writer, g *globalFlags, s api.ServiceSuggestion, objects json.RawMessage) error {
-	if g.output == "json" {
-		_, err := g.printStructuredValue(w, objects)
+func printServiceDocument(w io.Writer, g *cli.GlobalFlags, s api.ServiceSuggestion, objects json.RawMessage) error {
+	if g.Output == "json" {
+		_, err := g.PrintStructuredValue(w, objects)
 		return err
 	}
 
@@ -214,7 +215,7 @@ func printServiceDocument(w io.Writer, g *globalFlags, s api.ServiceSuggestion, 
 
 	var header strings.Builder
 	fmt.Fprintln(&header, strings.Join(s.Notes, "\n"))
-	printProviderSteps(&header, s.Steps)
+	cli.PrintProviderSteps(&header, s.Steps)
 	for line := range strings.Lines(header.String()) {
 		fmt.Fprintln(w, strings.TrimSpace("# "+line))
 	}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -24,11 +25,11 @@ type serviceEdit struct {
 	deletes             bool // it needs confirmation, and no probes
 	noProbe, yes, draft bool
 
-	suggestedBatch
+	cli.SuggestedBatch
 	shown *api.EditSuggestion // without its changes
 }
 
-func (e *serviceEdit) addFlags(c *cobra.Command, g *globalFlags) {
+func (e *serviceEdit) addFlags(c *cobra.Command, g *cli.GlobalFlags) {
 	f := c.Flags()
 	if !e.deletes {
 		f.BoolVar(&e.noProbe, "no-probe", false, "skip the probes; a server that does not work may then get clients")
@@ -37,49 +38,49 @@ func (e *serviceEdit) addFlags(c *cobra.Command, g *globalFlags) {
 	f.Bool("dry-run", false, "show the change and which clients would move, without probing or changing anything")
 	f.BoolVar(&e.outline.Force, "force", false, "go ahead even if another tool manages an object, or a refusal asks for it")
 	f.BoolVar(&e.draft, "draft", false, "propose the change as a draft for review, instead of making it")
-	addYesFlag(c, &e.yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddYesFlag(c, &e.yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 }
 
-func (e *serviceEdit) addServiceFlag(c *cobra.Command, g *globalFlags, usage string) {
+func (e *serviceEdit) addServiceFlag(c *cobra.Command, g *cli.GlobalFlags, usage string) {
 	c.Flags().StringSliceVar(&e.outline.Services, "service", nil, usage)
 	_ = c.RegisterFlagCompletionFunc("service", completeEach(g, kindNames("services")))
 }
 
 // run previews the edit, probes its servers, and makes or proposes the change.
-func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
+func (e *serviceEdit) run(cmd *cobra.Command, g *cli.GlobalFlags) (err error) {
 	if cmd.Flags().Changed("service") && len(e.outline.Services) == 0 { // an unset variable must not mean every service
 		return errors.New("--service is empty; give a service's name")
 	}
-	if e.conn, err = g.connect(); err != nil {
+	if e.Conn, err = g.Connect(); err != nil {
 		return err
 	}
 
-	ctx, out, progress := cmd.Context(), cmd.OutOrStdout(), g.progressOutput(cmd)
-	e.conn.extendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
-	e.rebuild = func() error { return e.build(ctx, g) }
-	if err := e.rebuild(); err != nil {
+	ctx, out, progress := cmd.Context(), cmd.OutOrStdout(), g.ProgressOutput(cmd)
+	e.Conn.ExtendTimeout(ctx, 3*time.Minute) // a monitor's timeout can be a minute
+	e.Rebuild = func() error { return e.build(ctx, g) }
+	if err := e.Rebuild(); err != nil {
 		return err
 	}
 
 	if e.isEmpty() {
 		e.printNotes(progress)
-		printWarnings(progress, e.shown.Warnings)
+		cli.PrintWarnings(progress, e.shown.Warnings)
 		return e.finish(out, g, "No changes.")
 	}
 
-	if e.fields["plan"], err = e.preview(ctx); err != nil {
+	if e.Fields["plan"], err = e.Preview(ctx); err != nil {
 		return err
 	}
 
-	review := warningsWithCode(message.NeedsReview, e.plan)
-	if len(review) > 0 && !e.draft && !g.dryRun {
+	review := cli.WarningsWithCode(message.NeedsReview, e.Plan)
+	if len(review) > 0 && !e.draft && !g.DryRun {
 		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
 	}
 
 	e.describe(progress)
-	if g.dryRun {
+	if g.DryRun {
 		return e.finish(out, g, "Dry run: nothing was changed.")
 	}
 
@@ -88,23 +89,23 @@ func (e *serviceEdit) run(cmd *cobra.Command, g *globalFlags) (err error) {
 	case len(review) > 0:
 		fmt.Fprintln(progress, "The servers were not probed, because the change needs a review first.")
 	default:
-		if err := e.probe(ctx, progress, "changed", e.probeAdvice()); err != nil {
+		if err := e.Probe(ctx, progress, "changed", e.probeAdvice()); err != nil {
 			return err
 		}
 	}
 
-	if !e.draft && (e.deletes || (len(e.shown.Warnings) > 0 && isTerminal(cmd.InOrStdin()))) {
-		if err := Confirm(cmd, e.yes, "The change: "+e.shown.Summary+"."); err != nil {
+	if !e.draft && (e.deletes || (len(e.shown.Warnings) > 0 && cli.IsTerminal(cmd.InOrStdin()))) {
+		if err := cli.Confirm(cmd, e.yes, "The change: "+e.shown.Summary+"."); err != nil {
 			return err
 		}
 	}
 
 	// The batch's conditions do not notice that another service has begun to share an object, or a new drain.
-	if err := e.rebuild(); err != nil {
+	if err := e.Rebuild(); err != nil {
 		return err
 	}
 	if e.draft {
-		return sendDraft(cmd, g, &dryRunner{}, "", map[string]any{"title": cmp.Or(g.reason, e.shown.Summary), "changes": e.fields["changes"]})
+		return cli.SendDraft(cmd, g, &cli.DryRunner{}, "", map[string]any{"title": cmp.Or(g.Reason, e.shown.Summary), "changes": e.Fields["changes"]})
 	}
 	return e.apply(ctx, out, g)
 }
@@ -117,7 +118,7 @@ func (e *serviceEdit) probeAdvice() string {
 		return "Correct the address, or try again once the new server is ready"
 	case e.outline.Action != "addServer":
 		return "Correct the check, or repair the server. If it is meant to be off, first run meridian drain ADDRESS"
-	case slices.ContainsFunc(e.plan.Effects, movesAtOnce), slices.ContainsFunc(e.plan.Changes, addsPool):
+	case slices.ContainsFunc(e.Plan.Effects, movesAtOnce), slices.ContainsFunc(e.Plan.Changes, addsPool):
 		return "Correct the address, or try again once the server is ready"
 	}
 	return "Correct the address, or pass --no-probe to add the server now; it gets clients once it passes its check"
@@ -132,14 +133,14 @@ func addsPool(e api.Edit) bool {
 func movesAtOnce(e api.Effect) bool { return e.AtFirst == nil || e.AtFirst.Moved > 0 }
 
 // build asks the node for the change. After the first time, it fails unless the node describes it as it did then.
-func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
-	s, r, err := decode[api.EditSuggestion](readResponse(e.conn.SuggestEdit(ctx, e.outline)))
+func (e *serviceEdit) build(ctx context.Context, g *cli.GlobalFlags) error {
+	s, r, err := cli.Decode[api.EditSuggestion](cli.ReadResponse(e.Conn.SuggestEdit(ctx, e.outline)))
 	if err != nil {
-		flags := map[string]string{"check": "--check", "place": outlineFlags["place"], "pool": "--pool", "failover": "--failover"}
+		flags := map[string]string{"check": "--check", "place": cli.OutlineFlags["place"], "pool": "--pool", "failover": "--failover"}
 		if len(e.outline.Services) == 0 {
 			flags["services"] = "--service"
 		}
-		return withFlags(err, flags)
+		return cli.WithFlags(err, flags)
 	}
 
 	s.Changes = nil
@@ -151,15 +152,15 @@ func (e *serviceEdit) build(ctx context.Context, g *globalFlags) error {
 	}
 
 	e.shown = &s
-	return e.load(r, cmp.Or(g.reason, s.Summary))
+	return e.Load(r, cmp.Or(g.Reason, s.Summary))
 }
 
-func (e *serviceEdit) isEmpty() bool { return string(e.fields["changes"]) == "[]" }
+func (e *serviceEdit) isEmpty() bool { return string(e.Fields["changes"]) == "[]" }
 
 // describe prints the notes of the edit, and then its plan with the warnings of both.
 func (e *serviceEdit) describe(w io.Writer) {
-	plan := e.plan
-	owners := warningsWithCode(message.OwnedChanged, plan) // the edit has named them
+	plan := e.Plan
+	owners := cli.WarningsWithCode(message.OwnedChanged, plan) // the edit has named them
 	planned := slices.DeleteFunc(slices.Clone(plan.Warnings), func(w string) bool { return slices.Contains(owners, w) })
 	plan.Warnings = slices.Concat(e.shown.Warnings, planned)
 
@@ -172,7 +173,7 @@ func (e *serviceEdit) describe(w io.Writer) {
 	if len(e.shown.Notes) > 0 && len(plan.Warnings) == 0 {
 		fmt.Fprintln(w)
 	}
-	printEffectsAndChanges(w, plan)
+	cli.PrintEffectsAndChanges(w, plan)
 }
 
 func (e *serviceEdit) printNotes(w io.Writer) {
@@ -182,8 +183,8 @@ func (e *serviceEdit) printNotes(w io.Writer) {
 }
 
 // finish prints the outcome of a run that changes nothing.
-func (e *serviceEdit) finish(w io.Writer, g *globalFlags, text string) error {
-	done, err := g.printStructuredValue(w, e.fields)
+func (e *serviceEdit) finish(w io.Writer, g *cli.GlobalFlags, text string) error {
+	done, err := g.PrintStructuredValue(w, e.Fields)
 	if !done && err == nil {
 		fmt.Fprintln(w, text)
 	}
@@ -191,17 +192,17 @@ func (e *serviceEdit) finish(w io.Writer, g *globalFlags, text string) error {
 }
 
 // apply makes the change, and prints its result.
-func (e *serviceEdit) apply(ctx context.Context, w io.Writer, g *globalFlags) error {
-	result, err := e.commit(ctx)
+func (e *serviceEdit) apply(ctx context.Context, w io.Writer, g *cli.GlobalFlags) error {
+	result, err := e.Commit(ctx)
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructuredValue(w, e.fields); done || err != nil {
+	if done, err := g.PrintStructuredValue(w, e.Fields); done || err != nil {
 		return err
 	}
 
-	fmt.Fprintf(w, "Applied %s as revision %d.\n", changeCountText(e.plan), result.Revision)
-	g.printWriteStatus(w, result.Nodes, result.Unpublished, result.Warnings)
-	printUndo(w, "undo", strconv.FormatUint(result.Revision, 10))
+	fmt.Fprintf(w, "Applied %s as revision %d.\n", cli.ChangeCountText(e.Plan), result.Revision)
+	g.PrintWriteStatus(w, result.Nodes, result.Unpublished, result.Warnings)
+	cli.PrintUndo(w, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }

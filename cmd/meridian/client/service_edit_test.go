@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -42,15 +42,6 @@ func TestEditAfterAnotherWrite(t *testing.T) {
 	}
 }
 
-func TestNoRouteIsNotMendedByAllow(t *testing.T) {
-	for detail, want := range map[string]bool{"this node has no IPv6 route": false, "add it to probing.allow": true} {
-		advice := trialAdvice([]api.TrialCheck{{Result: policy.TrialUnknown, Blocking: true, Detail: detail}}, "it")
-		if strings.Contains(advice, "--allow") != want {
-			t.Errorf("%s: got %q", detail, advice)
-		}
-	}
-}
-
 func TestNoProbeIsAdvisedOnlyIfHarmless(t *testing.T) {
 	later := []api.Effect{{Moved: 0.5, AtFirst: &api.FirstEffect{}}}
 	for name, c := range map[string]struct {
@@ -64,7 +55,7 @@ func TestNoProbeIsAdvisedOnlyIfHarmless(t *testing.T) {
 		"a replaced address": {api.EditOutline{Action: "replaceServer"}, api.ConfigResult{Effects: later}, false},
 		"a changed check":    {api.EditOutline{Action: "updateService"}, api.ConfigResult{}, false},
 	} {
-		e := serviceEdit{outline: c.outline, suggestedBatch: suggestedBatch{plan: c.plan}}
+		e := serviceEdit{outline: c.outline, SuggestedBatch: cli.SuggestedBatch{Plan: c.plan}}
 		if got := e.probeAdvice(); strings.Contains(got, "--no-probe") != c.want {
 			t.Errorf("%s: got %q, want --no-probe in it: %v", name, got, c.want)
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -26,30 +27,30 @@ func TestCreateCommands(t *testing.T) {
 	}
 
 	const create = "service create --no-probe --check https://www.example.org/healthz --server us-east=192.0.2.10 "
-	run(create+"web.gtm.example.org --server 192.0.2.11", exitError, "has no region")
-	run(create+"web.gtm.example.org --place dc2=FRA", exitError, "must name the region of a --server")
-	run(create+"web.gtm.example.org --server dc2=10.0.0.1", exitError, "--place REGION=PLACE: neither its name")
-	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", exitOK,
+	run(create+"web.gtm.example.org --server 192.0.2.11", cli.ExitError, "has no region")
+	run(create+"web.gtm.example.org --place dc2=FRA", cli.ExitError, "must name the region of a --server")
+	run(create+"web.gtm.example.org --server dc2=10.0.0.1", cli.ExitError, "--place REGION=PLACE: neither its name")
+	run(create+"web.gtm.example.org --server dc2=10.0.0.1,10.0.0.2 --place dc2=FRA", cli.ExitOK,
 		"Region us-east exists already", "Region dc2 is near Frankfurt", "A failover takes up to about 41s for new connections",
 		"until one side closes them; see /docs/start/prepare",
 		"+ monitor/web-2\n", "gtm.example.org. 3600 NS ns3.gtm.example.org.", "ns3.gtm.example.org. 3600 A 192.0.2.3",
 		"www.example.org. 60 CNAME web.gtm.example.org.")
-	run(create+"a.new.example.org --dry-run -o json", exitOK, "meridian zone create new.example.org")
-	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1", exitOK, "only one server has an IPv4 address")
-	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1", exitOK, "families: independent\n",
+	run(create+"a.new.example.org --dry-run -o json", cli.ExitOK, "meridian zone create new.example.org")
+	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1", cli.ExitOK, "only one server has an IPv4 address")
+	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1", cli.ExitOK, "families: independent\n",
 		"write 192.0.2.11+2001:db8::1, so that one drain")
-	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", exitOK,
+	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", cli.ExitOK,
 		"addresses: [192.0.2.11, ", "lastResort: responsive")
-	run(create+"v6.gtm.example.org --server fra=192.0.2.11+lb.example.net", exitError, `"lb.example.net" is not an IP address`)
-	run(create+"v6.gtm.example.org --server fra=2001:db8::1+192.0.2.10", exitError, "192.0.2.10 is listed twice")
-	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", exitOK, "resolve: flatten", "families: independent\n")
-	run(create+"WEB.gtm.example.org.", exitError, "taken by service web.gtm.example.org")
+	run(create+"v6.gtm.example.org --server fra=192.0.2.11+lb.example.net", cli.ExitError, `"lb.example.net" is not an IP address`)
+	run(create+"v6.gtm.example.org --server fra=2001:db8::1+192.0.2.10", cli.ExitError, "192.0.2.10 is listed twice")
+	run(create+"gtm.example.org --dry-run --server fra=ns1.gtm.example.org", cli.ExitOK, "resolve: flatten", "families: independent\n")
+	run(create+"WEB.gtm.example.org.", cli.ExitError, "taken by service web.gtm.example.org")
 
-	run("zone add gtm.example.org a.old.gtm.example.org 60 A 192.0.2.7", exitOK, "revision")
-	run("zone create old.gtm.example.org", exitError, "a.old.gtm.example.org", "--yes")
-	run(create+"a.old.gtm.example.org", exitError, "--replace-records")
-	run(create+"a.old.gtm.example.org --replace-records", exitOK, "not delegated yet", "ns2.gtm.example.org. 3600 A 192.0.2.2")
-	run("zone create gtm.example.org", exitError, "exists already")
+	run("zone add gtm.example.org a.old.gtm.example.org 60 A 192.0.2.7", cli.ExitOK, "revision")
+	run("zone create old.gtm.example.org", cli.ExitError, "a.old.gtm.example.org", "--yes")
+	run(create+"a.old.gtm.example.org", cli.ExitError, "--replace-records")
+	run(create+"a.old.gtm.example.org --replace-records", cli.ExitOK, "not delegated yet", "ns2.gtm.example.org. 3600 A 192.0.2.2")
+	run("zone create gtm.example.org", cli.ExitError, "exists already")
 }
 
 func TestCertificateAdvice(t *testing.T) {
@@ -71,7 +72,7 @@ func TestCertificateAdvice(t *testing.T) {
 		{create + "https://www.example.org/", "switch to the DNS challenge", "_acme-challenge"},
 	} {
 		out, code := runLine(t, s.URL, step.line, "")
-		if code != exitOK || !strings.Contains(out, step.want) || strings.Contains(out, step.unwanted) {
+		if code != cli.ExitOK || !strings.Contains(out, step.want) || strings.Contains(out, step.unwanted) {
 			t.Errorf("meridian %s: want %q and not %q, got exit code %d:\n%s", step.line, step.want, step.unwanted, code, out)
 		}
 	}

@@ -7,11 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // sourceCommand returns meridian source, which manages the sources of traffic data.
-func sourceCommand(g *globalFlags) *cobra.Command {
+func sourceCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "source",
 		Short: "Forget retired access logs and loads",
@@ -22,8 +23,8 @@ drain of its endpoints is never called safe. List them with meridian get sources
 	return c
 }
 
-func sourceForgetCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func sourceForgetCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "forget ID",
 		Short: "Stop expecting reports from an access log or a load",
@@ -31,9 +32,9 @@ func sourceForgetCommand(g *globalFlags) *cobra.Command {
 first that the traffic it measured has ended, or is measured in another way. A source that
 reports again is remembered again.`,
 		Example: "  meridian source forget log/192.0.2.10@web1:access.log\n  meridian source forget load/region/us-east",
-		Args:    exactlyOneArg("ID", "a source from meridian get sources"),
+		Args:    cli.ExactlyOneArg("ID", "a source from meridian get sources"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -41,22 +42,22 @@ reports again is remembered again.`,
 			call := func() (*http.Response, error) {
 				return conn.ForgetSource(cmd.Context(), &api.ForgetSourceParams{Id: args[0]})
 			}
-			if done, err := dryRun.preview(cmd, g, conn, call, "drains no longer wait for "+args[0]); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, "drains no longer wait for "+args[0]); done || err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Forgot "+args[0]+".", func(out io.Writer) { printNoUndo(out, "the source is remembered again when it next reports") })
+			return cli.SendWrite(cmd, g, call, "Forgot "+args[0]+".", func(out io.Writer) { cli.PrintNoUndo(out, "the source is remembered again when it next reports") })
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
 // loadRetractCommand returns meridian load retract, which removes mistaken loads from the week's peaks.
-func loadRetractCommand(g *globalFlags) *cobra.Command {
+func loadRetractCommand(g *cli.GlobalFlags) *cobra.Command {
 	var above float64
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "retract TARGET --above VALUE",
 		Short: "Remove a mistaken load from the week's peaks",
@@ -64,30 +65,30 @@ func loadRetractCommand(g *globalFlags) *cobra.Command {
 --at peak no longer uses it. The current load is dropped too if it is above VALUE. Later
 reports are not affected.`,
 		Example: "  meridian load retract region/us-east --above 5000",
-		Args:    exactlyOneArg("TARGET", "such as region/us-east"),
+		Args:    cli.ExactlyOneArg("TARGET", "such as region/us-east"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !cmd.Flags().Changed("above") {
 				return fmt.Errorf("--above is required: give the highest load that %s can really have had", args[0])
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			what := fmt.Sprintf("the loads of %s above %s", args[0], formatFloat(above))
+			what := fmt.Sprintf("the loads of %s above %s", args[0], cli.FormatFloat(above))
 			call := func() (*http.Response, error) {
 				return conn.RetractLoad(cmd.Context(), &api.RetractLoadParams{Target: args[0], Above: above})
 			}
-			if done, err := dryRun.preview(cmd, g, conn, call, "drops the peaks with "+what); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, "drops the peaks with "+what); done || err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Retracted "+what+".", func(out io.Writer) { printNoUndo(out, "the peaks are deleted") })
+			return cli.SendWrite(cmd, g, call, "Retracted "+what+".", func(out io.Writer) { cli.PrintNoUndo(out, "the peaks are deleted") })
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	c.Flags().Float64Var(&above, "above", 0, "retract the loads above this value (required)")
 	return c
 }

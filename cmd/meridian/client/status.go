@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -23,8 +24,8 @@ const (
 // statusClockValues matches the parts of a status that change only because time passes.
 var statusClockValues = regexp.MustCompile(`\d+ (second|minute|hour|day)s?|"?\b(at|index)"?: .*`)
 
-func statusCommand(g *globalFlags) *cobra.Command {
-	var w *watcher
+func statusCommand(g *cli.GlobalFlags) *cobra.Command {
+	var w *cli.Watcher
 	c := &cobra.Command{
 		Use:   "status",
 		Short: "Show whether users are all right, and what to do if not",
@@ -47,31 +48,31 @@ Exit codes:
   meridian status -o json`,
 		Args: cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return w.run(cmd, g, func() error {
+			return w.Run(cmd, g, func() error {
 				ok, err := runStatus(cmd, g)
-				if err == nil && !ok && w.every == "" {
-					return errFound
+				if err == nil && !ok && w.Every == "" {
+					return cli.ErrFound
 				}
 				return err
 			})
 		},
 	}
 
-	w = addWatchFlag(c)
-	w.volatile = statusClockValues
+	w = cli.AddWatchFlag(c)
+	w.Volatile = statusClockValues
 	return c
 }
 
 // runStatus prints the status, and reports whether users are all right.
-func runStatus(cmd *cobra.Command, g *globalFlags) (ok bool, err error) {
-	conn, err := g.connect()
+func runStatus(cmd *cobra.Command, g *cli.GlobalFlags) (ok bool, err error) {
+	conn, err := g.Connect()
 	if err != nil {
 		return false, err
 	}
 
 	res, err := conn.GetStatus(cmd.Context(), nil)
-	report, r, err := decode[api.StatusReport](readResponse(res, err))
-	if problem, found := errors.AsType[*apiError](err); found && problem.Code == message.NoRoute {
+	report, r, err := cli.Decode[api.StatusReport](cli.ReadResponse(res, err))
+	if problem, found := errors.AsType[*cli.APIError](err); found && problem.Code == message.NoRoute {
 		return false, fmt.Errorf("%w\nUntil then, meridian get health and meridian cluster check show what is wrong", err)
 	}
 	if err != nil {
@@ -79,16 +80,16 @@ func runStatus(cmd *cobra.Command, g *globalFlags) (ok bool, err error) {
 	}
 
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return report.Ok, err
 	}
 
 	base := res.Request.URL.Scheme + "://" + res.Request.URL.Host
-	if conn.isLocal() { // a browser cannot open the socket
+	if conn.IsLocal() { // a browser cannot open the socket
 		base = ""
 	}
 
-	printStatus(out, report, base, g.verbose)
+	printStatus(out, report, base, g.Verbose)
 	return report.Ok, nil
 }
 
@@ -121,9 +122,9 @@ func printStatus(w io.Writer, report api.StatusReport, base string, all bool) {
 		printProblem(w, p, base)
 	}
 	if more := len(report.Problems) - len(problems) + report.MoreProblems; more > 0 && all {
-		fmt.Fprintf(w, "and %s (meridian server list)\n", countText(more, "more problem"))
+		fmt.Fprintf(w, "and %s (meridian server list)\n", cli.CountText(more, "more problem"))
 	} else if more > 0 {
-		fmt.Fprintf(w, "and %s (meridian status --verbose)\n", countText(more, "more problem"))
+		fmt.Fprintf(w, "and %s (meridian status --verbose)\n", cli.CountText(more, "more problem"))
 	}
 }
 
@@ -174,7 +175,7 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 	if p.Cause != "" {
 		line += " (" + p.Cause + ")"
 	}
-	fmt.Fprintf(w, "%s%s%s\n", colourStatus(w, label), indent[min(len(label), len(indent)-1):], line)
+	fmt.Fprintf(w, "%s%s%s\n", cli.ColourStatus(w, label), indent[min(len(label), len(indent)-1):], line)
 
 	next := p.Next + "."
 	if p.Command != "" {
@@ -184,7 +185,7 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 
 	const maxServices = 3
 	if names := p.Services[:min(len(p.Services), maxServices)]; len(names) > 0 && !strings.HasPrefix(p.Summary, names[0]+" ") {
-		fmt.Fprintf(w, "Affects %s. ", shortListOf(names, p.ServiceCount))
+		fmt.Fprintf(w, "Affects %s. ", cli.ShortListOf(names, p.ServiceCount))
 	}
 	if !p.Since.IsZero() && p.Control == "" {
 		fmt.Fprintf(w, "Since %s. ", p.Since.UTC().Format("Jan 2 15:04:05Z"))

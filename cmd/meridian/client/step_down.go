@@ -10,12 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func clusterStepDownCommand(g *globalFlags) *cobra.Command {
+func clusterStepDownCommand(g *cli.GlobalFlags) *cobra.Command {
 	var to string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "step-down",
 		Short: "Move the lead to another node",
@@ -28,12 +29,12 @@ not caught up, and during a database switchover.`,
 		Example: "  meridian cluster step-down\n  meridian cluster step-down --to ns2",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			status, err := fetchCluster(cmd.Context(), conn)
+			status, err := cli.FetchCluster(cmd.Context(), conn)
 			if err != nil {
 				return err
 			}
@@ -48,18 +49,18 @@ not caught up, and during a database switchover.`,
 				return conn.StepDown(cmd.Context(), &api.StepDownParams{From: status.Leader, To: to})
 			}
 			impact := fmt.Sprintf("%s hands over to %s", status.Leader, cmp.Or(to, "the voter with the best links"))
-			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
 
-			conn.extendTimeout(cmd.Context(), time.Minute)
-			moved, r, err := decode[api.LeaderChange](readResponse(call()))
+			conn.ExtendTimeout(cmd.Context(), time.Minute)
+			moved, r, err := cli.Decode[api.LeaderChange](cli.ReadResponse(call()))
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); done || err != nil {
+			if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 				return err
 			}
 
@@ -68,16 +69,16 @@ not caught up, and during a database switchover.`,
 				return nil
 			}
 			fmt.Fprintf(out, "%s is now the leader, replacing %s.\n", moved.Leader, moved.Previous)
-			printUndo(out, "cluster", "step-down", "--to", moved.Previous)
+			cli.PrintUndo(out, "cluster", "step-down", "--to", moved.Previous)
 			return nil
 		},
 	}
 
 	c.Flags().StringVar(&to, "to", "", "the node that takes over (default: the voter with the best links)")
 	_ = c.RegisterFlagCompletionFunc("to", func(cmd *cobra.Command, _ []string, prefix string) ([]string, cobra.ShellCompDirective) { // fails only for an unknown flag
-		return completeArgs(g, memberNames)(cmd, nil, prefix)
+		return cli.CompleteArgs(g, cli.MemberNames)(cmd, nil, prefix)
 	})
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }

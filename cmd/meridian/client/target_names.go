@@ -5,24 +5,25 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // resolveTarget returns the target that text names. Text without a kind, such as us-east, must name only one.
-func resolveTarget(ctx context.Context, g *globalFlags, text string) (string, error) {
+func resolveTarget(ctx context.Context, g *cli.GlobalFlags, text string) (string, error) {
 	text = addressTarget(text)
 	_, invalid := policy.ParseTarget(text)
 	if invalid == nil {
 		return text, nil
 	}
 
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return "", err
 	}
 
-	targets, err := conn.targets(ctx)
+	targets, err := conn.Targets(ctx)
 	if err != nil {
 		return "", err
 	}
@@ -42,13 +43,13 @@ func resolveTarget(ctx context.Context, g *globalFlags, text string) (string, er
 }
 
 // hostnameTarget returns the target for the server with a hostname, or "" if it finds none.
-func hostnameTarget(ctx context.Context, conn *apiClient, text string) string {
+func hostnameTarget(ctx context.Context, conn *cli.Connection, text string) string {
 	host := policy.TargetHostname("address/" + text)
 	if host == "" {
 		return ""
 	}
 
-	servers, _, _ := decode[api.ServerList](readResponse(conn.ListServers(ctx, &api.ListServersParams{Address: host})))
+	servers, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &api.ListServersParams{Address: host})))
 	if len(servers.Items) == 0 {
 		return ""
 	}
@@ -67,7 +68,7 @@ func onlyTargetNamed(name string, targets []string) (string, error) {
 	}
 
 	if len(found) > 1 {
-		return "", fmt.Errorf("%q is ambiguous; write one of %s", name, shortList(found))
+		return "", fmt.Errorf("%q is ambiguous; write one of %s", name, cli.ShortList(found))
 	}
 	return strings.Join(found, ""), nil
 }

@@ -11,12 +11,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func tokenCommand(g *globalFlags) *cobra.Command {
+func tokenCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "token",
 		Short: "Create, list and revoke API tokens",
@@ -27,10 +28,10 @@ func tokenCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-func tokenCreateCommand(g *globalFlags) *cobra.Command {
+func tokenCreateCommand(g *cli.GlobalFlags) *cobra.Command {
 	var role, lifetime string
 	var scopes []string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "create NAME --role ROLE",
 		Short: "Create an API token",
@@ -51,7 +52,7 @@ pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a pr
 attach that secret to a pool or a switchover, or to change where it is sent, but not to use
 it as a ca or pin.`,
 		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer",
-		Args:    exactlyOneArg("NAME", "such as ci"),
+		Args:    cli.ExactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if role == "" {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(policy.TokenRoles, ", "))
@@ -69,40 +70,40 @@ it as a ca or pin.`,
 				body.ExpiresIn = d.String()
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
 			call := func() (*http.Response, error) { return conn.CreateToken(cmd.Context(), nil, body) }
-			if done, err := dryRun.preview(cmd, g, conn, call); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call); done || err != nil {
 				return err
 			}
 
-			created, r, err := decode[api.TokenMade](readResponse(call()))
+			created, r, err := cli.Decode[api.TokenMade](cli.ReadResponse(call()))
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
-			if done, err := g.printStructured(out, r.body); done || err != nil {
+			if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 				return err
 			}
 
 			fmt.Fprintln(out, created.Token)
 			until := "never expires"
 			if !created.ExpiresAt.IsZero() {
-				until = "expires " + formatTime(created.ExpiresAt)
+				until = "expires " + cli.FormatTime(created.ExpiresAt)
 			}
 
 			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", created.Id, until)
-			printUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
+			cli.PrintUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
 			return nil
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, drain-status or observer")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
@@ -110,48 +111,48 @@ it as a ca or pin.`,
 	return c
 }
 
-func tokenListCommand(g *globalFlags) *cobra.Command {
+func tokenListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List tokens (without their values)",
 		Example: "  meridian token list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListTokens(ctx)
 			}, func(out io.Writer, list api.TokenList) {
 				var rows [][]string
 				slices.SortStableFunc(list.Items, func(a, b api.Token) int { return strings.Compare(a.Name, b.Name) })
 				for _, t := range list.Items {
-					expires := formatTimeOrDash(t.ExpiresAt)
+					expires := cli.FormatTimeOrDash(t.ExpiresAt)
 					if t.Expired {
 						expires += " (expired)"
 					}
-					rows = append(rows, []string{t.Id, orDash(t.Name), string(t.Role), orDash(strings.Join(t.Scopes, " ")), formatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires})
+					rows = append(rows, []string{t.Id, cli.OrDash(t.Name), string(t.Role), cli.OrDash(strings.Join(t.Scopes, " ")), cli.FormatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires})
 				}
-				printTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES"}, rows)
+				cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES"}, rows)
 			})
 		},
 	}
 }
 
-func tokenRevokeCommand(g *globalFlags) *cobra.Command {
+func tokenRevokeCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "revoke ID|NAME",
 		Short: "Revoke a token on every node",
 		Long: `Revoke a token on every node. Nodes that cannot be reached are listed, and accept it until
 they reconnect. If several tokens share a name, as after a restore, give the ID.`,
 		Example: "  meridian token revoke 0a1b2c3d",
-		Args:    exactlyOneArg("ID or NAME", "from meridian token list"), ValidArgsFunction: completeArgs(g, tokenNames),
+		Args:    cli.ExactlyOneArg("ID or NAME", "from meridian token list"), ValidArgsFunction: cli.CompleteArgs(g, tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			list, _, err := decode[api.TokenList](readResponse(conn.ListTokens(cmd.Context())))
+			list, _, err := cli.Decode[api.TokenList](cli.ReadResponse(conn.ListTokens(cmd.Context())))
 			if err != nil {
 				return err
 			}
@@ -163,31 +164,31 @@ they reconnect. If several tokens share a name, as after a restore, give the ID.
 
 			call := func() (*http.Response, error) { return conn.RevokeToken(cmd.Context(), id, nil) }
 			i := slices.IndexFunc(list.Items, func(t api.Token) bool { return t.Id == id })
-			if i < 0 && dryRun.enabled {
+			if i < 0 && dryRun.Enabled {
 				return fmt.Errorf("there is no token %q; see meridian token list", id)
 			}
 			if i < 0 { // let the API report the unknown token
-				_, err := readResponse(call())
+				_, err := cli.ReadResponse(call())
 				return err
 			}
 
 			impact := fmt.Sprintf("token %s (%s, %s) stops working on every node", id, cmp.Or(list.Items[i].Name, "unnamed"), list.Items[i].Role)
-			if done, err := dryRun.preview(cmd, g, conn, call, impact); done || err != nil {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+			if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
 
-			return sendWrite(cmd, g, call, "Revoked token "+id+".", func(out io.Writer) {
-				printNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
+			return cli.SendWrite(cmd, g, call, "Revoked token "+id+".", func(out io.Writer) {
+				cli.PrintNoUndo(out, "create a new token with meridian token create NAME --role "+string(list.Items[i].Role))
 			})
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -214,8 +215,8 @@ func tokenID(tokens []api.Token, name string) (string, error) {
 }
 
 // withOwnToken adds the ID of the caller's token to an error, if it is one of those with a name.
-func withOwnToken(ctx context.Context, conn *apiClient, tokens []api.Token, name string, err error) error {
-	self, _, _ := decode[struct{ Actor string }](readResponse(conn.GetSession(ctx)))
+func withOwnToken(ctx context.Context, conn *cli.Connection, tokens []api.Token, name string, err error) error {
+	self, _, _ := cli.Decode[struct{ Actor string }](cli.ReadResponse(conn.GetSession(ctx)))
 	if slices.ContainsFunc(tokens, func(t api.Token) bool { return t.Id == self.Actor && t.Name == name }) {
 		return fmt.Errorf("%w\nYou are using %s now", err, self.Actor)
 	}
@@ -223,6 +224,6 @@ func withOwnToken(ctx context.Context, conn *apiClient, tokens []api.Token, name
 }
 
 // tokenNames returns the cluster's tokens, for shell completion.
-func tokenNames(ctx context.Context, c *apiClient) []string {
-	return namesAt("tokens")(ctx, c)
+func tokenNames(ctx context.Context, c *cli.Connection) []string {
+	return cli.NamesAt("tokens")(ctx, c)
 }

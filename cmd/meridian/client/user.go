@@ -12,11 +12,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func userCommand(g *globalFlags) *cobra.Command {
+func userCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "user",
 		Short: "Manage users who log in with a password",
@@ -33,10 +34,10 @@ var userRoles = []string{policy.RoleViewer, policy.RoleOperator, policy.RoleEdit
 // userNameHint describes a valid user name in errors.
 const userNameHint = "letters, digits, dots, dashes and underscores"
 
-func userAddCommand(g *globalFlags) *cobra.Command {
+func userAddCommand(g *cli.GlobalFlags) *cobra.Command {
 	var role string
 	var scopes []string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "add NAME --role ROLE",
 		Short: "Create a user",
@@ -46,40 +47,40 @@ a terminal you get a hidden prompt; otherwise the first line of standard input i
 Users have the same roles and scopes as tokens, except the node role. See meridian token
 create --help.`,
 		Example: "  meridian user add anna --role editor --scope zone/example.com\n  pwgen -s 20 1 | meridian user add bert --role viewer",
-		Args:    exactlyOneArg("NAME", userNameHint),
+		Args:    cli.ExactlyOneArg("NAME", userNameHint),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !slices.Contains(userRoles, role) {
 				return fmt.Errorf("--role is required; choose one of %s", strings.Join(userRoles, ", "))
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: secretPlaceholder}
+			user := api.UserWrite{Name: args[0], Role: api.Role(role), Scopes: scopes, Password: cli.SecretPlaceholder}
 			call := func() (*http.Response, error) { return conn.CreateUser(cmd.Context(), nil, user) }
-			if done, err := dryRun.preview(cmd, g, conn, call); done {
+			if done, err := dryRun.Preview(cmd, g, conn, call); done {
 				return err
 			}
-			if user.Password, err = readPassword(cmd, "Password for "+args[0]); err != nil {
+			if user.Password, err = cli.ReadPassword(cmd, "Password for "+args[0]); err != nil {
 				return err
 			}
-			return sendWrite(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { printUndo(out, "user", "remove", args[0]) })
+			return cli.SendWrite(cmd, g, call, "Created user "+args[0]+".", func(out io.Writer) { cli.PrintUndo(out, "user", "remove", args[0]) })
 		},
 	}
 
 	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor or admin")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(userRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
 // userNames lists the users with their roles, for completion.
-func userNames(ctx context.Context, c *apiClient) []string {
-	list, _, err := decode[api.UserList](readResponse(c.ListUsers(ctx)))
+func userNames(ctx context.Context, c *cli.Connection) []string {
+	list, _, err := cli.Decode[api.UserList](cli.ReadResponse(c.ListUsers(ctx)))
 	if err != nil {
 		return nil
 	}
@@ -90,14 +91,14 @@ func userNames(ctx context.Context, c *apiClient) []string {
 	return names
 }
 
-func userListCommand(g *globalFlags) *cobra.Command {
+func userListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:     "list",
 		Short:   "List the users",
 		Example: "  meridian user list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListUsers(ctx)
 			}, func(out io.Writer, list api.UserList) {
 				var rows [][]string
@@ -106,25 +107,25 @@ func userListCommand(g *globalFlags) *cobra.Command {
 					if u.Disabled {
 						state = "disabled"
 					}
-					rows = append(rows, []string{u.Name, string(u.Role), orDash(strings.Join(u.Scopes, " ")), state, fmt.Sprint(u.Sessions), formatTimeOrDash(u.PasswordAt), cmp.Or(u.CreatedByName, u.CreatedBy, "-")})
+					rows = append(rows, []string{u.Name, string(u.Role), cli.OrDash(strings.Join(u.Scopes, " ")), state, fmt.Sprint(u.Sessions), cli.FormatTimeOrDash(u.PasswordAt), cmp.Or(u.CreatedByName, u.CreatedBy, "-")})
 				}
-				printTable(out, []string{"NAME", "ROLE", "SCOPES", "STATE", "SESSIONS", "PASSWORD", "BY"}, rows)
+				cli.PrintTable(out, []string{"NAME", "ROLE", "SCOPES", "STATE", "SESSIONS", "PASSWORD", "BY"}, rows)
 			})
 		},
 	}
 }
 
-func userSetCommand(g *globalFlags) *cobra.Command {
+func userSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var role string
 	var disable, enable bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "set NAME --role ROLE | --disable | --enable",
 		Short: "Change a user's role, or disable or enable the user",
 		Long: `Change a user's role while keeping their scopes, or disable or enable the user. Disabling
 ends their sessions and blocks login until you enable them again.`,
 		Example: "  meridian user set anna --role operator\n  meridian user set anna --disable --reason \"on leave\"",
-		Args:    exactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: completeArgs(g, userNames),
+		Args:    cli.ExactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case role == "" && !disable && !enable:
@@ -133,7 +134,7 @@ ends their sessions and blocks login until you enable them again.`,
 				return fmt.Errorf("%q is not a user role; choose one of %s", role, strings.Join(userRoles, ", "))
 			}
 
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -170,10 +171,10 @@ ends their sessions and blocks login until you enable them again.`,
 			}
 
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), old.Name, nil, to) }
-			if done, err := dryRun.preview(cmd, g, conn, call, impact...); done {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact...); done {
 				return err
 			}
-			return sendWrite(cmd, g, call, "User "+old.Name+" "+strings.Join(done, ", and ")+".", func(out io.Writer) { printUndo(out, undoArgs...) })
+			return cli.SendWrite(cmd, g, call, "User "+old.Name+" "+strings.Join(done, ", and ")+".", func(out io.Writer) { cli.PrintUndo(out, undoArgs...) })
 		},
 	}
 
@@ -182,14 +183,14 @@ ends their sessions and blocks login until you enable them again.`,
 	c.Flags().BoolVar(&enable, "enable", false, "allow login again")
 	c.MarkFlagsMutuallyExclusive("disable", "enable")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(userRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
 // findUser fetches the named user, or returns an error that lists the existing ones.
-func findUser(ctx context.Context, conn *apiClient, name string) (api.User, error) {
-	list, _, err := decode[api.UserList](readResponse(conn.ListUsers(ctx)))
+func findUser(ctx context.Context, conn *cli.Connection, name string) (api.User, error) {
+	list, _, err := cli.Decode[api.UserList](cli.ReadResponse(conn.ListUsers(ctx)))
 	if err != nil {
 		return api.User{}, err
 	}
@@ -201,39 +202,39 @@ func findUser(ctx context.Context, conn *apiClient, name string) (api.User, erro
 		}
 		names = append(names, u.Name)
 	}
-	return api.User{}, fmt.Errorf("there is no user %q; available: %s", name, cmp.Or(shortList(names), "none"))
+	return api.User{}, fmt.Errorf("there is no user %q; available: %s", name, cmp.Or(cli.ShortList(names), "none"))
 }
 
-func userPasswordCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func userPasswordCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:     "passwd NAME",
 		Short:   "Change a user's password and end their sessions",
 		Example: "  meridian user passwd anna",
-		Args:    exactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: completeArgs(g, userNames),
+		Args:    cli.ExactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			to := api.UserUpdate{Password: secretPlaceholder}
+			to := api.UserUpdate{Password: cli.SecretPlaceholder}
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), args[0], nil, to) }
-			if done, err := dryRun.preview(cmd, g, conn, call, userLogoutImpact(args[0], "gets a new password")); done {
+			if done, err := dryRun.Preview(cmd, g, conn, call, userLogoutImpact(args[0], "gets a new password")); done {
 				return err
 			}
-			if to.Password, err = readPassword(cmd, "New password for "+args[0]); err != nil {
+			if to.Password, err = cli.ReadPassword(cmd, "New password for "+args[0]); err != nil {
 				return err
 			}
 
-			return sendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
-				printNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+ShellQuote(args[0]))
+			return cli.SendWrite(cmd, g, call, "User "+args[0]+" has a new password and is logged out everywhere.", func(out io.Writer) {
+				cli.PrintNoUndo(out, "the old password cannot be recovered; set it again with meridian user passwd "+cli.ShellQuote(args[0]))
 			})
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -242,37 +243,37 @@ func userLogoutImpact(name, what string) string {
 	return "user " + name + " " + what + " and is logged out everywhere"
 }
 
-func userRemoveCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	var yes bool
 	c := &cobra.Command{
 		Use:     "remove NAME",
 		Short:   "Remove a user and end their sessions",
 		Example: "  meridian user remove anna",
-		Args:    exactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: completeArgs(g, userNames),
+		Args:    cli.ExactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
 			call := func() (*http.Response, error) { return conn.DeleteUser(cmd.Context(), args[0], nil) }
 			impact := userLogoutImpact(args[0], "loses access")
-			if done, err := dryRun.preview(cmd, g, conn, call, impact); done {
+			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done {
 				return err
 			}
-			if err := Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+			if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
 				return err
 			}
 
-			return sendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
-				printNoUndo(out, "create the user again with meridian user add "+ShellQuote(args[0])+" --role ROLE")
+			return cli.SendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
+				cli.PrintNoUndo(out, "create the user again with meridian user add "+cli.ShellQuote(args[0])+" --role ROLE")
 			})
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }

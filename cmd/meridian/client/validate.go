@@ -5,11 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/document"
 )
 
 // checkCommand returns meridian check, which validates a configuration document offline.
-func checkCommand(g *globalFlags) *cobra.Command {
+func checkCommand(g *cli.GlobalFlags) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use:   "check -f FILE",
@@ -21,7 +22,7 @@ Exits with 2 if the document has errors.`,
 		Example: "  meridian check -f meridian.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
-			text, err := readText(cmd, file)
+			text, err := cli.ReadText(cmd, file)
 			if err != nil {
 				return err
 			}
@@ -34,7 +35,7 @@ Exits with 2 if the document has errors.`,
 				err = document.Locate(text, file, doc.Validate())
 			}
 
-			found := validationProblems(err)
+			found := cli.ValidationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
@@ -43,12 +44,12 @@ Exits with 2 if the document has errors.`,
 			if doc != nil {
 				warnings = doc.NameWarnings()
 			}
-			if done, err := g.printCheckResult(cmd.OutOrStdout(), file, found, warnings); done || err != nil {
+			if done, err := g.PrintCheckResult(cmd.OutOrStdout(), file, found, warnings); done || err != nil {
 				return err
 			}
 
-			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, countText(len(doc.Regions), "region"), countText(len(doc.Monitors), "monitor"),
-				countText(len(doc.Pools), "pool"), countText(len(doc.Services), "service"), countText(len(doc.SafetyRules), "safety rule"))
+			fmt.Fprintf(cmd.OutOrStdout(), "%s is valid: %s, %s, %s, %s, %s.\n", file, cli.CountText(len(doc.Regions), "region"), cli.CountText(len(doc.Monitors), "monitor"),
+				cli.CountText(len(doc.Pools), "pool"), cli.CountText(len(doc.Services), "service"), cli.CountText(len(doc.SafetyRules), "safety rule"))
 			return nil
 		},
 	}

@@ -7,18 +7,19 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
 )
 
-func versionCommand(g *globalFlags, version, commit string) *cobra.Command {
+func versionCommand(g *cli.GlobalFlags, version, commit string) *cobra.Command {
 	return &cobra.Command{
 		Use:   "version",
 		Short: "Show the version and the source of the built-in geographic data",
 		Args:  cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			out := cmd.OutOrStdout()
-			if g.output != "table" {
+			if g.Output != "table" {
 				return writeVersion(out, g, version, commit)
 			}
 
@@ -42,14 +43,14 @@ func versionCommand(g *globalFlags, version, commit string) *cobra.Command {
 }
 
 // writeVersion prints the version information as JSON or YAML.
-func writeVersion(w io.Writer, g *globalFlags, version, commit string) error {
+func writeVersion(w io.Writer, g *cli.GlobalFlags, version, commit string) error {
 	t, err := geo.Embedded()
 	if err != nil {
 		return err
 	}
 
 	s := t.Source()
-	_, err = g.printStructuredValue(w, map[string]any{
+	_, err = g.PrintStructuredValue(w, map[string]any{
 		"version": version, "commit": commit, "featureLevel": feature.Latest, "go": runtime.Version(), "platform": runtime.GOOS + "/" + runtime.GOARCH,
 		"geo": map[string]any{"name": s.Name, "built": s.Built.Format("2006-01-02"), "networks": s.Networks, "attribution": s.Attribution, "link": s.Link},
 	})

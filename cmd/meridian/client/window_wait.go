@@ -17,6 +17,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -54,7 +55,7 @@ func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) 
 	case len(created.Handovers) > 0:
 		what = "a new primary, and then for " + what
 	case w.State == api.WindowStateDraining && !w.ClosesAt.IsZero():
-		what += " at " + formatTime(w.ClosesAt)
+		what += " at " + cli.FormatTime(w.ClosesAt)
 	}
 
 	if wait.below > 0 {
@@ -63,19 +64,19 @@ func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) 
 	if wait.requireSafe {
 		what += " so that it is safe to power off"
 	}
-	announceWait(cmd, what, limit)
+	cli.AnnounceWait(cmd, what, limit)
 }
 
 // awaitWindow prints the state of a control's TTL window until it closes, and until traffic is low enough. It fails if
 // nodes stay unreachable past the timeout, the control is lifted, or the drained servers are still needed.
-func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created api.ControlCreated, wait *drainWait) error {
+func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, created api.ControlCreated, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
 	wait.announce(cmd, created)
 
-	id, out := created.Id, g.progressOutput(cmd)
-	live := isTerminal(out)
+	id, out := created.Id, g.ProgressOutput(cmd)
+	live := cli.IsTerminal(out)
 	endLine := func() { // a terminal shows the progress on one unfinished line
 		if live {
 			fmt.Fprintln(out)
@@ -88,7 +89,7 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 		switch {
 		case ctx.Err() != nil:
 			return errors.New("stopped waiting because the command was interrupted; the drain itself is still active (see meridian get drains)")
-		case err != nil && !isTransient(err):
+		case err != nil && !cli.IsTransient(err):
 			return fmt.Errorf("stopped waiting for %s: %w", id, err)
 		case err != nil:
 			v.Window = api.Window{State: api.WindowStatePublishing}
@@ -104,7 +105,7 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 		handovers, late := handoverProgress(v, time.Since(began))
 		text = cmp.Or(handovers, text)
 		if live {
-			fmt.Fprint(unescapedWriter(out), "\r\x1b[K"+escape(text))
+			fmt.Fprint(cli.UnescapedWriter(out), "\r\x1b[K"+cli.Escape(text))
 		} else if text != seen {
 			fmt.Fprintln(out, text)
 		}
@@ -138,13 +139,13 @@ func awaitWindow(cmd *cobra.Command, g *globalFlags, conn *apiClient, created ap
 }
 
 // pollControl returns a control whose verdict, once the TTL window has closed, is by the threshold in wait.
-func pollControl(ctx context.Context, conn *apiClient, id string, wait *drainWait) (api.Control, error) {
-	v, _, err := decode[api.Control](readResponse(conn.GetControl(ctx, id)))
+func pollControl(ctx context.Context, conn *cli.Connection, id string, wait *drainWait) (api.Control, error) {
+	v, _, err := cli.Decode[api.Control](cli.ReadResponse(conn.GetControl(ctx, id)))
 	if err != nil || wait.below == 0 || v.Verdict == nil || v.Window.State != api.WindowStateDrained || (v.Verdict.Below == wait.below && v.Verdict.Floor == wait.floor) {
 		return v, err
 	}
 
-	verdict, _, err := decode[api.DrainVerdict](readResponse(conn.GetVerdict(ctx, id, &api.GetVerdictParams{Below: wait.percentage, Floor: wait.floor})))
+	verdict, _, err := cli.Decode[api.DrainVerdict](cli.ReadResponse(conn.GetVerdict(ctx, id, &api.GetVerdictParams{Below: wait.percentage, Floor: wait.floor})))
 	if err != nil {
 		return api.Control{}, err
 	}
@@ -154,11 +155,11 @@ func pollControl(ctx context.Context, conn *apiClient, id string, wait *drainWai
 }
 
 // printDrainResult prints the remaining traffic of a finished drain, and any reasons not to power its target off yet.
-func printDrainResult(cmd *cobra.Command, g *globalFlags, v api.Control, wait *drainWait) {
-	if g.output != "table" && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
+func printDrainResult(cmd *cobra.Command, g *cli.GlobalFlags, v api.Control, wait *drainWait) {
+	if g.Output != "table" && wait.below == 0 && v.Tail != nil && !trafficLeft(v, &drainWait{below: tail.SafeShare}) {
 		fmt.Fprintln(cmd.ErrOrStderr(), "warning: not safe to power off:", verdictText(v))
 	} else {
-		printTail(g.progressOutput(cmd), v)
+		printTail(g.ProgressOutput(cmd), v)
 	}
 
 	if v.GiveWay && len(v.Outages) == 0 {
@@ -194,7 +195,7 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)
 		}
 
-		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)", formatTime(w.ClosesAt), w.MaxTTL)
+		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)", cli.FormatTime(w.ClosesAt), w.MaxTTL)
 	}
 
 	var behind []string
@@ -254,7 +255,7 @@ func printWindow(w io.Writer, v api.Control) {
 	}
 
 	if len(rows) > 0 {
-		printTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
+		cli.PrintTable(w, []string{"NODE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES", "STATE"}, rows)
 	}
 
 	handovers, _ := handoverProgress(v, 0)
@@ -265,7 +266,7 @@ func printWindow(w io.Writer, v api.Control) {
 // windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.
 var windowsKind = resourceKind{
 	name: "windows",
-	list: func(c *apiClient, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
+	list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListWindows(ctx) },
 
 	heading: []string{"SERVICE", "ENDPOINT", "CAUSE", "PUBLISHED", "TTL", "LAST ANSWER", "CLOSES"},
 	rows: rowPerItem(func(d api.Departure) []string {

@@ -292,7 +292,7 @@ func TestConfirmationFailsWithoutTerminal(t *testing.T) {
 // volatile matches output that may differ after a change and its undo: times and generated IDs.
 var volatile = regexp.MustCompile(`"?\d{4}-\d\d-\d\dT[\d:.]+Z"?|\bc\d+\b|(age|startsIn|samples): \S+|\b[0-9a-f]{8}\b`)
 
-// shellWords splits a line from printUndo as a shell would.
+// shellWords splits a line from cli.PrintUndo as a shell would.
 func shellWords(line string) []string {
 	var list []string
 	for i, part := range strings.Split(strings.TrimSpace(line), "'") {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -17,14 +18,14 @@ import (
 // mediaZone is the media type of a zone file.
 const mediaZone = "text/dns"
 
-var zoneGroups = []helpGroup{
-	{"Set up a zone", "create check import compare delegation nameservers"},
-	{"Read and edit", "list export add set unset delete"},
-	{"DNSSEC", "sign status ds key override-wait unsign"},
-	{"Work with other nameservers", "secondary transfer"},
+var zoneGroups = []cli.HelpGroup{
+	{Title: "Set up a zone", Names: "create check import compare delegation nameservers"},
+	{Title: "Read and edit", Names: "list export add set unset delete"},
+	{Title: "DNSSEC", Names: "sign status ds key override-wait unsign"},
+	{Title: "Work with other nameservers", Names: "secondary transfer"},
 }
 
-func zoneCommand(g *globalFlags, list func(*cobra.Command, *globalFlags) error) *cobra.Command {
+func zoneCommand(g *cli.GlobalFlags, list func(*cobra.Command, *cli.GlobalFlags) error) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",
 		Short: "Create, import, export and edit DNS zones",
@@ -38,7 +39,7 @@ present nameserver and steer only some of its names, use secondary.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	addGrouped(c, zoneGroups,
+	cli.AddGrouped(c, zoneGroups,
 		zoneCreateCommand(g), zoneCheckCommand(g), zoneImportCommand(g), zoneCompareCommand(g), zoneDelegationCommand(g), zoneNameserversCommand(g),
 		zoneListCommand(g, list), zoneExportCommand(g), zoneAddCommand(g), zoneSetCommand(g), zoneUnsetCommand(g), zoneDeleteCommand(g),
 		zoneSignCommand(g), zoneStatusCommand(g), zoneDSCommand(g), zoneKeyCommand(g), zoneOverrideWaitCommand(g), zoneUnsignCommand(g),
@@ -47,7 +48,7 @@ present nameserver and steer only some of its names, use secondary.`,
 	return c
 }
 
-func zoneExportCommand(g *globalFlags) *cobra.Command {
+func zoneExportCommand(g *cli.GlobalFlags) *cobra.Command {
 	var signed bool
 	c := &cobra.Command{
 		Use:   "export ZONE",
@@ -57,9 +58,9 @@ func zoneExportCommand(g *globalFlags) *cobra.Command {
 --signed adds the DNSSEC keys, signatures and denial records, for a verifier or another
 nameserver. Steered names then appear as plain records, so do not import that file here.`,
 		Example: "  meridian zone export example.com > example.com.zone\n  meridian zone export example.com --signed | ldns-verify-zone",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -67,20 +68,20 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 				return exportSignedZone(cmd, g, conn, args[0])
 			}
 
-			conn.extendTimeout(cmd.Context(), time.Minute)
+			conn.ExtendTimeout(cmd.Context(), time.Minute)
 			media := mediaZone
-			if g.output != "table" {
+			if g.Output != "table" {
 				media = "application/json"
 			}
 
-			r, err := readResponse(conn.GetZone(cmd.Context(), args[0], withHeader("Accept", media)))
+			r, err := cli.ReadResponse(conn.GetZone(cmd.Context(), args[0], cli.WithHeader("Accept", media)))
 			if err != nil {
 				return err
 			}
 
-			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
+			done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body)
 			if !done && err == nil {
-				_, err = unescapedWriter(cmd.OutOrStdout()).Write(r.body)
+				_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(r.Body)
 			}
 			return err
 		},
@@ -91,26 +92,26 @@ nameserver. Steered names then appear as plain records, so do not import that fi
 }
 
 // exportSignedZone streams a signed zone to the output, since signatures make it too large to buffer.
-func exportSignedZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, zone string) error {
-	if g.output != "table" {
-		return fmt.Errorf("--signed prints a zone file; omit -o %s", g.output)
+func exportSignedZone(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, zone string) error {
+	if g.Output != "table" {
+		return fmt.Errorf("--signed prints a zone file; omit -o %s", g.Output)
 	}
 
-	conn.extendTimeout(cmd.Context(), 10*time.Minute)
-	res, err := conn.GetSignedZone(cmd.Context(), zone, withHeader("Accept", mediaZone))
+	conn.ExtendTimeout(cmd.Context(), 10*time.Minute)
+	res, err := conn.GetSignedZone(cmd.Context(), zone, cli.WithHeader("Accept", mediaZone))
 	if err != nil || res.StatusCode != http.StatusOK {
-		_, err = readResponse(res, err)
+		_, err = cli.ReadResponse(res, err)
 		return err
 	}
 	defer res.Body.Close()
 
-	if _, err := io.Copy(unescapedWriter(cmd.OutOrStdout()), res.Body); err != nil {
+	if _, err := io.Copy(cli.UnescapedWriter(cmd.OutOrStdout()), res.Body); err != nil {
 		return fmt.Errorf("the export is incomplete: %w", err)
 	}
 	return nil
 }
 
-func zoneListCommand(g *globalFlags, list func(*cobra.Command, *globalFlags) error) *cobra.Command {
+func zoneListCommand(g *cli.GlobalFlags, list func(*cobra.Command, *cli.GlobalFlags) error) *cobra.Command {
 	return &cobra.Command{
 		Use:   "list",
 		Short: "List the zones",
@@ -119,48 +120,48 @@ func zoneListCommand(g *globalFlags, list func(*cobra.Command, *globalFlags) err
 	}
 }
 
-func zoneDeleteCommand(g *globalFlags) *cobra.Command {
+func zoneDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:     "delete ZONE",
 		Short:   "Delete a zone",
 		Long:    "Delete a zone, after confirmation. You cannot delete a zone that contains a service.\nThe zone is saved in your cache directory so you can undo the deletion.",
 		Example: "  meridian zone delete example.com\n  meridian zone delete example.com --yes",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, dryRun) },
 	}
 
-	dryRun = addDryRunFlag(c)
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
 // deleteZone confirms and deletes a zone, after saving a copy for undo.
-func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRun *dryRunner) error {
-	conn, err := g.connect()
+func deleteZone(cmd *cobra.Command, g *cli.GlobalFlags, zone string, yes bool, dryRun *cli.DryRunner) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	conn.extendTimeout(ctx, time.Minute)
-	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
+	conn.ExtendTimeout(ctx, time.Minute)
+	before, err := cli.ReadResponse(conn.GetZone(ctx, zone, cli.WithHeader("Accept", mediaZone)))
 	if err != nil {
 		return err
 	}
 
 	call := func() (*http.Response, error) {
-		return conn.DeleteZone(ctx, zone, &api.DeleteZoneParams{IfMatch: before.revision()})
+		return conn.DeleteZone(ctx, zone, &api.DeleteZoneParams{IfMatch: before.Revision()})
 	}
 
-	list, _, err := decode[api.ZoneList](readResponse(conn.ListZones(ctx)))
+	list, _, err := cli.Decode[api.ZoneList](cli.ReadResponse(conn.ListZones(ctx)))
 	if err != nil {
 		return err
 	}
 
-	cfg, err := conn.config(ctx)
+	cfg, err := conn.Config(ctx)
 	if err != nil {
 		return err
 	}
@@ -177,22 +178,22 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 	}
 
 	impacts := []string{impact}
-	if dryRun.enabled || (signed && !yes) { // no undo brings keys back, so the question has the warnings
+	if dryRun.Enabled || (signed && !yes) { // no undo brings keys back, so the question has the warnings
 		impacts = append(impacts, plannedLosses(ctx, conn, api.ChangeItem{DeleteZone: &api.ZoneRef{Zone: zone}})...)
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, impacts...); done || err != nil {
+	if done, err := dryRun.Preview(cmd, g, conn, call, impacts...); done || err != nil {
 		return err
 	}
-	if err := Confirm(cmd, yes, "This deletes "+strings.Join(impacts, ".\nwarning: ")+"."); err != nil {
+	if err := cli.Confirm(cmd, yes, "This deletes "+strings.Join(impacts, ".\nwarning: ")+"."); err != nil {
 		return err
 	}
 
-	saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body)
-	result, r, err := decode[api.WriteResult](readResponse(call()))
+	saved := cli.SaveForUndo(zone+"-r"+cli.UnquoteETag(before.Revision())+".zone", before.Body)
+	result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
@@ -201,9 +202,9 @@ func deleteZone(cmd *cobra.Command, g *globalFlags, zone string, yes bool, dryRu
 		fmt.Fprintln(out, "Its DNSSEC keys are destroyed. Importing the zone again does not bring them back.")
 	}
 
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if saved != "" {
-		printUndo(out, "zone", "import", saved)
+		cli.PrintUndo(out, "zone", "import", saved)
 	}
 	return nil
 }
@@ -220,9 +221,9 @@ func zoneDeletionImpact(zone api.ZoneSummary, cfg *policy.Config) string {
 		}
 	}
 
-	text := "zone " + zone.Name + " with " + countText(zone.Records, "record")
+	text := "zone " + zone.Name + " with " + cli.CountText(zone.Records, "record")
 	if len(steered) > 0 {
-		text += " and " + countText(len(steered), "steered name") + " (" + shortList(steered) + "); the cluster will reject this until those services are deleted"
+		text += " and " + cli.CountText(len(steered), "steered name") + " (" + cli.ShortList(steered) + "); the cluster will reject this until those services are deleted"
 	}
 	return text
 }

@@ -8,13 +8,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneAddCommand(g *globalFlags) *cobra.Command {
-	var dryRun *dryRunner
+func zoneAddCommand(g *cli.GlobalFlags) *cobra.Command {
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "add ZONE NAME TTL TYPE RDATA",
 		Short: "Add one record, and keep the others",
@@ -31,7 +32,7 @@ have only one CNAME, DNAME or SOA record; use meridian zone set to replace it.`,
 			}
 			return nil
 		},
-		ValidArgsFunction: completeArgs(g, zoneNames),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			update, err := parseUpdate("add", args[0], args[1:])
 			if err != nil {
@@ -41,21 +42,21 @@ have only one CNAME, DNAME or SOA record; use meridian zone set to replace it.`,
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	addReasonFlag(c, g)
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
 // addRecord applies an update that adds a record, and prints the resulting RRset.
-func addRecord(cmd *cobra.Command, g *globalFlags, zone string, update api.Update, dryRun *dryRunner) error {
-	conn, err := g.connect()
+func addRecord(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.Update, dryRun *cli.DryRunner) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out, what := cmd.Context(), cmd.OutOrStdout(), update.Name+" "+update.Type
-	before, _, err := decode[api.RRset](readResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
-	if err != nil && !isErrorKind(err, "not-found") {
+	before, _, err := cli.Decode[api.RRset](cli.ReadResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
+	if err != nil && !cli.IsErrorKind(err, "not-found") {
 		return err
 	}
 
@@ -72,19 +73,19 @@ func addRecord(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 		return conn.PostChanges(ctx, nil, api.Changes{Changes: []api.ChangeItem{{EditZone: edit}}})
 	}
 
-	impact := []string{what + " keeps its " + countText(len(before.Records), "record")}
-	if dryRun.enabled {
+	impact := []string{what + " keeps its " + cli.CountText(len(before.Records), "record")}
+	if dryRun.Enabled {
 		impact = append(impact, plannedLosses(ctx, conn, api.ChangeItem{EditZone: edit})...)
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, impact...); done || err != nil {
+	if done, err := dryRun.Preview(cmd, g, conn, call, impact...); done || err != nil {
 		return err
 	}
 
-	result, r, err := decode[api.ChangesResult](readResponse(call()))
+	result, r, err := cli.Decode[api.ChangesResult](cli.ReadResponse(call()))
 	if err != nil {
-		return withoutPositions(err)
+		return cli.WithoutPositions(err)
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
@@ -101,8 +102,8 @@ func addRecord(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 		result.Warnings = append(result.Warnings, fmt.Sprintf("the TTL of all these records changes from %d to %d", before.Ttl, *update.Ttl))
 	}
 
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }
 

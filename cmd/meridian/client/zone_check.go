@@ -4,9 +4,11 @@ import (
 	"fmt"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 )
 
-func zoneCheckCommand(g *globalFlags) *cobra.Command {
+func zoneCheckCommand(g *cli.GlobalFlags) *cobra.Command {
 	var name string
 	var chain dnssecCheckFlags
 	c := &cobra.Command{
@@ -30,14 +32,14 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 				return chain.run(cmd, g, args[0])
 			}
 
-			text, err := readText(cmd, args[0])
+			text, err := cli.ReadText(cmd, args[0])
 			if err != nil {
 				return err
 			}
 
 			out := cmd.OutOrStdout()
 			zone, warnings, err := parseZoneFile(text, args[0], name)
-			found := validationProblems(err)
+			found := cli.ValidationProblems(err)
 			if err != nil && found == nil {
 				return err
 			}
@@ -47,11 +49,11 @@ secure, 2 if it is insecure or bogus, and 1 if the check could not be completed.
 				noted = append(noted, w.String())
 			}
 
-			if done, err := g.printCheckResult(out, args[0], found, noted); done || err != nil {
+			if done, err := g.PrintCheckResult(out, args[0], found, noted); done || err != nil {
 				return err
 			}
 
-			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), countText(zone.Records, "record"))
+			fmt.Fprintf(out, "%s is valid: zone %s with %s.\n", args[0], zone.Name.Display(), cli.CountText(zone.Records, "record"))
 			return nil
 		},
 	}

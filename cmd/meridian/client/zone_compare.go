@@ -14,6 +14,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/migrate"
 	"github.com/meridian-gtm/meridian/cmd/meridian/zonecompare"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -29,7 +30,7 @@ type compareFlags struct {
 	rate                  int
 }
 
-func zoneCompareCommand(g *globalFlags) *cobra.Command {
+func zoneCompareCommand(g *cli.GlobalFlags) *cobra.Command {
 	var f compareFlags
 	c := &cobra.Command{
 		Use:   "compare ZONE --server OLD",
@@ -49,7 +50,7 @@ completed.`,
 		Example: `  meridian zone compare example.com --server ns1.old-provider.example
   meridian zone compare example.com --server 192.0.2.53 --file example.com.zone
   meridian zone compare example.com --server 192.0.2.53 --client 91.10.0.0/24,198.51.100.0/24`,
-		Args: exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args: cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
 
@@ -63,7 +64,7 @@ completed.`,
 }
 
 // run validates the flags, compares the zone with the old provider's, and prints the result.
-func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) error {
+func (f *compareFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, zone string) error {
 	apex, err := dnszone.ParseName(zone)
 	switch {
 	case err != nil:
@@ -78,7 +79,7 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 	if c.Clients, err = parseSubnets(f.clients); err != nil {
 		return err
 	}
-	if err := cmp.Or(g.validateOutputFormat(), loadMeridianSide(cmd.Context(), g, apex, c)); err != nil {
+	if err := cmp.Or(g.ValidateOutputFormat(), loadMeridianSide(cmd.Context(), g, apex, c)); err != nil {
 		return err
 	}
 
@@ -87,7 +88,7 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 		return err
 	}
 
-	_, stop := startProgress(cmd.ErrOrStderr(), func(int64, int) string { return progressBar(c.Progress()) })
+	_, stop := cli.StartProgress(cmd.ErrOrStderr(), func(int64, int) string { return progressBar(c.Progress()) })
 	report, err := c.Run(cmd.Context())
 	stop()
 	if err != nil {
@@ -98,21 +99,21 @@ func (f *compareFlags) run(cmd *cobra.Command, g *globalFlags, zone string) erro
 			"allow a transfer, or pass the old zone file with --file", unlisted))
 	}
 
-	if done, err := g.printStructuredValue(cmd.OutOrStdout(), report); err != nil {
+	if done, err := g.PrintStructuredValue(cmd.OutOrStdout(), report); err != nil {
 		return err
 	} else if !done {
 		printComparison(cmd.OutOrStdout(), report)
 	}
 
 	if len(report.Differences) > 0 {
-		return errFound
+		return cli.ErrFound
 	}
 	return nil
 }
 
 // parseSubnets parses the values of --client.
 func parseSubnets(texts []string) (list []netip.Prefix, err error) {
-	for _, text := range trimEach(texts) {
+	for _, text := range cli.TrimEach(texts) {
 		p, err := netip.ParsePrefix(text)
 		if a, notAddress := netip.ParseAddr(text); notAddress == nil {
 			p = netip.PrefixFrom(a.Unmap(), a.Unmap().BitLen())
@@ -125,22 +126,22 @@ func parseSubnets(texts []string) (list []netip.Prefix, err error) {
 }
 
 // loadMeridianSide gives c the cluster's zone and services, and the means to ask it for answers.
-func loadMeridianSide(ctx context.Context, g *globalFlags, apex dnszone.Name, c *zonecompare.Comparison) error {
-	conn, err := g.connect()
+func loadMeridianSide(ctx context.Context, g *cli.GlobalFlags, apex dnszone.Name, c *zonecompare.Comparison) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
-	conn.extendTimeout(ctx, time.Minute)
-	r, err := readResponse(conn.GetZone(ctx, apex.String(), withHeader("Accept", mediaZone)))
+	conn.ExtendTimeout(ctx, time.Minute)
+	r, err := cli.ReadResponse(conn.GetZone(ctx, apex.String(), cli.WithHeader("Accept", mediaZone)))
 	if err != nil {
 		return err
 	}
-	if c.Zone, err = zonefile.ParseExport(bytes.NewReader(r.body), apex, apex.String()); err != nil {
+	if c.Zone, err = zonefile.ParseExport(bytes.NewReader(r.Body), apex, apex.String()); err != nil {
 		return err
 	}
 
-	config, err := conn.config(ctx)
+	config, err := conn.Config(ctx)
 	if err != nil {
 		return err
 	}
@@ -154,7 +155,7 @@ func loadMeridianSide(ctx context.Context, g *globalFlags, apex dnszone.Name, c 
 		if client.IsValid() {
 			params.Client = client.String()
 		}
-		x, _, err := decode[zonecompare.Explanation](readResponse(conn.Explain(ctx, params, withHeader("Accept", "application/json"))))
+		x, _, err := cli.Decode[zonecompare.Explanation](cli.ReadResponse(conn.Explain(ctx, params, cli.WithHeader("Accept", "application/json"))))
 		return x, err
 	}
 	return nil
@@ -168,7 +169,7 @@ func (f *compareFlags) loadOldNames(cmd *cobra.Command, apex dnszone.Name, c *zo
 		return unlisted, nil
 	}
 
-	text, err := readText(cmd, cmp.Or(f.file, f.keyFile))
+	text, err := cli.ReadText(cmd, cmp.Or(f.file, f.keyFile))
 	if err != nil {
 		return nil, err
 	}
@@ -228,10 +229,10 @@ func printComparison(w io.Writer, r *zonecompare.Report) {
 		r.Warnings = r.Warnings[more:]
 	}
 
-	printWarnings(w, r.Warnings)
+	cli.PrintWarnings(w, r.Warnings)
 	result := "no differences"
 	if len(r.Differences) > 0 {
-		result = countText(len(r.Differences), "difference")
+		result = cli.CountText(len(r.Differences), "difference")
 	}
-	fmt.Fprintf(w, "Compared %s of %s with %s: %s.\n", countText(r.Names, "name"), r.Zone, r.Server, result)
+	fmt.Fprintf(w, "Compared %s of %s with %s: %s.\n", cli.CountText(r.Names, "name"), r.Zone, r.Server, result)
 }

@@ -7,11 +7,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneCreateCommand(g *globalFlags) *cobra.Command {
+func zoneCreateCommand(g *cli.GlobalFlags) *cobra.Command {
 	var outline api.ZoneOutline
 	var yes bool
 	c := &cobra.Command{
@@ -24,7 +25,7 @@ To move a zone that already has records, use meridian zone import instead.`,
 		Example: `  meridian zone create gtm.example.com
   meridian zone create gtm.example.com --nameserver ns1=192.0.2.53 --nameserver ns.example.net
   meridian zone create gtm.example.com --dry-run > gtm.example.com.zone`,
-		Args: exactlyOneArg("ZONE", "such as gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
+		Args: cli.ExactlyOneArg("ZONE", "such as gtm.example.com"), ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			outline.Name = args[0]
 			return createZone(cmd, g, outline, yes)
@@ -35,45 +36,45 @@ To move a zone that already has records, use meridian zone import instead.`,
 	f.StringSliceVar(&outline.Nameservers, "nameserver", nil, "a nameserver as `NAME[=ADDRESS]`; repeatable (default: one for each node)")
 	f.StringVar(&outline.Contact, "contact", "", "e-mail address for the SOA record (default: hostmaster@ZONE)")
 	f.Bool("dry-run", false, "print the zone as a file for zone import, without changing anything")
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
 // createZone creates a zone. It asks first if that would hide names of an enclosing zone.
-func createZone(cmd *cobra.Command, g *globalFlags, outline api.ZoneOutline, yes bool) error {
-	conn, err := g.connect()
+func createZone(cmd *cobra.Command, g *cli.GlobalFlags, outline api.ZoneOutline, yes bool) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
-	s, r, err := decode[api.ZoneSuggestion](readResponse(conn.SuggestZone(cmd.Context(), outline)))
+	s, r, err := cli.Decode[api.ZoneSuggestion](cli.ReadResponse(conn.SuggestZone(cmd.Context(), outline)))
 	if err != nil {
-		return withFlagNames(err)
+		return cli.WithFlagNames(err)
 	}
 
-	c, err := planCreation(cmd.Context(), g, conn, r, "zone "+s.Name)
+	c, err := cli.PlanCreation(cmd.Context(), g, conn, r, "zone "+s.Name)
 	if err != nil {
 		return err
 	}
 
-	warnings := slices.Concat(s.Warnings, c.plan.Warnings)
-	if g.dryRun {
-		noteDryRun(cmd, warnings)
-		if done, err := g.printStructured(cmd.OutOrStdout(), r.body); done || err != nil {
+	warnings := slices.Concat(s.Warnings, c.Plan.Warnings)
+	if g.DryRun {
+		cli.NoteDryRun(cmd, warnings)
+		if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); done || err != nil {
 			return err
 		}
 
-		err := json.Unmarshal(c.fields["text"], &s.Text) // decode has escaped its line breaks
+		err := json.Unmarshal(c.Fields["text"], &s.Text) // decode has escaped its line breaks
 		fmt.Fprint(cmd.OutOrStdout(), s.Text)
 		return err
 	}
 
-	printWarnings(cmd.ErrOrStderr(), warnings)
-	lost := warningsWithCode(message.NamesLost, c.plan)
-	if err := Confirm(cmd, yes || len(lost) == 0, "The new zone hides names of the zone above it."); err != nil {
+	cli.PrintWarnings(cmd.ErrOrStderr(), warnings)
+	lost := cli.WarningsWithCode(message.NamesLost, c.Plan)
+	if err := cli.Confirm(cmd, yes || len(lost) == 0, "The new zone hides names of the zone above it."); err != nil {
 		return err
 	}
-	return c.apply(cmd, g, s.Steps, delegationHint(s.Name))
+	return c.Apply(cmd, g, s.Steps, cli.DelegationHint(s.Name))
 }

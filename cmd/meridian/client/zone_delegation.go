@@ -8,12 +8,13 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // zoneDelegationCommand returns meridian zone delegation, which shows what the UI's Delegation page does.
-func zoneDelegationCommand(g *globalFlags) *cobra.Command {
+func zoneDelegationCommand(g *cli.GlobalFlags) *cobra.Command {
 	var params api.GetDelegationParams
 	c := &cobra.Command{
 		Use:   "delegation ZONE",
@@ -24,19 +25,19 @@ them with the zone, and ask each delegated nameserver whether it serves the zone
 Exits with 0 if the delegation is correct, 2 if there is something to fix, and 1 if the
 check could not be completed.`,
 		Example: "  meridian zone delegation example.com\n  meridian zone delegation example.com --resolver 9.9.9.9",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			d, r, err := decode[api.Delegation](readResponse(conn.GetDelegation(cmd.Context(), args[0], &params)))
+			d, r, err := cli.Decode[api.Delegation](cli.ReadResponse(conn.GetDelegation(cmd.Context(), args[0], &params)))
 			if err != nil {
 				return err
 			}
 
-			done, err := g.printStructured(cmd.OutOrStdout(), r.body)
+			done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body)
 			if err != nil {
 				return err
 			}
@@ -48,7 +49,7 @@ check could not be completed.`,
 			case dnszone.DelegationOK:
 				return nil
 			case dnszone.DelegationWarnings:
-				return errFound
+				return cli.ErrFound
 			}
 			return fmt.Errorf("cannot check the delegation of %s: %s", d.Zone, d.Problem)
 		},
@@ -71,12 +72,12 @@ func printDelegation(w io.Writer, d api.Delegation) {
 		rows = append(rows, []string{s.Name, strings.Join(s.Addresses, ", "), serves, serial})
 	}
 	if len(rows) > 0 {
-		printTable(w, []string{"NAMESERVER", "ADDRESSES", "SERVES THE ZONE", "SERIAL"}, rows)
+		cli.PrintTable(w, []string{"NAMESERVER", "ADDRESSES", "SERVES THE ZONE", "SERIAL"}, rows)
 	}
 
 	for _, p := range d.Parents {
 		if p.Error != "" {
-			fmt.Fprintf(w, "note: no answer from the parent's server %s: %s\n", escape(p.Name), escape(p.Error))
+			fmt.Fprintf(w, "note: no answer from the parent's server %s: %s\n", cli.Escape(p.Name), cli.Escape(p.Error))
 		}
 	}
 
@@ -84,9 +85,9 @@ func printDelegation(w io.Writer, d api.Delegation) {
 	case dnszone.DelegationOK:
 		fmt.Fprintf(w, "The delegation of %s is correct.\n", d.Zone)
 	case dnszone.DelegationWarnings:
-		fmt.Fprintf(w, "The delegation of %s has %s to fix:\n", d.Zone, countText(len(d.Warnings), "problem"))
+		fmt.Fprintf(w, "The delegation of %s has %s to fix:\n", d.Zone, cli.CountText(len(d.Warnings), "problem"))
 		for _, text := range d.Warnings {
-			fmt.Fprintln(w, "-", escape(text))
+			fmt.Fprintln(w, "-", cli.Escape(text))
 		}
 	}
 }

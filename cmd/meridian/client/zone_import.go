@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -30,7 +31,7 @@ func parseZoneFile(text []byte, file, name string) (*dnszone.Zone, []apierr.Prob
 	return zone, warnings, err
 }
 
-func zoneImportCommand(g *globalFlags) *cobra.Command {
+func zoneImportCommand(g *cli.GlobalFlags) *cobra.Command {
 	var name string
 	var dryRun bool
 	c := &cobra.Command{
@@ -42,14 +43,14 @@ zone's name comes from its SOA record, or from --name.
 If the file has errors, nothing is imported and each error is listed with its line number.
 A replaced zone is saved in your cache directory so you can undo the import.`,
 		Example: "  meridian zone import example.com.zone\n  meridian zone import db.10 --name 10.in-addr.arpa",
-		Args:    exactlyOneArg("FILE", "a zone file, or - for standard input"),
+		Args:    cli.ExactlyOneArg("FILE", "a zone file, or - for standard input"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			text, err := readText(cmd, args[0])
+			text, err := cli.ReadText(cmd, args[0])
 			if err != nil {
 				return err
 			}
@@ -62,8 +63,8 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 		},
 	}
 
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the records that would be added and removed")
 	c.Flags().StringVar(&name, "name", "", "zone name, if the file uses relative names without $ORIGIN")
 	return c
@@ -71,16 +72,16 @@ A replaced zone is saved in your cache directory so you can undo the import.`,
 
 // importZone uploads a zone file, saves the zone that it replaces, and prints the result. parsed and warnings come from
 // parsing text locally.
-func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dnszone.Zone, file string, text []byte, warnings []apierr.Problem, dryRun bool) error {
+func importZone(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, parsed *dnszone.Zone, file string, text []byte, warnings []apierr.Problem, dryRun bool) error {
 	zone := parsed.Name.String()
-	conn.extendTimeout(cmd.Context(), 10*time.Minute)
+	conn.ExtendTimeout(cmd.Context(), 10*time.Minute)
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	params := &api.PutZoneParams{IfMatch: `"0"`}
-	before, err := readResponse(conn.GetZone(ctx, zone, withHeader("Accept", mediaZone)))
+	before, err := cli.ReadResponse(conn.GetZone(ctx, zone, cli.WithHeader("Accept", mediaZone)))
 	switch {
 	case err == nil:
-		params.IfMatch = before.revision()
-	case !isErrorKind(err, "not-found"):
+		params.IfMatch = before.Revision()
+	case !cli.IsErrorKind(err, "not-found"):
 		return err
 	}
 
@@ -89,12 +90,12 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 		return cmp.Or(previewZoneImport(cmd, g, zone, before, parsed, noted), refusal)
 	}
 
-	r, err := readResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
-	result, r, err := decode[api.WriteResult](r, withFileName(file, err))
+	r, err := cli.ReadResponse(conn.PutZoneWithBody(ctx, zone, params, mediaZone, bytes.NewReader(text)))
+	result, r, err := cli.Decode[api.WriteResult](r, cli.WithFileName(file, err))
 	if err != nil {
 		return err
 	}
-	if done, err := g.printStructured(out, r.body); done || err != nil {
+	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
@@ -109,28 +110,28 @@ func importZone(cmd *cobra.Command, g *globalFlags, conn *apiClient, parsed *dns
 	switch {
 	case before == nil:
 		fmt.Fprintf(out, "Created zone %s at revision %d.\n", parsed.Name.Display(), result.Revision)
-	case unquoteETag(before.revision()) == fmt.Sprint(result.Revision):
+	case cli.UnquoteETag(before.Revision()) == fmt.Sprint(result.Revision):
 		fmt.Fprintf(out, "No changes: zone %s already matches the file (revision %d).\n", zone, result.Revision)
-		printWarnings(out, result.Warnings)
+		cli.PrintWarnings(out, result.Warnings)
 		return nil
 	default:
-		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, unquoteETag(before.revision()))
+		fmt.Fprintf(out, "Replaced zone %s at revision %d (previously %s).\n", parsed.Name.Display(), result.Revision, cli.UnquoteETag(before.Revision()))
 	}
 
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
 	if before == nil {
-		printUndo(out, "zone", "delete", zone)
+		cli.PrintUndo(out, "zone", "delete", zone)
 		return nil
 	}
 
-	saved := saveForUndo(zone+"-r"+unquoteETag(before.revision())+".zone", before.body)
+	saved := cli.SaveForUndo(zone+"-r"+cli.UnquoteETag(before.Revision())+".zone", before.Body)
 	inHistory := !slices.ContainsFunc(result.WarningCodes, func(w api.WarningCode) bool { return w.Code == message.NoRollback })
 	if inHistory && hasMaxRemoved(ctx, conn) {
-		printUndo(out, "undo", fmt.Sprint(result.Revision))
+		cli.PrintUndo(out, "undo", fmt.Sprint(result.Revision))
 	} else if saved != "" {
-		printUndo(out, "zone", "import", saved)
+		cli.PrintUndo(out, "zone", "import", saved)
 	} else {
-		printNoUndo(out, "the previous zone could not be saved in your cache directory")
+		cli.PrintNoUndo(out, "the previous zone could not be saved in your cache directory")
 	}
 	return nil
 }
@@ -147,11 +148,11 @@ type zoneImportDiff struct {
 }
 
 // previewZoneImport compares the current zone, if any, with next and prints the records that differ.
-func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *apiResponse, next *dnszone.Zone, warnings []string) error {
+func previewZoneImport(cmd *cobra.Command, g *cli.GlobalFlags, zone string, before *cli.Response, next *dnszone.Zone, warnings []string) error {
 	d := zoneImportDiff{DryRun: true, Zone: zone, Exists: before != nil, Adds: []string{}, Removes: []string{}, Warnings: warnings}
 	var old []string
 	if before != nil {
-		z, err := zonefile.ParseExport(bytes.NewReader(before.body), "", zone)
+		z, err := zonefile.ParseExport(bytes.NewReader(before.Body), "", zone)
 		if err != nil {
 			return err
 		}
@@ -168,7 +169,7 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 	d.Adds = append(d.Adds, subtractSorted(now, old)...)
 	d.Removes = append(d.Removes, subtractSorted(old, now)...)
 	out := cmd.OutOrStdout()
-	if done, err := g.printStructuredValue(out, d); done || err != nil {
+	if done, err := g.PrintStructuredValue(out, d); done || err != nil {
 		return err
 	}
 	if before != nil && len(d.Adds)+len(d.Removes) == 0 {
@@ -182,10 +183,10 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 		lines []string
 	}{{"-", d.Removes}, {"+", d.Adds}} {
 		for _, l := range part.lines[:min(maxLines, len(part.lines))] {
-			fmt.Fprintln(out, truncateLine(part.sign+" "+l, lineWidth(out)))
+			fmt.Fprintln(out, cli.TruncateLine(part.sign+" "+l, cli.LineWidth(out)))
 		}
 		if n := len(part.lines) - maxLines; n > 0 {
-			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, countText(n, "more record"))
+			fmt.Fprintf(out, "%s and %s (-o json lists them)\n", part.sign, cli.CountText(n, "more record"))
 		}
 	}
 
@@ -194,8 +195,8 @@ func previewZoneImport(cmd *cobra.Command, g *globalFlags, zone string, before *
 		what = "Would create zone " + zone
 	}
 
-	fmt.Fprintf(out, "%s: %s added, %s removed.\n", what, countText(len(d.Adds), "record"), countText(len(d.Removes), "record"))
-	printWarnings(out, warnings)
+	fmt.Fprintf(out, "%s: %s added, %s removed.\n", what, cli.CountText(len(d.Adds), "record"), cli.CountText(len(d.Removes), "record"))
+	cli.PrintWarnings(out, warnings)
 	fmt.Fprintln(out, "Dry run: nothing was changed.")
 	return nil
 }

@@ -9,10 +9,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneKeyCommand(g *globalFlags) *cobra.Command {
+func zoneKeyCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "key",
 		Short: "List, roll, import and export DNSSEC keys",
@@ -39,15 +40,15 @@ func zoneAndOneArg(what string) cobra.PositionalArgs {
 	}
 }
 
-func zoneKeyListCommand(g *globalFlags) *cobra.Command {
+func zoneKeyListCommand(g *cli.GlobalFlags) *cobra.Command {
 	var records bool
 	c := &cobra.Command{
 		Use:     "list ZONE",
 		Short:   "List a zone's keys",
 		Example: "  meridian zone key list example.com\n  meridian zone key list example.com --dnskey",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return callAndPrint(cmd, g, func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.GetDnssec(ctx, args[0])
 			}, func(out io.Writer, s api.Dnssec) {
 				switch {
@@ -68,7 +69,7 @@ func zoneKeyListCommand(g *globalFlags) *cobra.Command {
 	return c
 }
 
-func zoneKeyRollCommand(g *globalFlags) *cobra.Command {
+func zoneKeyRollCommand(g *cli.GlobalFlags) *cobra.Command {
 	var request api.RolloverRequest
 	var ksk, zsk bool
 	w := &signingWrite{g: g}
@@ -83,7 +84,7 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 		Example: `  meridian zone key roll example.com
   meridian zone key roll example.com --zsk
   meridian zone key roll example.com --algorithm ed25519`,
-		Args: exactlyOneArg("ZONE", "from meridian zone list"),
+		Args: cli.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case ksk && !zsk:
@@ -93,10 +94,10 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 			}
 
 			if cmd.Flags().Changed("draft") {
-				return sendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
+				return cli.SendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "rollKeys": api.DraftRoll{Zone: args[0], Request: request}})
 			}
 
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.RollZoneKeys(ctx, args[0], nil, request)
 			})
 		},
@@ -111,7 +112,7 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 	return w.addFlags(c)
 }
 
-func zoneKeyAddForeignCommand(g *globalFlags) *cobra.Command {
+func zoneKeyAddForeignCommand(g *cli.GlobalFlags) *cobra.Command {
 	w := &signingWrite{g: g}
 	return w.addFlags(&cobra.Command{
 		Use:   "add-foreign ZONE FILE",
@@ -122,18 +123,18 @@ Foreign KSKs are included in the zone's CDS records and in meridian zone ds.`,
 		Example: "  dig @ns1.example.net example.com DNSKEY | meridian zone key add-foreign example.com -",
 		Args:    zoneAndOneArg("a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			text, err := readText(cmd, args[1])
+			text, err := cli.ReadText(cmd, args[1])
 			if err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.EditForeignKeys(ctx, args[0], nil, api.ForeignKeysEdit{Add: string(text)})
 			})
 		},
 	})
 }
 
-func zoneKeyRemoveForeignCommand(g *globalFlags) *cobra.Command {
+func zoneKeyRemoveForeignCommand(g *cli.GlobalFlags) *cobra.Command {
 	w := &signingWrite{g: g}
 	return w.addFlags(&cobra.Command{
 		Use:   "remove-foreign ZONE TAG|all|FILE",
@@ -145,7 +146,7 @@ This is refused if a delegated server is seen to depend on them.`,
 		Example: "  meridian zone key remove-foreign example.com 3613\n  meridian zone key remove-foreign example.com all",
 		Args:    zoneAndOneArg("a key TAG, all, or a FILE of records"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				text, err := resolveForeignKeys(cmd, conn, args[0], args[1])
 				if err != nil {
 					return nil, err
@@ -157,13 +158,13 @@ This is refused if a delegated server is seen to depend on them.`,
 }
 
 // resolveForeignKeys returns the records of the foreign keys that which selects: a key tag, "all" or a file name.
-func resolveForeignKeys(cmd *cobra.Command, conn *apiClient, zone, which string) (text []byte, _ error) {
+func resolveForeignKeys(cmd *cobra.Command, conn *cli.Connection, zone, which string) (text []byte, _ error) {
 	tag, err := strconv.Atoi(which)
 	if err != nil && which != "all" {
-		return readText(cmd, which)
+		return cli.ReadText(cmd, which)
 	}
 
-	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), zone)))
+	status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(cmd.Context(), zone)))
 	for _, k := range status.Foreign {
 		if which == "all" || k.Tag == tag {
 			text = fmt.Appendln(text, k.Record)

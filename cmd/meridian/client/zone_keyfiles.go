@@ -16,6 +16,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/keyfile"
@@ -23,9 +24,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneKeyImportCommand(g *globalFlags) *cobra.Command {
+func zoneKeyImportCommand(g *cli.GlobalFlags) *cobra.Command {
 	var settings signingPolicyFlags
-	var secret passphraseSource
+	var secret cli.PassphraseSource
 	var ksks, zsks []string
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -53,28 +54,28 @@ For a zone that Meridian already signs, this only restores keys that are still i
 				return err
 			}
 
-			if w.dryRun.enabled { // the request is printed
+			if w.dryRun.Enabled { // the request is printed
 				for i := range in.Files {
 					in.Files[i].Content = "(hidden)"
 				}
-			} else if in.Passphrase, err = secret.read(cmd); err != nil {
+			} else if in.Passphrase, err = secret.Read(cmd); err != nil {
 				return err
 			}
 
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				var params api.ImportZoneKeysParams
 				if in.Policy, params.IfMatch, err = settings.mergedPolicy(cmd, conn, args[0]); err != nil {
 					return nil, err
 				}
-				conn.extendTimeout(ctx, time.Minute)
+				conn.ExtendTimeout(ctx, time.Minute)
 				return conn.ImportZoneKeys(ctx, args[0], &params, in)
 			})
 		},
 	}
 
 	settings.addFlags(c)
-	secret.addFileFlag(c)
-	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for the backup's passphrase")
+	secret.AddFileFlag(c)
+	c.Flags().BoolVar(&secret.Prompt, "passphrase", false, "prompt for the backup's passphrase")
 	c.Flags().StringArrayVar(&ksks, "ksk", nil, "file of a KSK or combined key, if the zone has no DNSKEY record for it")
 	c.Flags().StringArrayVar(&zsks, "zsk", nil, "file of a ZSK, if the zone has no DNSKEY record for it")
 	return w.addFlags(c)
@@ -90,7 +91,7 @@ func readKeyFiles(cmd *cobra.Command, byRole map[string][]string) (files []api.K
 			if info, err := os.Stat(name); err == nil && (info.IsDir() || info.Size() > maxKeyFileSize) {
 				return nil, fmt.Errorf("%s is not a key file; name the K*.private or *.pem files of the zone's active keys", name)
 			}
-			text, err := readText(cmd, name)
+			text, err := cli.ReadText(cmd, name)
 			if err != nil {
 				return nil, err
 			}
@@ -123,8 +124,8 @@ func expandBINDKeyFiles(names []string) (list []string) {
 	return slices.Compact(list)
 }
 
-func zoneKeyExportCommand(g *globalFlags) *cobra.Command {
-	var secret passphraseSource
+func zoneKeyExportCommand(g *cli.GlobalFlags) *cobra.Command {
+	var secret cli.PassphraseSource
 	var format string
 	c := &cobra.Command{
 		Use:   "export ZONE FILE|DIRECTORY",
@@ -138,14 +139,14 @@ which BIND needs, and Knot DNS needs keymgr ZONE set TAG zsk=yes for it.
 Existing files are never overwritten.`,
 		Example: `  meridian zone key export example.com example.com.keys --passphrase-file passphrase
   meridian zone key export example.com keys --format bind`,
-		Args: zoneAndOneArg("a FILE or DIRECTORY"), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args: zoneAndOneArg("a FILE or DIRECTORY"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			conn.extendTimeout(cmd.Context(), time.Minute)
+			conn.ExtendTimeout(cmd.Context(), time.Minute)
 			var files map[string][]byte
 			switch strings.ToLower(format) {
 			case "backup":
@@ -163,33 +164,33 @@ Existing files are never overwritten.`,
 		},
 	}
 
-	secret.addFileFlag(c)
-	c.Flags().BoolVar(&secret.prompt, "passphrase", false, "prompt for a passphrase")
+	secret.AddFileFlag(c)
+	c.Flags().BoolVar(&secret.Prompt, "passphrase", false, "prompt for a passphrase")
 	c.Flags().StringVar(&format, "format", "backup", "backup (encrypted) or bind (unencrypted)")
 	return c
 }
 
 // exportKeyBackup fetches a zone's keys, encrypted under the passphrase, and returns them as the content of file.
-func exportKeyBackup(cmd *cobra.Command, conn *apiClient, zone, file string, secret passphraseSource) (map[string][]byte, error) {
-	text, err := secret.read(cmd)
+func exportKeyBackup(cmd *cobra.Command, conn *cli.Connection, zone, file string, secret cli.PassphraseSource) (map[string][]byte, error) {
+	text, err := secret.Read(cmd)
 	if err != nil {
 		return nil, err
 	}
 	if text == "" {
-		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + passphraseVariable)
+		return nil, errors.New("a key backup needs a passphrase: use --passphrase, --passphrase-file or " + cli.PassphraseVariable)
 	}
 
-	r, err := readResponse(conn.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
+	r, err := cli.ReadResponse(conn.ExportZoneKeys(cmd.Context(), zone, api.KeyExport{Passphrase: text}))
 	if err != nil {
 		return nil, err
 	}
-	return map[string][]byte{file: r.body}, nil
+	return map[string][]byte{file: r.Body}, nil
 }
 
 // exportBINDKeys returns a zone's keys as BIND key files by path, and creates their directory. It fetches a backup
 // under a throwaway passphrase and decrypts it locally.
-func exportBINDKeys(ctx context.Context, conn *apiClient, zone, dir string) (map[string][]byte, error) {
-	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(ctx, zone)))
+func exportBINDKeys(ctx context.Context, conn *cli.Connection, zone, dir string) (map[string][]byte, error) {
+	status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(ctx, zone)))
 	switch {
 	case err != nil:
 		return nil, err
@@ -200,12 +201,12 @@ func exportBINDKeys(ctx context.Context, conn *apiClient, zone, dir string) (map
 	}
 
 	secret := rand.Text()
-	file, r, err := decode[backup.ZoneKeys](readResponse(conn.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
+	file, r, err := cli.Decode[backup.ZoneKeys](cli.ReadResponse(conn.ExportZoneKeys(ctx, zone, api.KeyExport{Passphrase: secret})))
 	if err != nil {
 		return nil, err
 	}
 
-	pairs, err := backup.UnlockZoneKeys(file.Zone, r.body, secret)
+	pairs, err := backup.UnlockZoneKeys(file.Zone, r.Body, secret)
 	if err != nil {
 		return nil, err
 	}
@@ -233,10 +234,10 @@ func exportBINDKeys(ctx context.Context, conn *apiClient, zone, dir string) (map
 }
 
 // writeKeyFiles writes all of the files or none.
-func writeKeyFiles(cmd *cobra.Command, g *globalFlags, files map[string][]byte) error {
+func writeKeyFiles(cmd *cobra.Command, g *cli.GlobalFlags, files map[string][]byte) error {
 	out := cmd.OutOrStdout()
 	if text, ok := files["-"]; ok {
-		_, err := unescapedWriter(out).Write(text)
+		_, err := cli.UnescapedWriter(out).Write(text)
 		return err
 	}
 
@@ -250,7 +251,7 @@ func writeKeyFiles(cmd *cobra.Command, g *globalFlags, files map[string][]byte) 
 		}
 	}
 
-	if done, err := g.printStructuredValue(out, map[string]any{"files": names}); done || err != nil {
+	if done, err := g.PrintStructuredValue(out, map[string]any{"files": names}); done || err != nil {
 		return err
 	}
 

@@ -10,11 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneNameserversCommand(g *globalFlags) *cobra.Command {
+func zoneNameserversCommand(g *cli.GlobalFlags) *cobra.Command {
 	var job nameserverJob
 	c := &cobra.Command{
 		Use:   "nameservers [ZONE...]",
@@ -27,9 +28,9 @@ every zone that lists a node or its former address.`,
 		Example: `  meridian zone nameservers --dry-run
   meridian zone nameservers --add ns4 --remove ns3
   meridian zone nameservers gtm.example.com --add ns3=fra2`,
-		ValidArgsFunction: completeArgs(g, zoneNames),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
@@ -46,9 +47,9 @@ every zone that lists a node or its former address.`,
 	f.BoolVar(&job.DryRun, "dry-run", false, "preview the changes, here and at the parent zones")
 	f.BoolVar(&job.draft, "draft", false, "propose the change as a draft for review, instead of making it")
 	c.MarkFlagsMutuallyExclusive("draft", "keep")
-	addYesFlag(c, &job.yes)
-	addReasonFlag(c, g)
-	addOverrideFlag(c, g)
+	cli.AddYesFlag(c, &job.yes)
+	cli.AddReasonFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -65,27 +66,27 @@ type nameserverJob struct {
 	plan    api.ConfigResult
 }
 
-func (j *nameserverJob) run(cmd *cobra.Command, g *globalFlags, conn *apiClient) error {
+func (j *nameserverJob) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
 	if err := j.prepare(cmd.Context(), g, conn); err != nil {
 		return err
 	}
 
-	if review := warningsWithCode(message.NeedsReview, j.plan); len(review) > 0 && !j.draft && !j.DryRun {
+	if review := cli.WarningsWithCode(message.NeedsReview, j.plan); len(review) > 0 && !j.draft && !j.DryRun {
 		return fmt.Errorf("%s\nTo do that, repeat this command with --draft", review[0])
 	}
 
 	out := cmd.OutOrStdout()
-	if g.output == "table" {
+	if g.Output == "table" {
 		j.printPreview(out)
 	} else if !j.yes && !j.DryRun {
 		j.printPreview(cmd.ErrOrStderr())
 	}
 
 	if j.draft && !j.DryRun && len(j.Changes) > 0 {
-		if g.output == "table" {
-			printProviderSteps(out, j.Steps)
+		if g.Output == "table" {
+			cli.PrintProviderSteps(out, j.Steps)
 		}
-		return sendDraft(cmd, g, &dryRunner{}, "", map[string]any{"title": j.batch.Reason, "changes": j.Changes})
+		return cli.SendDraft(cmd, g, &cli.DryRunner{}, "", map[string]any{"title": j.batch.Reason, "changes": j.Changes})
 	}
 
 	if !j.DryRun {
@@ -93,43 +94,43 @@ func (j *nameserverJob) run(cmd *cobra.Command, g *globalFlags, conn *apiClient)
 			return err
 		}
 	}
-	if done, err := g.printStructuredValue(out, j); done || err != nil {
+	if done, err := g.PrintStructuredValue(out, j); done || err != nil {
 		return err
 	}
 
 	if r := j.Result; r != nil {
-		fmt.Fprintf(out, "Changed %s at revision %d.\n", countText(len(j.Changes), "zone"), r.Revision)
-		g.printWriteStatus(out, r.Nodes, r.Unpublished, r.Warnings)
-		printProviderSteps(out, j.Steps)
-		fmt.Fprintf(out, "\n%s\n", delegationHint(j.Changes[0].EditZone.Zone))
-		printUndo(out, "undo", strconv.FormatUint(r.Revision, 10))
+		fmt.Fprintf(out, "Changed %s at revision %d.\n", cli.CountText(len(j.Changes), "zone"), r.Revision)
+		g.PrintWriteStatus(out, r.Nodes, r.Unpublished, r.Warnings)
+		cli.PrintProviderSteps(out, j.Steps)
+		fmt.Fprintf(out, "\n%s\n", cli.DelegationHint(j.Changes[0].EditZone.Zone))
+		cli.PrintUndo(out, "undo", strconv.FormatUint(r.Revision, 10))
 	} else if j.DryRun {
-		printProviderSteps(out, j.Steps)
+		cli.PrintProviderSteps(out, j.Steps)
 		fmt.Fprintln(out, "Dry run: nothing was changed.")
 	}
 	return nil
 }
 
 // prepare has a node work out the changes, and checks that the cluster would accept them.
-func (j *nameserverJob) prepare(ctx context.Context, g *globalFlags, conn *apiClient) (err error) {
-	conn.extendTimeout(ctx, time.Minute)
-	j.NameserverSuggestion, _, err = decode[api.NameserverSuggestion](readResponse(conn.SuggestNameservers(ctx, j.outline)))
+func (j *nameserverJob) prepare(ctx context.Context, g *cli.GlobalFlags, conn *cli.Connection) (err error) {
+	conn.ExtendTimeout(ctx, time.Minute)
+	j.NameserverSuggestion, _, err = cli.Decode[api.NameserverSuggestion](cli.ReadResponse(conn.SuggestNameservers(ctx, j.outline)))
 	if err != nil || len(j.Changes) == 0 {
 		return err
 	}
 
-	j.batch = api.Changes{Reason: cmp.Or(g.reason, "Correct the nameservers"), Changes: j.Changes}
-	j.plan, _, err = decode[api.ConfigResult](readResponse(conn.PlanChanges(ctx, nil, j.batch)))
+	j.batch = api.Changes{Reason: cmp.Or(g.Reason, "Correct the nameservers"), Changes: j.Changes}
+	j.plan, _, err = cli.Decode[api.ConfigResult](cli.ReadResponse(conn.PlanChanges(ctx, nil, j.batch)))
 	for _, code := range []string{message.NeedsReview, message.NameserversReplaced, message.DanglingRecords} {
-		j.Warnings = append(j.Warnings, warningsWithCode(code, j.plan)...)
+		j.Warnings = append(j.Warnings, cli.WarningsWithCode(code, j.plan)...)
 	}
-	return withoutPositions(err)
+	return cli.WithoutPositions(err)
 }
 
 func (j *nameserverJob) printPreview(w io.Writer) {
-	printChanges(w, lineWidth(w), j.plan.Changes)
+	cli.PrintChanges(w, cli.LineWidth(w), j.plan.Changes)
 	if j.plan.More > 0 {
-		fmt.Fprintf(w, "and %s (-o json lists them)\n", countText(j.plan.More, "more change"))
+		fmt.Fprintf(w, "and %s (-o json lists them)\n", cli.CountText(j.plan.More, "more change"))
 	}
 
 	for _, host := range j.outline.Keep {
@@ -138,24 +139,24 @@ func (j *nameserverJob) printPreview(w io.Writer) {
 	if len(j.Changes)+len(j.outline.Keep) == 0 {
 		fmt.Fprintln(w, "No changes: there is no record to correct.")
 	}
-	printWarnings(w, j.Warnings)
+	cli.PrintWarnings(w, j.Warnings)
 }
 
-func (j *nameserverJob) apply(cmd *cobra.Command, conn *apiClient) error {
-	if err := Confirm(cmd, j.yes || len(j.Changes) == 0, "This changes "+countText(len(j.Changes), "zone")+"."); err != nil {
+func (j *nameserverJob) apply(cmd *cobra.Command, conn *cli.Connection) error {
+	if err := cli.Confirm(cmd, j.yes || len(j.Changes) == 0, "This changes "+cli.CountText(len(j.Changes), "zone")+"."); err != nil {
 		return err
 	}
 
 	if len(j.Changes) > 0 {
-		result, _, err := decode[api.ChangesResult](readResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
+		result, _, err := cli.Decode[api.ChangesResult](cli.ReadResponse(conn.PostChanges(cmd.Context(), nil, j.batch)))
 		if err != nil {
-			return withoutPositions(err)
+			return cli.WithoutPositions(err)
 		}
 		j.Result = &result
 	}
 
 	for _, host := range j.outline.Keep { // last, because no undo brings the warning back
-		if _, err := readResponse(conn.KeepFormerAddress(cmd.Context(), host, nil)); err != nil {
+		if _, err := cli.ReadResponse(conn.KeepFormerAddress(cmd.Context(), host, nil)); err != nil {
 			return err
 		}
 	}

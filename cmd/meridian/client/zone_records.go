@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -18,9 +19,9 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneSetCommand(g *globalFlags) *cobra.Command {
+func zoneSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var reason string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "set ZONE NAME TTL TYPE RDATA...",
 		Short: "Create or replace a record set",
@@ -54,10 +55,10 @@ dynamic updates. If two people edit the same record set at once, one edit is rej
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
-	c.ValidArgsFunction = completeArgs(g, zoneNames)
+	dryRun = cli.AddDryRunFlag(c)
+	c.ValidArgsFunction = cli.CompleteArgs(g, cli.ZoneNames)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
-	addOverrideFlag(c, g)
+	cli.AddOverrideFlag(c, g)
 	return c
 }
 
@@ -75,9 +76,9 @@ func parseUpdate(op api.UpdateOp, zone string, args []string) (api.Update, error
 	return api.Update{Op: op, Name: name, Type: args[2], Ttl: &ttl, Records: args[3:]}, err
 }
 
-func zoneUnsetCommand(g *globalFlags) *cobra.Command {
+func zoneUnsetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var reason string
-	var dryRun *dryRunner
+	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:     "unset ZONE NAME TYPE",
 		Short:   "Delete a record set",
@@ -98,23 +99,23 @@ func zoneUnsetCommand(g *globalFlags) *cobra.Command {
 		},
 	}
 
-	dryRun = addDryRunFlag(c)
+	dryRun = cli.AddDryRunFlag(c)
 	c.ValidArgsFunction = completeRecord(g)
 	c.Flags().StringVar(&reason, "reason", "", "reason to record in the audit log")
 	return c
 }
 
 // completeRecord completes a zone, a name in it and one of its types.
-func completeRecord(g *globalFlags) cobra.CompletionFunc {
+func completeRecord(g *cli.GlobalFlags) cobra.CompletionFunc {
 	return func(cmd *cobra.Command, args []string, prefix string) ([]string, cobra.ShellCompDirective) {
 		if len(args) > 2 {
 			return nil, cobra.ShellCompDirectiveNoFileComp
 		}
 
-		from := zoneNames
+		from := cli.ZoneNames
 		if len(args) > 0 {
-			from = func(ctx context.Context, c *apiClient) (names []string) {
-				page, _, _ := decode[api.RRsetPage](readResponse(c.ListRRsets(ctx, args[0], &api.ListRRsetsParams{Limit: 1000})))
+			from = func(ctx context.Context, c *cli.Connection) (names []string) {
+				page, _, _ := cli.Decode[api.RRsetPage](cli.ReadResponse(c.ListRRsets(ctx, args[0], &api.ListRRsetsParams{Limit: 1000})))
 				for _, rr := range page.Items {
 					if len(args) == 1 {
 						names = append(names, strings.TrimSuffix(rr.Name, "."))
@@ -126,7 +127,7 @@ func completeRecord(g *globalFlags) cobra.CompletionFunc {
 			}
 		}
 
-		return filterByPrefix(g.completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
+		return cli.FilterByPrefix(g.Completions(cmd.Context(), from), prefix), cobra.ShellCompDirectiveNoFileComp
 	}
 }
 
@@ -154,7 +155,7 @@ func validateRData(typ string, texts []string) error {
 		if _, err := zonefile.ParseValue(t, text); err != nil {
 			joined := strings.Join(texts, " ")
 			if _, whole := zonefile.ParseValue(t, joined); whole == nil && len(texts) > 1 {
-				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, ShellQuote(joined))
+				return fmt.Errorf("%w\nEach record is one argument: did you mean %s?", err, cli.ShellQuote(joined))
 			}
 			return err
 		}
@@ -164,16 +165,16 @@ func validateRData(typ string, texts []string) error {
 
 // editRRset applies one update and prints the result. The update fails if the RRset changes between being read and
 // written.
-func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Update, reason string, dryRun *dryRunner) error {
-	conn, err := g.connect()
+func editRRset(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.Update, reason string, dryRun *cli.DryRunner) error {
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	before, _, err := decode[api.RRset](readResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
+	before, _, err := cli.Decode[api.RRset](cli.ReadResponse(conn.GetRRset(ctx, zone, update.Name, update.Type)))
 	existed := err == nil
-	if err != nil && (update.Op == "deleteRRset" || !isErrorKind(err, "not-found")) {
+	if err != nil && (update.Op == "deleteRRset" || !cli.IsErrorKind(err, "not-found")) {
 		return err
 	}
 
@@ -188,22 +189,22 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 	}
 	now := "there is no " + update.Name + " " + update.Type + " yet"
 	if existed {
-		now = fmt.Sprintf("%s %d %s is currently %s", update.Name, before.Ttl, update.Type, shortList(before.Records))
+		now = fmt.Sprintf("%s %d %s is currently %s", update.Name, before.Ttl, update.Type, cli.ShortList(before.Records))
 	}
 
 	impact := []string{now}
-	if dryRun.enabled {
+	if dryRun.Enabled {
 		impact = append(impact, plannedLosses(ctx, conn, api.ChangeItem{EditZone: edit})...)
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, impact...); done || err != nil {
+	if done, err := dryRun.Preview(cmd, g, conn, call, impact...); done || err != nil {
 		return err
 	}
 
-	result, answer, err := decode[api.ChangesResult](readResponse(call()))
+	result, answer, err := cli.Decode[api.ChangesResult](cli.ReadResponse(call()))
 	if err != nil {
-		return withoutPositions(err)
+		return cli.WithoutPositions(err)
 	}
-	if done, err := g.printStructured(out, answer.body); done || err != nil {
+	if done, err := g.PrintStructured(out, answer.Body); done || err != nil {
 		return err
 	}
 
@@ -223,23 +224,23 @@ func editRRset(cmd *cobra.Command, g *globalFlags, zone string, update api.Updat
 		}
 	}
 
-	g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	if len(g.override) > 0 { // the rule would refuse zone set again
-		printUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	if len(g.Override) > 0 { // the rule would refuse zone set again
+		cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 		return nil
 	}
 	if !existed {
-		printUndo(out, "zone", "unset", zone, update.Name, update.Type)
+		cli.PrintUndo(out, "zone", "unset", zone, update.Name, update.Type)
 		return nil
 	}
 
-	printUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
+	cli.PrintUndo(out, append([]string{"zone", "set", zone, update.Name, strconv.FormatUint(uint64(before.Ttl), 10), before.Type}, before.Records...)...)
 	return nil
 }
 
 // printRRset fetches and prints the RRset that u updated.
-func printRRset(ctx context.Context, out io.Writer, conn *apiClient, zone string, u api.Update) error {
-	now, _, err := decode[api.RRset](readResponse(conn.GetRRset(ctx, zone, u.Name, u.Type)))
+func printRRset(ctx context.Context, out io.Writer, conn *cli.Connection, zone string, u api.Update) error {
+	now, _, err := cli.Decode[api.RRset](cli.ReadResponse(conn.GetRRset(ctx, zone, u.Name, u.Type)))
 	if err != nil {
 		return err
 	}
@@ -255,5 +256,5 @@ func printRecords(w io.Writer, sets []api.RRset) {
 			rows = append(rows, []string{rr.Name, strconv.FormatUint(uint64(rr.Ttl), 10), rr.Type, d})
 		}
 	}
-	printTable(w, []string{"NAME", "TTL", "TYPE", "DATA"}, rows)
+	cli.PrintTable(w, []string{"NAME", "TTL", "TYPE", "DATA"}, rows)
 }

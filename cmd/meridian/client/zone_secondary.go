@@ -12,13 +12,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneSecondaryCommand(g *globalFlags) *cobra.Command {
+func zoneSecondaryCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "secondary",
 		Short: "Serve and steer zones that come from other nameservers",
@@ -34,33 +35,33 @@ under the primary's control, and your services steer names on top of them.`,
 
 // secondaryWrite holds the state of a command that changes one secondary zone.
 type secondaryWrite struct {
-	g       *globalFlags
+	g       *cli.GlobalFlags
 	cmd     *cobra.Command
-	conn    *apiClient
+	conn    *cli.Connection
 	zone    string
-	dryRun  *dryRunner
+	dryRun  *cli.DryRunner
 	yes     bool
 	timeout time.Duration
 }
 
 // command gives c a ZONE argument and the common flags, and makes it connect and call run.
 func (w *secondaryWrite) command(c *cobra.Command, run func() error) *cobra.Command {
-	c.Args = exactlyOneArg("ZONE", "such as example.com")
-	c.ValidArgsFunction = completeArgs(w.g, namesAt("secondary-zones"))
+	c.Args = cli.ExactlyOneArg("ZONE", "such as example.com")
+	c.ValidArgsFunction = cli.CompleteArgs(w.g, cli.NamesAt("secondary-zones"))
 	c.RunE = func(_ *cobra.Command, args []string) error {
 		name, err := dnszone.ParseName(args[0])
 		if err != nil {
 			return err
 		}
 		w.zone = name.String()
-		if w.conn, err = w.g.connect(); err != nil {
+		if w.conn, err = w.g.Connect(); err != nil {
 			return err
 		}
-		return withoutLineNumbers(run())
+		return cli.WithoutLineNumbers(run())
 	}
 
-	w.cmd, w.dryRun = c, addDryRunFlag(c)
-	addReasonFlag(c, w.g)
+	w.cmd, w.dryRun = c, cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, w.g)
 	return c
 }
 
@@ -70,24 +71,24 @@ func (w *secondaryWrite) addTimeoutFlag() {
 
 // status fetches the zone's transfer status.
 func (w *secondaryWrite) status() (api.SecondaryStatus, error) {
-	status, _, err := decode[api.SecondaryStatus](readResponse(w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
+	status, _, err := cli.Decode[api.SecondaryStatus](cli.ReadResponse(w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
 	return status, err
 }
 
 // send makes the write call, after asking to confirm danger unless it is empty. If the command has --timeout, it then
 // waits for the transfer.
 func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done string, printUndoHint func(io.Writer)) error {
-	if shown, err := w.dryRun.preview(w.cmd, w.g, w.conn, call, "secondary zone "+w.zone); shown || err != nil {
+	if shown, err := w.dryRun.Preview(w.cmd, w.g, w.conn, call, "secondary zone "+w.zone); shown || err != nil {
 		return err
 	}
 
 	if danger != "" {
-		if err := Confirm(w.cmd, w.yes, danger); err != nil {
+		if err := cli.Confirm(w.cmd, w.yes, danger); err != nil {
 			return err
 		}
 	}
 
-	if err := sendWrite(w.cmd, w.g, call, done, printUndoHint); err != nil || w.timeout <= 0 {
+	if err := cli.SendWrite(w.cmd, w.g, call, done, printUndoHint); err != nil || w.timeout <= 0 {
 		return err
 	}
 	return w.awaitTransfer()
@@ -95,7 +96,7 @@ func (w *secondaryWrite) send(call func() (*http.Response, error), danger, done 
 
 // awaitTransfer polls until the zone's pending transfer succeeds, fails or times out.
 func (w *secondaryWrite) awaitTransfer() error {
-	announceWait(w.cmd, "the transfer of "+w.zone, w.timeout)
+	cli.AnnounceWait(w.cmd, "the transfer of "+w.zone, w.timeout)
 
 	for deadline := time.Now().Add(w.timeout); time.Now().Before(deadline); time.Sleep(200 * time.Millisecond) {
 		status, err := w.status()
@@ -106,14 +107,14 @@ func (w *secondaryWrite) awaitTransfer() error {
 			continue
 		case status.Problem != "":
 			return fmt.Errorf("cannot transfer %s yet from its primary nameserver (Meridian will keep trying): %s", w.zone, status.Problem)
-		case w.g.output == "table":
+		case w.g.Output == "table":
 			printSecondarySummary(w.cmd.OutOrStdout(), status)
 		}
 
 		return nil
 	}
 
-	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, ShellQuote(w.zone))
+	return fmt.Errorf("the transfer is still running after %v; follow it with meridian zone secondary status %s", w.timeout, cli.ShellQuote(w.zone))
 }
 
 // secondaryFlags holds the settings of a secondary zone, as given on the command line.
@@ -127,7 +128,7 @@ type secondaryFlags struct {
 // requestBody validates the flags and returns the secondary zone's settings as JSON.
 func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	spec := f.SecondaryZone
-	spec.Primaries = trimEach(spec.Primaries)
+	spec.Primaries = cli.TrimEach(spec.Primaries)
 	spec.Name = dnszone.MustName(zone)
 	if len(spec.Primaries) == 0 {
 		return nil, errors.New("name the server to transfer from, such as --primary 192.0.2.1")
@@ -149,7 +150,7 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 		spec.TLS.ClientCertificate = &secrets.Ref{Secret: f.certificate}
 	}
 
-	for _, text := range trimEach(f.allowNotify) {
+	for _, text := range cli.TrimEach(f.allowNotify) {
 		prefix, _ := netip.ParsePrefix(text)
 		if addr, err := netip.ParseAddr(text); err == nil {
 			prefix = netip.PrefixFrom(addr, addr.BitLen())
@@ -163,7 +164,7 @@ func (f *secondaryFlags) requestBody(zone string) (_ []byte, err error) {
 	return json.Marshal(spec)
 }
 
-func secondaryAddCommand(g *globalFlags) *cobra.Command {
+func secondaryAddCommand(g *cli.GlobalFlags) *cobra.Command {
 	w, f := &secondaryWrite{g: g}, new(secondaryFlags)
 	c := w.command(&cobra.Command{
 		Use:   "add ZONE --primary ADDRESS",
@@ -193,7 +194,7 @@ cache directory.`,
 	flags.StringVar(&f.ca, "tls-ca", "", "secret with the CA certificates (default: the system's)")
 	flags.StringVar(&f.certificate, "tls-certificate", "", "secret with a client certificate and its key")
 	w.addTimeoutFlag()
-	addYesFlag(c, &w.yes)
+	cli.AddYesFlag(c, &w.yes)
 	return c
 }
 
@@ -205,17 +206,17 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	}
 
 	ctx, danger := w.cmd.Context(), ""
-	printUndoHint := func(out io.Writer) { printNoUndo(out, "run the command again with the previous settings") }
-	if _, err := w.status(); isErrorKind(err, "not-found") {
-		switch own, err := readResponse(w.conn.GetZone(ctx, w.zone, withHeader("Accept", mediaZone))); {
+	printUndoHint := func(out io.Writer) { cli.PrintNoUndo(out, "run the command again with the previous settings") }
+	if _, err := w.status(); cli.IsErrorKind(err, "not-found") {
+		switch own, err := cli.ReadResponse(w.conn.GetZone(ctx, w.zone, cli.WithHeader("Accept", mediaZone))); {
 		case err == nil:
 			danger = fmt.Sprintf("This replaces the records of zone %s with the primary's.", w.zone)
 			printUndoHint = func(out io.Writer) {
-				saved := saveForUndo(w.zone+"-r"+unquoteETag(own.revision())+".zone", own.body)
-				printNoUndo(out, "to go back, promote the zone and import its previous records: "+orDash(saved))
+				saved := cli.SaveForUndo(w.zone+"-r"+cli.UnquoteETag(own.Revision())+".zone", own.Body)
+				cli.PrintNoUndo(out, "to go back, promote the zone and import its previous records: "+cli.OrDash(saved))
 			}
-		case isErrorKind(err, "not-found"):
-			printUndoHint = func(out io.Writer) { printUndo(out, "zone", "secondary", "remove", w.zone) }
+		case cli.IsErrorKind(err, "not-found"):
+			printUndoHint = func(out io.Writer) { cli.PrintUndo(out, "zone", "secondary", "remove", w.zone) }
 		default:
 			return err
 		}
@@ -228,7 +229,7 @@ func (w *secondaryWrite) add(f *secondaryFlags) error {
 	}, danger, fmt.Sprintf("Meridian is now a secondary for %s.", w.zone), printUndoHint)
 }
 
-func secondaryRefreshCommand(g *globalFlags) *cobra.Command {
+func secondaryRefreshCommand(g *cli.GlobalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.RefreshSecondaryZoneParams)
 	c := w.command(&cobra.Command{
 		Use:   "refresh ZONE",
@@ -240,7 +241,7 @@ restored from a backup, or changed records without raising the serial.`,
 		Example: "  meridian zone secondary refresh example.com\n  meridian zone secondary refresh example.com --full",
 	}, func() error {
 		return w.send(func() (*http.Response, error) { return w.conn.RefreshSecondaryZone(w.cmd.Context(), w.zone, params) },
-			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { printNoUndo(out, "the records follow the primary") })
+			"", fmt.Sprintf("Requested a refresh of %s.", w.zone), func(out io.Writer) { cli.PrintNoUndo(out, "the records follow the primary") })
 	})
 
 	c.Flags().BoolVar(&params.Full, "full", false, "transfer the whole zone, even if its serial is not newer")
@@ -250,7 +251,7 @@ restored from a backup, or changed records without raising the serial.`,
 
 // secondaryApproveCommand returns meridian zone secondary approve, which approves a catalog's dropped zones or held
 // member.
-func secondaryApproveCommand(g *globalFlags) *cobra.Command {
+func secondaryApproveCommand(g *cli.GlobalFlags) *cobra.Command {
 	w, params := &secondaryWrite{g: g}, new(api.ApproveCatalogParams)
 	var member string
 	c := w.command(&cobra.Command{
@@ -278,7 +279,7 @@ you approve it with --member. Its primary then controls all names at and below i
 		}
 
 		params.Serial = status.Serial
-		zones := countText(len(status.Held), "zone") + ": " + shortList(status.Held)
+		zones := cli.CountText(len(status.Held), "zone") + ": " + cli.ShortList(status.Held)
 		danger := "This deletes " + zones + "."
 		done := "Deleted " + zones + "."
 		undoHint := "list the zones in the catalog again"
@@ -289,13 +290,13 @@ you approve it with --member. Its primary then controls all names at and below i
 		}
 
 		return w.send(func() (*http.Response, error) { return w.conn.ApproveCatalog(w.cmd.Context(), w.zone, params) },
-			danger, done, func(out io.Writer) { printNoUndo(out, undoHint) })
+			danger, done, func(out io.Writer) { cli.PrintNoUndo(out, undoHint) })
 	})
 
 	c.Flags().BoolVar(&params.Keep, "keep", false, "keep them as ordinary zones that you edit in Meridian")
 	c.Flags().StringVar(&member, "member", "", "approve this new member instead")
 	c.MarkFlagsMutuallyExclusive("keep", "member")
-	addYesFlag(c, &w.yes)
+	cli.AddYesFlag(c, &w.yes)
 	return c
 }
 
@@ -305,10 +306,10 @@ func (w *secondaryWrite) admitMember(member string) error {
 		return w.conn.AdmitCatalogMember(w.cmd.Context(), w.zone, member, nil)
 	}
 	return w.send(call, fmt.Sprintf("This gives the primary of %s all names at and below %s.", w.zone, member), "Approved "+member+".",
-		func(out io.Writer) { printNoUndo(out, "remove the zone from the catalog") })
+		func(out io.Writer) { cli.PrintNoUndo(out, "remove the zone from the catalog") })
 }
 
-func secondaryPromoteCommand(g *globalFlags) *cobra.Command {
+func secondaryPromoteCommand(g *cli.GlobalFlags) *cobra.Command {
 	w := &secondaryWrite{g: g}
 	return w.command(&cobra.Command{
 		Use:   "promote ZONE",
@@ -329,7 +330,7 @@ Meridian. Answers stay the same. Records that services hide are deleted.`,
 	})
 }
 
-func secondaryRemoveCommand(g *globalFlags) *cobra.Command {
+func secondaryRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 	w := &secondaryWrite{g: g}
 	c := w.command(&cobra.Command{
 		Use:     "remove ZONE",
@@ -346,11 +347,11 @@ func secondaryRemoveCommand(g *globalFlags) *cobra.Command {
 			"This deletes "+what+".", "Deleted "+what+".", printReAddHint)
 	})
 
-	addYesFlag(c, &w.yes)
+	cli.AddYesFlag(c, &w.yes)
 	return c
 }
 
 // printReAddHint prints how to make a zone a secondary zone again.
 func printReAddHint(out io.Writer) {
-	printNoUndo(out, "to transfer it again, run meridian zone secondary add")
+	cli.PrintNoUndo(out, "to transfer it again, run meridian zone secondary add")
 }

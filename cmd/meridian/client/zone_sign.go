@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -54,8 +55,8 @@ func (f *signingPolicyFlags) addFlags(c *cobra.Command) {
 
 // mergedPolicy fetches a zone's signing policy and overrides it with the flags that were passed. The revision is for
 // If-Match.
-func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, zone string) (p api.SigningPolicy, revision string, _ error) {
-	status, r, err := decode[api.Dnssec](readResponse(conn.GetDnssec(cmd.Context(), zone)))
+func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *cli.Connection, zone string) (p api.SigningPolicy, revision string, _ error) {
+	status, r, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(cmd.Context(), zone)))
 	if err != nil {
 		return p, "", err
 	}
@@ -85,7 +86,7 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 	}
 
 	if changed("parent") {
-		p.Parent.Servers = trimEach(f.given.Parent.Servers)
+		p.Parent.Servers = cli.TrimEach(f.given.Parent.Servers)
 		p.Parent.None = slices.EqualFunc(p.Parent.Servers, []string{"none"}, strings.EqualFold)
 		if p.Parent.None {
 			p.Parent.Servers = nil
@@ -93,9 +94,9 @@ func (f *signingPolicyFlags) mergedPolicy(cmd *cobra.Command, conn *apiClient, z
 	}
 
 	if changed("other-signer") {
-		p.OtherSigners = trimEach(f.given.OtherSigners)
+		p.OtherSigners = cli.TrimEach(f.given.OtherSigners)
 	}
-	return p, r.revision(), nil
+	return p, r.Revision(), nil
 }
 
 // daysToHours rewrites a duration such as "90d" in hours, which older nodes require. It returns other text unchanged.
@@ -109,8 +110,8 @@ func daysToHours(text string) string {
 
 // signingWrite holds the flags shared by the commands that change a zone's DNSSEC signing.
 type signingWrite struct {
-	g      *globalFlags
-	dryRun *dryRunner
+	g      *cli.GlobalFlags
+	dryRun *cli.DryRunner
 	title  string // --draft: create a draft with this title instead
 }
 
@@ -118,48 +119,48 @@ func (w *signingWrite) addDraftFlag(c *cobra.Command) {
 	c.Flags().StringVar(&w.title, "draft", "", "create a draft with this `TITLE` instead, for others to approve")
 }
 
-// addFlags adds --dry-run, --reason and zone completion to c, and returns c.
+// AddFlags adds --dry-run, --reason and zone completion to c, and returns c.
 func (w *signingWrite) addFlags(c *cobra.Command) *cobra.Command {
-	c.ValidArgsFunction = completeArgs(w.g, zoneNames)
-	w.dryRun = addDryRunFlag(c)
-	addReasonFlag(c, w.g)
+	c.ValidArgsFunction = cli.CompleteArgs(w.g, cli.ZoneNames)
+	w.dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, w.g)
 	return c
 }
 
 // send makes a write call, and then prints the zone's DNSSEC state.
-func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *apiClient) (*http.Response, error)) error {
-	conn, err := w.g.connect()
+func (w *signingWrite) send(cmd *cobra.Command, zone string, call func(context.Context, *cli.Connection) (*http.Response, error)) error {
+	conn, err := w.g.Connect()
 	if err != nil {
 		return err
 	}
 
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	bound := func() (*http.Response, error) { return call(ctx, conn) }
-	if done, err := w.dryRun.preview(cmd, w.g, conn, bound, "the signing of zone "+zone); done || err != nil {
+	if done, err := w.dryRun.Preview(cmd, w.g, conn, bound, "the signing of zone "+zone); done || err != nil {
 		return err
 	}
 
-	result, r, err := decode[api.WriteResult](readResponse(bound()))
+	result, r, err := cli.Decode[api.WriteResult](cli.ReadResponse(bound()))
 	if err != nil {
-		return withoutLineNumbers(err)
+		return cli.WithoutLineNumbers(err)
 	}
-	if done, err := w.g.printStructured(out, r.body); done || err != nil {
+	if done, err := w.g.PrintStructured(out, r.Body); done || err != nil {
 		return err
 	}
 
-	status, _, err := decode[api.Dnssec](readResponse(conn.GetDnssec(ctx, zone)))
+	status, _, err := cli.Decode[api.Dnssec](cli.ReadResponse(conn.GetDnssec(ctx, zone)))
 	if err != nil {
 		return fmt.Errorf("the change was made, but the zone's status cannot be read: %w", err)
 	}
 
 	status.Warnings = slices.DeleteFunc(status.Warnings, func(text string) bool { return slices.Contains(result.Warnings, text) })
 	printSigningState(out, status)
-	w.g.printWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
-	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", ShellQuote(status.Zone))
+	w.g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	fmt.Fprintf(out, "Follow it: meridian zone status %s\n", cli.ShellQuote(status.Zone))
 	return nil
 }
 
-func zoneSignCommand(g *globalFlags) *cobra.Command {
+func zoneSignCommand(g *cli.GlobalFlags) *cobra.Command {
 	var settings signingPolicyFlags
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -174,9 +175,9 @@ An empty value restores a default. A new algorithm or key scheme starts a rollov
 
 To move in a zone that already has a DS record, see meridian zone key --help.`,
 		Example: "  meridian zone sign example.com\n  meridian zone sign example.com --keys split --zsk-lifetime 90d",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				p, revision, err := settings.mergedPolicy(cmd, conn, args[0])
 				if err != nil {
 					return nil, err
@@ -190,7 +191,7 @@ To move in a zone that already has a DS record, see meridian zone key --help.`,
 	return w.addFlags(c)
 }
 
-func zoneUnsignCommand(g *globalFlags) *cobra.Command {
+func zoneUnsignCommand(g *cli.GlobalFlags) *cobra.Command {
 	var moved, yes bool
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -204,32 +205,32 @@ Use --moved once the parent delegates the zone to another provider. The DS recor
 and answers stay signed. Once the parent has stopped delegating to Meridian, you can delete
 the zone after the NS TTL and then the zone's largest TTL have passed.`,
 		Example: "  meridian zone unsign example.com\n  meridian zone unsign example.com --moved",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if cmd.Flags().Changed("draft") {
-				return sendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
+				return cli.SendDraft(cmd, g, w.dryRun, "", map[string]any{"title": w.title, "unsign": api.DraftUnsign{Zone: args[0], Moved: moved}})
 			}
 
 			question := "This turns DNSSEC off for " + args[0] + " once its parent has removed the DS records."
-			if err := Confirm(cmd, yes || moved || w.dryRun.enabled || !isTerminal(cmd.InOrStdin()), question); err != nil {
+			if err := cli.Confirm(cmd, yes || moved || w.dryRun.Enabled || !cli.IsTerminal(cmd.InOrStdin()), question); err != nil {
 				return err
 			}
 
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.UnsignZone(ctx, args[0], &api.UnsignZoneParams{Moved: moved})
 			})
 		},
 	}
 
 	c.Flags().BoolVar(&moved, "moved", false, "another provider serves the zone now; leave its DS records alone")
-	addYesFlag(c, &yes)
+	cli.AddYesFlag(c, &yes)
 	w.addDraftFlag(c)
 	return w.addFlags(c)
 }
 
 // zoneOverrideWaitCommand returns meridian zone override-wait, which lets DNSSEC steps go on despite a delegated
 // server.
-func zoneOverrideWaitCommand(g *globalFlags) *cobra.Command {
+func zoneOverrideWaitCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
 	w := &signingWrite{g: g}
 	c := &cobra.Command{
@@ -243,18 +244,18 @@ is next secure. Other waits stay. It needs the admin role.
 Use it when you know that a server is fine, for example when a firewall hides it from the
 leader. If you are wrong, validating resolvers will reject the zone.`,
 		Example: "  meridian zone override-wait example.com --reason 'ns3 is firewalled; checked by hand'",
-		Args:    exactlyOneArg("ZONE", "from meridian zone list"),
+		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			question := "Validating resolvers will reject " + args[0] + " if a server that it waits for does not sign with its keys."
-			if err := Confirm(cmd, yes || w.dryRun.enabled, question); err != nil {
+			if err := cli.Confirm(cmd, yes || w.dryRun.Enabled, question); err != nil {
 				return err
 			}
-			return w.send(cmd, args[0], func(ctx context.Context, conn *apiClient) (*http.Response, error) {
+			return w.send(cmd, args[0], func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.OverrideSigningWait(ctx, args[0], &api.OverrideSigningWaitParams{})
 			})
 		},
 	}
 
-	addYesFlag(c, &yes)
+	cli.AddYesFlag(c, &yes)
 	return w.addFlags(c)
 }

@@ -11,13 +11,14 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-func zoneTransferCommand(g *globalFlags) *cobra.Command {
+func zoneTransferCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "transfer",
 		Short: "Send zones to secondary nameservers",
@@ -31,7 +32,7 @@ zone from another primary instead, use meridian zone secondary.`,
 	return c
 }
 
-func transferEnableCommand(g *globalFlags) *cobra.Command {
+func transferEnableCommand(g *cli.GlobalFlags) *cobra.Command {
 	var given api.ZoneTransfer
 	c := &cobra.Command{
 		Use:   "enable ZONE...",
@@ -57,13 +58,13 @@ replaces the flags you pass. Use another --name for secondaries with another key
 			}
 			return nil
 		},
-		ValidArgsFunction: completeArgs(g, zoneNames),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 	}
 
-	dryRun := addDryRunFlag(c)
+	dryRun := cli.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
 		given.Zones, given.Name = args, cmp.Or(given.Name, defaultTransferName(args[0]))
-		return withoutLineNumbers(enableTransfer(cmd, g, given, dryRun))
+		return cli.WithoutLineNumbers(enableTransfer(cmd, g, given, dryRun))
 	}
 	f := c.Flags()
 	f.StringSliceVar(&given.Secondaries, "to", nil, "secondaries to notify, monitor and allow, as `IP[:PORT]`")
@@ -73,7 +74,7 @@ replaces the flags you pass. Use another --name for secondaries with another key
 	f.BoolVar(&given.FollowHealth, "follow-health", false, "pass failovers and drains on to the secondaries")
 	f.StringVar(&given.Catalog, "catalog", "", "list the zones in a catalog zone with this `name`")
 	f.StringVar(&given.Name, "name", "", "name of the settings (default: the first ZONE, or all for '*')")
-	addReasonFlag(c, g)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -86,21 +87,21 @@ func defaultTransferName(zone string) string {
 }
 
 // enableTransfer merges the flags into the named transfer settings, creating them if needed, and prints the result.
-func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, dryRun *dryRunner) error {
+func enableTransfer(cmd *cobra.Command, g *cli.GlobalFlags, given api.ZoneTransfer, dryRun *cli.DryRunner) error {
 	if err := apierr.CheckLabel(given.Name); err != nil {
 		return fmt.Errorf("%w; these zone transfer settings need a valid name to be saved under, so choose one with --name", err)
 	}
 
-	conn, err := g.connect()
+	conn, err := g.Connect()
 	if err != nil {
 		return err
 	}
 
 	revision := `"0"`
-	t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
+	t, r, err := cli.Decode[api.ZoneTransfer](cli.ReadResponse(conn.GetZoneTransfer(cmd.Context(), given.Name)))
 	if err == nil {
-		revision = r.revision()
-	} else if !isErrorKind(err, string(apierr.NotFound)) {
+		revision = r.Revision()
+	} else if !cli.IsErrorKind(err, string(apierr.NotFound)) {
 		return err
 	}
 
@@ -109,21 +110,21 @@ func enableTransfer(cmd *cobra.Command, g *globalFlags, given api.ZoneTransfer, 
 	}
 
 	call := func() (*http.Response, error) {
-		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, withHeader("If-Match", revision))
+		return conn.PutZoneTransfer(cmd.Context(), t.Name, nil, t, cli.WithHeader("If-Match", revision))
 	}
-	if done, err := dryRun.preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
+	if done, err := dryRun.Preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 		return err
 	}
 
 	who := "any address"
 	if listed := slices.Concat(t.Secondaries, t.Allow); len(listed) > 0 {
-		who = shortList(listed)
+		who = cli.ShortList(listed)
 	}
 	if t.Key != "" {
 		who += " with key " + t.Key
 	}
 
-	return sendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", shortList(t.Zones), who), func(out io.Writer) {
+	return cli.SendWrite(cmd, g, call, fmt.Sprintf("Enabled transfers of %s to %s.", cli.ShortList(t.Zones), who), func(out io.Writer) {
 		if t.FollowHealth {
 			fmt.Fprintln(out, "The secondaries follow failovers and drains.")
 		} else {
@@ -147,8 +148,8 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 	}
 
 	for flag, take := range map[string]func(){
-		"to":            func() { t.Secondaries = trimEach(given.Secondaries) },
-		"allow":         func() { t.Allow = trimEach(given.Allow) },
+		"to":            func() { t.Secondaries = cli.TrimEach(given.Secondaries) },
+		"allow":         func() { t.Allow = cli.TrimEach(given.Allow) },
 		"key":           func() { t.Key = given.Key },
 		"require-tls":   func() { t.RequireTLS = given.RequireTLS },
 		"follow-health": func() { t.FollowHealth = given.FollowHealth },
@@ -165,7 +166,7 @@ func mergeTransfer(t *api.ZoneTransfer, given api.ZoneTransfer, passed func(flag
 	return nil
 }
 
-func transferDisableCommand(g *globalFlags) *cobra.Command {
+func transferDisableCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
 	c := &cobra.Command{
 		Use:   "disable NAME",
@@ -175,41 +176,41 @@ func transferDisableCommand(g *globalFlags) *cobra.Command {
 Secondaries keep serving their copies until these expire, so remove their NS records
 first. The zones' serials never fall back.`,
 		Example: "  meridian zone transfer disable example.com",
-		Args:    exactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: completeArgs(g, namesAt("zone-transfers")),
+		Args:    cli.ExactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("zone-transfers")),
 	}
 
-	dryRun := addDryRunFlag(c)
+	dryRun := cli.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
-		conn, err := g.connect()
+		conn, err := g.Connect()
 		if err != nil {
 			return err
 		}
 
-		t, r, err := decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
-		if isErrorKind(err, string(apierr.NotFound)) {
-			t, r, err = decode[api.ZoneTransfer](readResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
+		t, r, err := cli.Decode[api.ZoneTransfer](cli.ReadResponse(conn.GetZoneTransfer(cmd.Context(), args[0])))
+		if cli.IsErrorKind(err, string(apierr.NotFound)) {
+			t, r, err = cli.Decode[api.ZoneTransfer](cli.ReadResponse(conn.GetZoneTransfer(cmd.Context(), defaultTransferName(args[0]))))
 		}
 
-		if isErrorKind(err, string(apierr.NotFound)) {
+		if cli.IsErrorKind(err, string(apierr.NotFound)) {
 			return fmt.Errorf("no transfer settings are named %s; list them with meridian get zone-transfers", args[0])
 		} else if err != nil {
 			return err
 		}
 
 		call := func() (*http.Response, error) {
-			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, withHeader("If-Match", r.revision()))
+			return conn.DeleteZoneTransfer(cmd.Context(), t.Name, nil, cli.WithHeader("If-Match", r.Revision()))
 		}
-		if done, err := dryRun.preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
+		if done, err := dryRun.Preview(cmd, g, conn, call, "zone-transfer/"+t.Name); done || err != nil {
 			return err
 		}
-		if err := Confirm(cmd, yes, "This stops sending changes of "+shortList(t.Zones)+" to the secondaries."); err != nil {
+		if err := cli.Confirm(cmd, yes, "This stops sending changes of "+cli.ShortList(t.Zones)+" to the secondaries."); err != nil {
 			return err
 		}
-		return sendWrite(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { printUndo(out, transferEnableCommandLine(t)...) })
+		return cli.SendWrite(cmd, g, call, "Deleted zone-transfer/"+t.Name+".", func(out io.Writer) { cli.PrintUndo(out, transferEnableCommandLine(t)...) })
 	}
 
-	addYesFlag(c, &yes)
-	addReasonFlag(c, g)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
 	return c
 }
 
@@ -239,7 +240,7 @@ type transferPage struct {
 	Next  string                  `json:"next,omitempty"`
 }
 
-func transferStatusCommand(g *globalFlags) *cobra.Command {
+func transferStatusCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
 		Use:   "status [ZONE]",
 		Short: "Show each secondary's serial and last transfer",
@@ -254,23 +255,23 @@ Nodes forget past transfers when they restart.
   notified   it accepts NOTIFY for a catalog, but does not say which serial it has
   unlisted   it has transferred the zone, but is not in --to, so it is not notified or checked`,
 		Example: "  meridian zone transfer status example.com",
-		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: completeArgs(g, zoneNames),
+		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			conn, err := g.connect()
+			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
 			all := transferPage{Items: []policy.TransferStatus{}}
 			for more := true; more; more = all.Next != "" {
-				page, _, err := decode[transferPage](readResponse(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
+				page, _, err := cli.Decode[transferPage](cli.ReadResponse(conn.ListTransfers(cmd.Context(), &api.ListTransfersParams{Zone: cmp.Or(args...), After: all.Next})))
 				if err != nil {
 					return err
 				}
 				all = transferPage{append(all.Items, page.Items...), page.Next}
 			}
 
-			if done, err := g.printStructuredValue(cmd.OutOrStdout(), all); done || err != nil {
+			if done, err := g.PrintStructuredValue(cmd.OutOrStdout(), all); done || err != nil {
 				return err
 			}
 
@@ -300,7 +301,7 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 				has = fmt.Sprint(*p.Serial)
 			}
 			if t := p.LastTransfer; t != nil {
-				last = t.Type + " " + formatTime(t.At)
+				last = t.Type + " " + cli.FormatTime(t.At)
 			}
 
 			rows = append(rows, []string{z.Zone, fmt.Sprint(z.Serial), p.Address, p.State, has, last})
@@ -310,7 +311,7 @@ func printTransfers(out io.Writer, zones []policy.TransferStatus) {
 		}
 	}
 
-	printTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
+	cli.PrintTable(out, []string{"ZONE", "SERIAL", "SECONDARY", "STATE", "HAS", "LAST TRANSFER"}, rows)
 	slices.Sort(problems)
-	printWarnings(out, slices.Compact(problems))
+	cli.PrintWarnings(out, slices.Compact(problems))
 }

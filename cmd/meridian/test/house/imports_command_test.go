@@ -4,7 +4,6 @@ package house
 var commandImports = importRules{
 	"cmd/meridian":                     {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
 	"cmd/meridian/externaldns":         {"web/api", "policy", "policy/zonefile"},
-	"cmd/meridian/client":              {"cmd/meridian/internal/localadmin", "cmd/meridian/internal/dnsaddr", "cmd/meridian/tfconfig", "cmd/meridian/accesslog", "cmd/meridian/internal/typed", "cmd/meridian/internal/shipper", "policy/wording", "policy/capacity", "cmd/meridian/migrate", "cmd/meridian/zonecompare", "cmd/meridian/dnscheck", "cmd/meridian/externaldns", "web/api", "policy", "policy/backup", "policy/health", "policy/document", "policy/drill", "policy/zonefile", "policy/geo", "policy/keyfile", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/accesslog":           {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":             {"policy", "policy/document", "policy/zonefile", "policy/geo"},
@@ -21,4 +20,17 @@ var commandImports = importRules{
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 	"cmd/meridian/internal/manual":     {},
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},
+
+	"cmd/meridian/client": {
+		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/dnscheck",
+		"cmd/meridian/externaldns", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsaddr",
+		"cmd/meridian/internal/dnsclient", "cmd/meridian/internal/shipper", "cmd/meridian/internal/typed",
+		"cmd/meridian/migrate", "cmd/meridian/tfconfig", "cmd/meridian/zonecompare", "policy", "policy/backup",
+		"policy/capacity", "policy/document", "policy/drill", "policy/geo", "policy/health", "policy/keyfile",
+		"policy/zonefile", "web/api",
+	},
+	"cmd/meridian/client/internal/cli": {
+		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/localadmin", "policy", "policy/capacity",
+		"policy/document", "policy/wording", "web/api",
+	},
 }

@@ -1,0 +1,47 @@
+package cli
+
+import (
+	"log/slog"
+	"net"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/web"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// connectWithHungNode returns a client whose first address accepts connections but never responds.
+func connectWithHungNode(t *testing.T) *Connection {
+	t.Helper()
+	l, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { l.Close() })
+
+	node := web.New(web.Config{Node: webtest.New(), Log: slog.New(slog.DiscardHandler)})
+	g := &GlobalFlags{Addr: "http://" + l.Addr().String() + "," + serveFunc(t, node.ServeHTTP), Token: webtest.Token, Output: "table"}
+	c, err := g.Connect()
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	c.transport.headerTimeout = time.Second
+	return c
+}
+
+func TestHungAddressIsSkipped(t *testing.T) {
+	c := connectWithHungNode(t)
+	if _, err := ReadResponse(c.GetCluster(t.Context())); err != nil {
+		t.Error(err)
+	}
+}
+
+// TestExtendTimeoutSkipsHungNode checks that the client finds a responsive node before it raises its timeout.
+func TestExtendTimeoutSkipsHungNode(t *testing.T) {
+	c := connectWithHungNode(t)
+	c.ExtendTimeout(t.Context(), time.Hour)
+	if _, err := ReadResponse(c.GetCluster(t.Context())); err != nil || c.transport.headerTimeout != time.Hour {
+		t.Errorf("after extendTimeout: timeout %v and error %v, want 1h and no error", c.transport.headerTimeout, err)
+	}
+}

@@ -1,0 +1,24 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func TestDeletionSummaryOfTruncatedPlan(t *testing.T) {
+	plan := api.ConfigResult{Changes: make([]api.Edit, 1000)}
+	if got := DeletionSummary(plan); !strings.Contains(got, "unknown number") {
+		t.Errorf("an older node's full list reads as %q", got)
+	}
+
+	for i := range plan.Changes {
+		plan.Changes[i] = api.Edit{Op: "remove", Object: "pool/p"}
+	}
+
+	plan.Deletes = &api.Deletions{Objects: 2600}
+	if got := DeletionSummary(plan); !strings.HasPrefix(got, "2600 objects") || !strings.Contains(got, "and 2592 more") {
+		t.Errorf("got %q", got)
+	}
+}

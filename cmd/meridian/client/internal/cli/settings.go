@@ -1,0 +1,86 @@
+package cli
+
+import (
+	"cmp"
+	"fmt"
+	"net/url"
+	"os"
+	"path/filepath"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// connectionSettings holds the resolved address, token and CA file for API calls.
+type connectionSettings struct {
+	addr, token, ca string
+	tokenHint       string // why the context's token was not used, for errors
+	local           bool   // token is the local token of the node at addr
+}
+
+// useLocalNode makes the caller an admin if it can read a node's data directory. addr is the address that was asked
+// for: a socket, or none for this machine's node. A network address may lead to any cluster, even on loopback.
+func (s *connectionSettings) useLocalNode(addr string) {
+	if addr == "" {
+		socket := filepath.Join(localadmin.DataDir(localadmin.DefaultConfig), policy.SocketName)
+		addr = (&url.URL{Scheme: "unix", Path: socket, OmitHost: true}).String()
+	}
+
+	list, err := ParseAddresses(addr)
+	if err != nil || len(list) != 1 || list[0].Scheme != "unix" {
+		return
+	}
+
+	if token, err := localadmin.Token(filepath.Dir(list[0].Path)); err == nil {
+		s.addr, s.token, s.local = addr, token, true
+	}
+}
+
+// resolveSettings takes each setting from its flag, the environment, the context or the default, in that order. A
+// context named by --context outranks the environment. A context's token is used only for its own addresses.
+// Without any source of a token, it tries the local node.
+func (g *GlobalFlags) resolveSettings() (s connectionSettings, err error) {
+	p, file, err := ReadContexts()
+	if file == "" && g.context == "" && os.Getenv("MERIDIAN_CONTEXT") == "" { // work without a home directory, as in an emergency shell
+		err = nil
+	}
+	if err != nil {
+		return s, err
+	}
+
+	var v SavedContext
+	name := cmp.Or(g.context, os.Getenv("MERIDIAN_CONTEXT"), p.Current)
+	if name != "" {
+		if v, err = p.Find(name); err != nil {
+			return s, err
+		}
+	}
+
+	env := os.Getenv
+	if g.context != "" {
+		env = func(string) string { return "" }
+	}
+
+	addr := cmp.Or(g.Addr, env("MERIDIAN_ADDR"), v.Addr)
+	s.addr = cmp.Or(addr, DefaultAddr)
+	s.token = cmp.Or(g.Token, env("MERIDIAN_TOKEN"))
+	s.ca = cmp.Or(g.CA, env("MERIDIAN_CA"))
+	if name != "" && !v.hasAddresses(s.addr) {
+		s.tokenHint = fmt.Sprintf(" Context %s only sends its token to %s", name, v.Addr)
+		v = SavedContext{}
+	}
+	if cmp.Or(s.token, v.Token, v.TokenFile, v.TokenEnv) == "" && !g.BreakGlass {
+		s.useLocalNode(addr)
+	}
+
+	s.ca = cmp.Or(s.ca, v.CA)
+	if s.token == "" {
+		if s.token, err = v.readToken(file); err != nil {
+			return s, fmt.Errorf("cannot use the token of context %s: %w", name, err)
+		}
+		if s.token == "" && v.TokenEnv != "" {
+			s.tokenHint = fmt.Sprintf(" Context %s reads its token from %s, which is empty", name, v.TokenEnv)
+		}
+	}
+	return s, nil
+}
