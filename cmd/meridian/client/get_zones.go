@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/typed"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -30,7 +31,7 @@ func printZoneRecords(w io.Writer, body []byte) error {
 		return err
 	}
 	fmt.Fprintln(w)
-	printRecords(w, z.Rrsets)
+	zonecmd.PrintRecords(w, z.Rrsets)
 	return nil
 }
 
@@ -74,7 +75,7 @@ func getRecords(cmd *cobra.Command, g *cli.GlobalFlags, args []string, params ap
 		return nil
 	}
 
-	printRecords(out, all.Items)
+	zonecmd.PrintRecords(out, all.Items)
 	if all.Next != "" {
 		fmt.Fprintf(out, "Next page: --after %s\n", cli.ShellQuote(all.Next))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 )
 
 // writesLogs annotates the commands that run servers. Their logs quote values, so their output is not escaped.
@@ -62,17 +63,23 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		c.Annotations[writesLogs] = "true"
 	}
 
-	cli.AddGrouped(root, rootGroups, append(servers,
+	commands := []*cobra.Command{
 		serviceCommand(g), serverCommand(g), notifyCommand(g),
-		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), digCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
+		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
 		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), drillCommand(g), capacityCommand(g), residualCommand(g),
 		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
-		zoneCommand(g, getZones), tsigCommand(g), geoCommand(g),
+		geoCommand(g),
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
 		clusterCommand(g), backupCommand(g), restoreCommand(g), debugCommand(g),
 		tokenCommand(g), userCommand(g), oidcCommand(g), secretCommand(g), contextCommand(g),
 		loadCommand(g), latencyCommand(g), signalCommand(g), sourceCommand(g),
 		versionCommand(g, version, commit), scriptingTopic(),
+	}
+
+	cli.AddGrouped(root, rootGroups, slices.Concat(
+		servers,
+		commands,
+		zonecmd.Commands(g, getZones),
 	)...)
 	eachCommand(root, g.FinishCommand)
 	return root

@@ -22,15 +22,19 @@ var commandImports = importRules{
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},
 
 	"cmd/meridian/client": {
-		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/dnscheck",
-		"cmd/meridian/externaldns", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/dnsaddr",
-		"cmd/meridian/internal/dnsclient", "cmd/meridian/internal/shipper", "cmd/meridian/internal/typed",
-		"cmd/meridian/migrate", "cmd/meridian/tfconfig", "cmd/meridian/zonecompare", "policy", "policy/backup",
-		"policy/capacity", "policy/document", "policy/drill", "policy/geo", "policy/health", "policy/keyfile",
-		"policy/zonefile", "web/api",
+		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/zonecmd",
+		"cmd/meridian/externaldns", "cmd/meridian/internal/atomicfile", "cmd/meridian/internal/shipper",
+		"cmd/meridian/internal/typed", "cmd/meridian/migrate", "cmd/meridian/tfconfig", "policy", "policy/backup",
+		"policy/capacity", "policy/document", "policy/drill", "policy/geo", "policy/health", "policy/zonefile",
+		"web/api",
 	},
 	"cmd/meridian/client/internal/cli": {
 		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/localadmin", "policy", "policy/capacity",
 		"policy/document", "policy/wording", "web/api",
+	},
+	"cmd/meridian/client/internal/zonecmd": {
+		"cmd/meridian/client/internal/cli", "cmd/meridian/dnscheck", "cmd/meridian/internal/dnsaddr",
+		"cmd/meridian/internal/dnsclient", "cmd/meridian/internal/typed", "cmd/meridian/migrate",
+		"cmd/meridian/zonecompare", "policy", "policy/backup", "policy/keyfile", "policy/zonefile", "web/api",
 	},
 }

@@ -1,4 +1,4 @@
-package client
+package zonecmd
 
 import (
 	"fmt"
@@ -25,6 +25,7 @@ var zoneGroups = []cli.HelpGroup{
 	{Title: "Work with other nameservers", Names: "secondary transfer"},
 }
 
+// zoneCommand returns meridian zone. list runs zone list.
 func zoneCommand(g *cli.GlobalFlags, list func(*cobra.Command, *cli.GlobalFlags) error) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "zone",

@@ -1,4 +1,4 @@
-package client
+package zonecmd
 
 import (
 	"cmp"

@@ -1,4 +1,4 @@
-package client
+package zonecmd
 
 import (
 	"context"
@@ -244,12 +244,12 @@ func printRRset(ctx context.Context, out io.Writer, conn *cli.Connection, zone s
 	if err != nil {
 		return err
 	}
-	printRecords(out, []api.RRset{now})
+	PrintRecords(out, []api.RRset{now})
 	return nil
 }
 
-// printRecords prints a table with a row for each record.
-func printRecords(w io.Writer, sets []api.RRset) {
+// PrintRecords prints a table with a row for each record.
+func PrintRecords(w io.Writer, sets []api.RRset) {
 	var rows [][]string
 	for _, rr := range sets {
 		for _, d := range rr.Records {
