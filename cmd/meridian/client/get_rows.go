@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/location"
@@ -143,8 +144,8 @@ var statusKinds = []resourceKind{
 		name: "notifications",
 		list: func(c *cli.Connection, ctx context.Context) (*http.Response, error) { return c.ListNotifications(ctx) },
 
-		heading: receiverHeading,
-		rows:    rowPerItem(receiverRow),
+		heading: accesscmd.ReceiverHeading,
+		rows:    rowPerItem(accesscmd.ReceiverRow),
 	},
 	{
 		name: "revisions",

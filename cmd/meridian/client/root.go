@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 )
@@ -64,14 +65,14 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	}
 
 	commands := []*cobra.Command{
-		serviceCommand(g), serverCommand(g), notifyCommand(g),
+		serviceCommand(g), serverCommand(g),
 		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
 		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), drillCommand(g), capacityCommand(g), residualCommand(g),
 		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
 		geoCommand(g),
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
 		clusterCommand(g), backupCommand(g), restoreCommand(g), debugCommand(g),
-		tokenCommand(g), userCommand(g), oidcCommand(g), secretCommand(g), contextCommand(g),
+		contextCommand(g),
 		loadCommand(g), latencyCommand(g), signalCommand(g), sourceCommand(g),
 		versionCommand(g, version, commit), scriptingTopic(),
 	}
@@ -80,6 +81,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		servers,
 		commands,
 		zonecmd.Commands(g, getZones),
+		accesscmd.Commands(g),
 	)...)
 	eachCommand(root, g.FinishCommand)
 	return root

@@ -1,4 +1,4 @@
-package client
+package accesscmd
 
 import (
 	"context"
@@ -37,23 +37,23 @@ func notifyListCommand(g *cli.GlobalFlags) *cobra.Command {
 			}, func(out io.Writer, list api.ReceiverStatusList) {
 				var rows [][]string
 				for _, v := range list.Items {
-					rows = append(rows, receiverRow(v))
+					rows = append(rows, ReceiverRow(v))
 				}
 				if len(rows) == 0 {
 					fmt.Fprintln(out, "There are no receivers. Add one with meridian notify add.")
 					return
 				}
-				cli.PrintTable(out, receiverHeading, rows)
+				cli.PrintTable(out, ReceiverHeading, rows)
 			})
 		},
 	}
 }
 
-// receiverHeading is the heading for the rows of receiverRow.
-var receiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // times are UTC, by the cluster's clock
+// ReceiverHeading is the heading for the rows of ReceiverRow.
+var ReceiverHeading = []string{"NAME", "KIND", "LAST TOLD", "LAST FAILED", "FAILING"} // times are UTC, by the cluster's clock
 
-// receiverRow returns a receiver's row in the table of meridian notify list.
-func receiverRow(v api.ReceiverStatus) []string {
+// ReceiverRow returns a receiver's row in the table of meridian notify list.
+func ReceiverRow(v api.ReceiverStatus) []string {
 	return []string{v.Name, string(v.Kind), cli.FormatTimeOrDash(v.LastSuccess), cli.FormatTimeOrDash(v.LastFailure), cli.OrDash(v.Failing)}
 }
 

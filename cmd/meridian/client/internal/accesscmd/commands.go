@@ -1,0 +1,20 @@
+// Package accesscmd implements the commands for who may use the cluster and whom it tells: tokens, users, OIDC, secrets
+// and the receivers of notifications.
+package accesscmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+)
+
+// Commands returns the package's top-level commands.
+func Commands(g *cli.GlobalFlags) []*cobra.Command {
+	return []*cobra.Command{
+		tokenCommand(g),
+		userCommand(g),
+		oidcCommand(g),
+		secretCommand(g),
+		notifyCommand(g),
+	}
+}
