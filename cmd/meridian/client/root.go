@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/feedcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 )
 
@@ -56,7 +57,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	}
 
 	g := cli.AddGlobalFlags(root)
-	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), observeCommand(g)})
+	servers := slices.Concat(own, []*cobra.Command{externalDNSCommand(g), feedcmd.Observe(g)})
 	for _, c := range servers {
 		if c.Annotations == nil {
 			c.Annotations = map[string]string{}
@@ -73,7 +74,6 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
 		clusterCommand(g), backupCommand(g), restoreCommand(g), debugCommand(g),
 		contextCommand(g),
-		loadCommand(g), latencyCommand(g), signalCommand(g), sourceCommand(g),
 		versionCommand(g, version, commit), scriptingTopic(),
 	}
 
@@ -82,6 +82,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		commands,
 		zonecmd.Commands(g, getZones),
 		accesscmd.Commands(g),
+		feedcmd.Commands(g),
 	)...)
 	eachCommand(root, g.FinishCommand)
 	return root

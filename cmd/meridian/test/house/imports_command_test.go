@@ -22,9 +22,9 @@ var commandImports = importRules{
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},
 
 	"cmd/meridian/client": {
-		"cmd/meridian/accesslog", "cmd/meridian/client/internal/accesscmd", "cmd/meridian/client/internal/cli",
-		"cmd/meridian/client/internal/zonecmd", "cmd/meridian/externaldns", "cmd/meridian/internal/atomicfile",
-		"cmd/meridian/internal/shipper", "cmd/meridian/internal/typed", "cmd/meridian/migrate",
+		"cmd/meridian/client/internal/accesscmd", "cmd/meridian/client/internal/cli",
+		"cmd/meridian/client/internal/feedcmd", "cmd/meridian/client/internal/zonecmd", "cmd/meridian/externaldns",
+		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/typed", "cmd/meridian/migrate",
 		"cmd/meridian/tfconfig", "policy", "policy/backup", "policy/capacity", "policy/document", "policy/drill",
 		"policy/geo", "policy/health", "policy/zonefile", "web/api",
 	},
@@ -34,6 +34,10 @@ var commandImports = importRules{
 	"cmd/meridian/client/internal/cli": {
 		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/localadmin", "policy", "policy/capacity",
 		"policy/document", "policy/wording", "web/api",
+	},
+	"cmd/meridian/client/internal/feedcmd": {
+		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/internal/shipper", "policy",
+		"web/api",
 	},
 	"cmd/meridian/client/internal/zonecmd": {
 		"cmd/meridian/client/internal/cli", "cmd/meridian/dnscheck", "cmd/meridian/internal/dnsaddr",

@@ -1,4 +1,4 @@
-package client
+package feedcmd
 
 import (
 	"cmp"
@@ -30,8 +30,8 @@ const maxObserveSource = 64
 // offerErrorsAfter is how long counts of errors are left out after a node has refused them.
 const offerErrorsAfter = 15 * time.Second
 
-// observeCommand returns meridian observe, which follows access logs and uploads their request counts.
-func observeCommand(g *cli.GlobalFlags) *cobra.Command {
+// Observe returns meridian observe, which follows access logs and uploads their request counts.
+func Observe(g *cli.GlobalFlags) *cobra.Command {
 	o := &observer{}
 	c := &cobra.Command{
 		Use:   "observe FILE... --endpoint ENDPOINT",
