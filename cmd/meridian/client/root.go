@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/clustercmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/feedcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 )
@@ -72,7 +73,6 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
 		geoCommand(g),
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
-		clusterCommand(g), backupCommand(g), restoreCommand(g), debugCommand(g),
 		contextCommand(g),
 		versionCommand(g, version, commit), scriptingTopic(),
 	}
@@ -83,6 +83,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		zonecmd.Commands(g, getZones),
 		accesscmd.Commands(g),
 		feedcmd.Commands(g),
+		clustercmd.Commands(g),
 	)...)
 	eachCommand(root, g.FinishCommand)
 	return root

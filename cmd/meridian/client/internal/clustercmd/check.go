@@ -1,4 +1,4 @@
-package client
+package clustercmd
 
 import (
 	"context"
@@ -25,7 +25,7 @@ func clusterCheckCommand(g *cli.GlobalFlags) *cobra.Command {
 		if err == nil {
 			return nil
 		}
-		return cli.ExitCodeError{checkUnknown, err}
+		return cli.ExitCodeError{Code: checkUnknown, Cause: err}
 	}
 
 	c := &cobra.Command{
