@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/drillcmd"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -64,7 +65,7 @@ func objectText(object, tokenName string, practice bool) string {
 	if tokenName != "" {
 		return "token/" + tokenName
 	}
-	return markPractice(object, practice)
+	return drillcmd.MarkPractice(object, practice)
 }
 
 // revisionNames lists the newest revisions with their kind, author and reason, for completion.

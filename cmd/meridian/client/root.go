@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/accesscmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/clustercmd"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/drillcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/feedcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 )
@@ -69,7 +70,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	commands := []*cobra.Command{
 		serviceCommand(g), serverCommand(g),
 		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
-		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), drillCommand(g), capacityCommand(g), residualCommand(g),
+		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), capacityCommand(g), residualCommand(g),
 		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
 		geoCommand(g),
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
@@ -84,6 +85,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 		accesscmd.Commands(g),
 		feedcmd.Commands(g),
 		clustercmd.Commands(g),
+		drillcmd.Commands(g),
 	)...)
 	eachCommand(root, g.FinishCommand)
 	return root

@@ -23,10 +23,10 @@ var commandImports = importRules{
 
 	"cmd/meridian/client": {
 		"cmd/meridian/client/internal/accesscmd", "cmd/meridian/client/internal/cli",
-		"cmd/meridian/client/internal/clustercmd", "cmd/meridian/client/internal/feedcmd",
-		"cmd/meridian/client/internal/zonecmd", "cmd/meridian/externaldns", "cmd/meridian/internal/typed",
-		"cmd/meridian/migrate", "cmd/meridian/tfconfig", "policy", "policy/capacity", "policy/document",
-		"policy/drill", "policy/geo", "policy/health", "policy/zonefile", "web/api",
+		"cmd/meridian/client/internal/clustercmd", "cmd/meridian/client/internal/drillcmd",
+		"cmd/meridian/client/internal/feedcmd", "cmd/meridian/client/internal/zonecmd", "cmd/meridian/externaldns",
+		"cmd/meridian/internal/typed", "cmd/meridian/migrate", "cmd/meridian/tfconfig", "policy", "policy/capacity",
+		"policy/document", "policy/geo", "policy/health", "policy/zonefile", "web/api",
 	},
 	"cmd/meridian/client/internal/accesscmd": {
 		"cmd/meridian/client/internal/cli", "policy", "policy/document", "web/api",
@@ -37,6 +37,9 @@ var commandImports = importRules{
 	},
 	"cmd/meridian/client/internal/clustercmd": {
 		"cmd/meridian/client/internal/cli", "cmd/meridian/internal/atomicfile", "policy", "policy/backup", "web/api",
+	},
+	"cmd/meridian/client/internal/drillcmd": {
+		"cmd/meridian/client/internal/cli", "policy", "policy/drill", "web/api",
 	},
 	"cmd/meridian/client/internal/feedcmd": {
 		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/internal/shipper", "policy",

@@ -1,4 +1,4 @@
-package client
+package drillcmd
 
 import (
 	"cmp"
@@ -166,7 +166,7 @@ time is over the plan's rto, or could not be measured. Use it in a CI job.`,
 				what = "to simulate an outage of " + strings.Join(start.outage, ", ")
 			}
 
-			fmt.Fprintf(out, "Started drill %s %s.\n", markPractice(created.Id, start.practice), what)
+			fmt.Fprintf(out, "Started drill %s %s.\n", MarkPractice(created.Id, start.practice), what)
 			if !follow.enabled() {
 				fmt.Fprintf(out, "Follow it: meridian drill show %s --wait\n", created.Id)
 				cli.PrintUndo(out, "drill", "abort", created.Id)

@@ -1,4 +1,4 @@
-package client
+package drillcmd
 
 import (
 	"cmp"
@@ -27,7 +27,7 @@ func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
 			}, func(out io.Writer, list api.DrillList) {
 				var rows [][]string
 				for _, r := range list.Items {
-					phase := markPractice(string(r.Phase), r.Practice)
+					phase := MarkPractice(string(r.Phase), r.Practice)
 					rows = append(rows, []string{
 						r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, cli.OrDash(r.Code),
 						cli.OrDash(r.Achieved), cli.OrDash(r.TargetResult),
@@ -65,8 +65,8 @@ func drillShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	return c
 }
 
-// markPractice appends " (practice)" to text if practice is set.
-func markPractice(text string, practice bool) string {
+// MarkPractice appends " (practice)" to text if practice is set.
+func MarkPractice(text string, practice bool) string {
 	if practice {
 		return text + " (practice)"
 	}

@@ -1,4 +1,4 @@
-package client
+package drillcmd
 
 import (
 	"context"
@@ -88,7 +88,7 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 				achieved = fmt.Sprintf("%s, except %s", cli.RoundDuration(s.Moved), strings.Join(s.Lost, ","))
 			}
 		}
-		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), markPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, met})
+		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, met})
 	}
 	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)
 }

@@ -1,0 +1,15 @@
+// Package drillcmd implements meridian drill, which starts, follows and reports on drills. Start at drill.go.
+package drillcmd
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+)
+
+// Commands returns the package's top-level commands.
+func Commands(g *cli.GlobalFlags) []*cobra.Command {
+	return []*cobra.Command{
+		drillCommand(g),
+	}
+}
