@@ -46,7 +46,9 @@ func (o *applyOptions) params() *api.PutConfigParams {
 
 // plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
 // that the plan is based on, for If-Match.
-func (o *applyOptions) plan(ctx context.Context, c *cli.Connection, text []byte) (api.ConfigResult, *cli.Response, error) {
+func (o *applyOptions) plan(
+	ctx context.Context, c *cli.Connection, text []byte,
+) (api.ConfigResult, *cli.Response, error) {
 	c.ExtendTimeout(ctx, time.Minute) // computing the effect on answers is slow
 	params := o.params()
 	params.DryRun = true
@@ -118,7 +120,9 @@ func (o *applyOptions) load(cmd *cobra.Command, g *cli.GlobalFlags) (*cli.Connec
 }
 
 // previewDocument prints the changes that a document would make.
-func (o *applyOptions) previewDocument(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte) error {
+func (o *applyOptions) previewDocument(
+	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte,
+) error {
 	_, err := o.preview(cmd, g, conn, text)
 	return err
 }
@@ -136,7 +140,9 @@ func (o *applyOptions) preview(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli
 
 // applyDocument plans a document, asks for confirmation if it deletes objects, and applies it at the planned revision.
 // If meridian undo cannot revert the change, it saves the previous document instead.
-func (o *applyOptions) applyDocument(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte, yes bool) error {
+func (o *applyOptions) applyDocument(
+	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, text []byte, yes bool,
+) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
 	plan, planned, err := o.plan(ctx, conn, text)
 	if err != nil {

@@ -62,7 +62,9 @@ var errTrialFailed = errors.New("nothing was changed, because a server that woul
 	"correct its address or its monitor, or apply without --probe")
 
 // printPreview prints a plan and its trial, which may be nil. It fails if the trial did.
-func printPreview(cmd *cobra.Command, g *cli.GlobalFlags, plan api.ConfigResult, r *cli.Response, trial *api.Trial) error {
+func printPreview(
+	cmd *cobra.Command, g *cli.GlobalFlags, plan api.ConfigResult, r *cli.Response, trial *api.Trial,
+) error {
 	out := cmd.OutOrStdout()
 	done, err := printWithTrial(out, g, r, trial)
 	if err != nil {

@@ -56,7 +56,8 @@ func printAvailability(out io.Writer, v api.Availability) {
 	} else {
 		known := secondsText(t.Up + t.Fallback + t.Degraded + t.Down)
 		percent := math.Floor(*t.Available*1e5) / 1e3 // so that any downtime shows
-		fmt.Fprintf(out, "%s was available for %s%% of the known time (%s).\n", v.Service, cli.FormatFloat(percent), known)
+		fmt.Fprintf(out, "%s was available for %s%% of the known time (%s).\n",
+			v.Service, cli.FormatFloat(percent), known)
 	}
 	printFailoverCost(out, t)
 

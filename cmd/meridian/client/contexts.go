@@ -114,10 +114,11 @@ token is stored in the contexts file.`,
 
 func contextUseCommand(*cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
-		Use:     "use NAME",
-		Short:   "Switch to another context",
-		Example: "  meridian context use prod",
-		Args:    cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: cli.CompleteContexts,
+		Use:               "use NAME",
+		Short:             "Switch to another context",
+		Example:           "  meridian context use prod",
+		Args:              cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"),
+		ValidArgsFunction: cli.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, file, err := cli.ReadContexts()
 			if err != nil {
@@ -249,10 +250,11 @@ func contextShowCommand(g *cli.GlobalFlags) *cobra.Command {
 
 func contextRemoveCommand(*cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
-		Use:     "remove NAME",
-		Short:   "Remove a context",
-		Example: "  meridian context remove lab",
-		Args:    cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"), ValidArgsFunction: cli.CompleteContexts,
+		Use:               "remove NAME",
+		Short:             "Remove a context",
+		Example:           "  meridian context remove lab",
+		Args:              cli.ExactlyOneArg("NAME", "a saved connection's name from meridian context list"),
+		ValidArgsFunction: cli.CompleteContexts,
 		RunE: func(cmd *cobra.Command, args []string) error {
 			p, file, err := cli.ReadContexts()
 			if err != nil {

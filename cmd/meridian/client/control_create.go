@@ -373,7 +373,8 @@ func printControlDetails(w io.Writer, v api.Control) {
 	}
 
 	if r := v.Ramp; r != nil {
-		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done", r.Steps, cli.RoundDuration(r.Every), r.Done, len(r.Steps))
+		fmt.Fprintf(w, "\nSteps: %v %%, %s apart; %d of %d done",
+			r.Steps, cli.RoundDuration(r.Every), r.Done, len(r.Steps))
 		if !r.NextAt.IsZero() {
 			fmt.Fprintf(w, ", next at %s", cli.FormatTimeMillis(r.NextAt))
 		}

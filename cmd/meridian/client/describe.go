@@ -294,7 +294,9 @@ func poolDependencies(cfg *policy.Config, object string) (list []string) {
 
 // loadHealth fetches the health of the endpoints that the object covers. For a monitor, it keeps only that monitor's
 // checks.
-func (d *objectDescription) loadHealth(ctx context.Context, c *cli.Connection, kind, name string, covered cli.Coverage) error {
+func (d *objectDescription) loadHealth(
+	ctx context.Context, c *cli.Connection, kind, name string, covered cli.Coverage,
+) error {
 	if d.singleEndpoint {
 		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(c.GetHealth(ctx, name)))
 		d.Health = append(d.Health, h)

@@ -343,7 +343,8 @@ services:
 
 	send := func(service string) error {
 		o := api.Observation{Client: "91.10.3.77", Count: 1, Endpoint: "192.0.2.77", Service: service}
-		_, err := cli.ReadResponse(conn.PutObservations(t.Context(), api.Observations{Observations: []api.Observation{o}}))
+		_, err := cli.ReadResponse(
+			conn.PutObservations(t.Context(), api.Observations{Observations: []api.Observation{o}}))
 		return err
 	}
 

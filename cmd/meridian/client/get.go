@@ -189,7 +189,9 @@ func printConfig(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) e
 }
 
 // fetchAndPrint prints all objects of the kind, or only the first in names.
-func (k resourceKind) fetchAndPrint(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, names []string) error {
+func (k resourceKind) fetchAndPrint(
+	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, names []string,
+) error {
 	out := cmd.OutOrStdout()
 	call := func() (*http.Response, error) { return k.list(conn, cmd.Context()) }
 	if len(names) > 0 {

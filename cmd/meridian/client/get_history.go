@@ -15,7 +15,9 @@ import (
 )
 
 // getHealthHistory prints an endpoint's health, or a service's availability, over the given period before now.
-func getHealthHistory(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, args []string, period time.Duration) error {
+func getHealthHistory(
+	cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, args []string, period time.Duration,
+) error {
 	if k, _ := findKind(args[0]); k.name != "health" || len(args) != 2 || !strings.ContainsAny(args[1], "./") {
 		return fmt.Errorf("--history needs one endpoint or service: meridian get health POOL/ENDPOINT --history %v", period)
 	}

@@ -47,7 +47,9 @@ var objectColumns = map[string]resourceKind{
 	"regions": {
 		heading: []string{"NAME", "PLACE", "PROVIDER", "AZS"},
 		rows: rowPerItem(func(r policy.Region) []string {
-			return []string{r.Name, cli.OrDash(placeText(r.Place)), cli.OrDash(r.Provider), cli.OrDash(strings.Join(r.AZs, ","))}
+			return []string{
+				r.Name, cli.OrDash(placeText(r.Place)), cli.OrDash(r.Provider), cli.OrDash(strings.Join(r.AZs, ",")),
+			}
 		}),
 		health: endpointCounts(func(h api.PoolHealth) (string, api.EndpointState) { return h.Region, h.RegionState }),
 	},

@@ -37,7 +37,8 @@ func (k resourceKind) addHealthColumn(ctx context.Context, conn *cli.Connection,
 
 // serviceHealth is the healthColumn of services. It shows what their clients get.
 func serviceHealth(ctx context.Context, conn *cli.Connection) (func(json.RawMessage) string, error) {
-	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(conn.GetStatus(ctx, &api.GetStatusParams{ByService: true})))
+	report, _, err := cli.Decode[api.StatusReport](cli.ReadResponse(
+		conn.GetStatus(ctx, &api.GetStatusParams{ByService: true})))
 	return func(item json.RawMessage) string {
 		var s policy.Service
 		if json.Unmarshal(item, &s) != nil {

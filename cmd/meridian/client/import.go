@@ -198,8 +198,8 @@ pickclosest, and if statements that test country, continent, asnum or netmask.`,
 	}, migrate.PowerDNS)
 }
 
-// writeResult writes an importer's document and zones, and prints its notes. It returns cli.ErrFound if some input was not
-// translated.
+// writeResult writes an importer's document and zones, and prints its notes. It returns cli.ErrFound if some input was
+// not translated.
 func (o *importOptions) writeResult(cmd *cobra.Command, r *migrate.Result, err error) error {
 	if err != nil {
 		return err

@@ -31,8 +31,9 @@ With --over, clients return gradually and the drain is lifted at the end.
 
 With --break-glass, a node that is behind suspends the drain until it catches up, for at
 most 24h.`,
-		Example: "  meridian undrain region/us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
-		Args:    cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: cli.CompleteArgs(g, controlNames("drain")),
+		Example:           "  meridian undrain region/us-east\n  meridian undrain c17 --wait --timeout 2m\n  meridian undrain region/us-east --over 10m",
+		Args:              cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"),
+		ValidArgsFunction: cli.CompleteArgs(g, controlNames("drain")),
 	}, "drain", "drained")
 }
 
@@ -43,8 +44,9 @@ func liftCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Lift a drain, share or forced state",
 		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
 down. Other controls that cover the same endpoints still apply.`,
-		Example: "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
-		Args:    cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"), ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
+		Example:           "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
+		Args:              cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"),
+		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
 	}, "", "drained or overridden")
 }
 

@@ -27,8 +27,9 @@ The data comes from access logs that you send with meridian observe or PUT /api/
 
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,
-		Example: "  meridian residual c17\n  meridian residual region/us-east --since 2h",
-		Args:    cli.ExactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"), ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
+		Example:           "  meridian residual c17\n  meridian residual region/us-east --since 2h",
+		Args:              cli.ExactlyOneArg("ID or TARGET", "a drain or other override from meridian get drains"),
+		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			params := api.GetResidualParams{Control: args[0]}
 			if strings.Contains(args[0], "/") {

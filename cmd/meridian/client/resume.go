@@ -26,8 +26,9 @@ it again. One command covers all of the endpoint's monitors, and you can run it 
 endpoint has recovered.
 
 Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
-		Example: `  meridian resume db-eu/a --reason "data verified"`,
-		Args:    cli.ExactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"), ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
+		Example:           `  meridian resume db-eu/a --reason "data verified"`,
+		Args:              cli.ExactlyOneArg("POOL/ENDPOINT", "an endpoint's name from meridian get health"),
+		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if strings.TrimSpace(reason) == "" {
 				return errors.New("resuming a server needs a reason: add --reason TEXT for the next person on call")

@@ -28,7 +28,9 @@ type revertAction struct {
 
 func rollbackCommand(g *cli.GlobalFlags) *cobra.Command {
 	v := &revertAction{
-		send: func(ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams) (*http.Response, error) {
+		send: func(
+			ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams,
+		) (*http.Response, error) {
 			return conn.Rollback(ctx, rev, &p)
 		},
 		undoArg:   func(created uint64) uint64 { return created - 1 },
@@ -51,7 +53,9 @@ deleting objects. Controls, tokens, secrets and members are not affected.`,
 
 func undoCommand(g *cli.GlobalFlags) *cobra.Command {
 	v := &revertAction{
-		send: func(ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams) (*http.Response, error) {
+		send: func(
+			ctx context.Context, conn *cli.Connection, rev uint64, p api.RollbackParams,
+		) (*http.Response, error) {
 			return conn.UndoRevision(ctx, rev, &api.UndoRevisionParams{DryRun: p.DryRun, Force: p.Force, IfMatch: p.IfMatch})
 		},
 		undoArg:   func(created uint64) uint64 { return created },

@@ -69,13 +69,14 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 
 	commands := []*cobra.Command{
 		serviceCommand(g), serverCommand(g),
-		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), probeCommand(g), incidentsCommand(g), availabilityCommand(g),
-		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g), capacityCommand(g), residualCommand(g),
-		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g), safetyCommand(g), switchCommand(g), importCommand(),
-		geoCommand(g),
+		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), probeCommand(g),
+		incidentsCommand(g), availabilityCommand(g),
+		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g),
+		capacityCommand(g), residualCommand(g),
+		checkCommand(g), planCommand(g), applyCommand(g), deleteCommand(g), draftCommand(g),
+		safetyCommand(g), switchCommand(g), importCommand(), geoCommand(g),
 		historyCommand(g), diffCommand(g), undoCommand(g), rollbackCommand(g), auditCommand(g),
-		contextCommand(g),
-		versionCommand(g, version, commit), scriptingTopic(),
+		contextCommand(g), versionCommand(g, version, commit), scriptingTopic(),
 	}
 
 	cli.AddGrouped(root, rootGroups, slices.Concat(

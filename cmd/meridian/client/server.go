@@ -156,8 +156,9 @@ which clients move, asks you to confirm, and says how long the server must keep 
 
 The last server of a region takes its pool along. That of a service cannot be removed; use
 meridian service delete. To take a server out only for a while, use meridian drain ADDRESS.`,
-		Example: "  meridian server remove 192.0.2.11\n  meridian server remove 192.0.2.11 --service www.gtm.example.com --yes",
-		Args:    cli.ExactlyOneArg("ADDRESS", "from meridian server list"), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
+		Example:           "  meridian server remove 192.0.2.11\n  meridian server remove 192.0.2.11 --service www.gtm.example.com --yes",
+		Args:              cli.ExactlyOneArg("ADDRESS", "from meridian server list"),
+		ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			e.outline.Address = args[0]
 			return e.run(cmd, g)

@@ -34,7 +34,8 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 	var failing, working []api.EndpointHealth
 	for _, server := range servers.Items {
 		host, _, _ := strings.Cut(server.Address, "+")
-		found, _, err := cli.Decode[api.HealthList](cli.ReadResponse(conn.ListHealth(ctx, &api.ListHealthParams{Q: host})))
+		found, _, err := cli.Decode[api.HealthList](cli.ReadResponse(
+			conn.ListHealth(ctx, &api.ListHealthParams{Q: host})))
 		if err != nil {
 			return err
 		}

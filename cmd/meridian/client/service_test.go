@@ -36,8 +36,10 @@ func TestCreateCommands(t *testing.T) {
 		"+ monitor/web-2\n", "gtm.example.org. 3600 NS ns3.gtm.example.org.", "ns3.gtm.example.org. 3600 A 192.0.2.3",
 		"www.example.org. 60 CNAME web.gtm.example.org.")
 	run(create+"a.new.example.org --dry-run -o json", cli.ExitOK, "meridian zone create new.example.org")
-	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1", cli.ExitOK, "only one server has an IPv4 address")
-	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1", cli.ExitOK, "families: independent\n",
+	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1",
+		cli.ExitOK, "only one server has an IPv4 address")
+	run(create+"v6.gtm.example.org --dry-run --server fra=192.0.2.11,2001:db8::1",
+		cli.ExitOK, "families: independent\n",
 		"write 192.0.2.11+2001:db8::1, so that one drain")
 	run(create+"v6.gtm.example.org --dry-run --server fra=2001:db8::1+192.0.2.11", cli.ExitOK,
 		"addresses: [192.0.2.11, ", "lastResort: responsive")

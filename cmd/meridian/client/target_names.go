@@ -49,7 +49,8 @@ func hostnameTarget(ctx context.Context, conn *cli.Connection, text string) stri
 		return ""
 	}
 
-	servers, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &api.ListServersParams{Address: host})))
+	servers, _, _ := cli.Decode[api.ServerList](cli.ReadResponse(
+		conn.ListServers(ctx, &api.ListServersParams{Address: host})))
 	if len(servers.Items) == 0 {
 		return ""
 	}

@@ -195,7 +195,8 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 			return fmt.Sprintf("draining: the TTL window closes in %v (largest TTL %d s)", max(0, time.Until(w.ClosesAt)).Round(time.Second), w.MaxTTL)
 		}
 
-		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)", cli.FormatTime(w.ClosesAt), w.MaxTTL)
+		return fmt.Sprintf("draining: the TTL window closes at %s (largest TTL %d s)",
+			cli.FormatTime(w.ClosesAt), w.MaxTTL)
 	}
 
 	var behind []string

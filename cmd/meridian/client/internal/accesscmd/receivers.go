@@ -65,8 +65,9 @@ func notifyTestCommand(g *cli.GlobalFlags) *cobra.Command {
 opens is resolved immediately.
 
 Exits with 2 if delivery fails.`,
-		Example: "  meridian notify test oncall",
-		Args:    cli.ExactlyOneArg("NAME", "a notification receiver's name from meridian notify list"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("notifications")),
+		Example:           "  meridian notify test oncall",
+		Args:              cli.ExactlyOneArg("NAME", "a notification receiver's name from meridian notify list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("notifications")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {

@@ -47,7 +47,8 @@ its binding.`,
 		Example: `  meridian secret set db-password < password.txt
   cat client.crt client.key | meridian secret set db-client
   meridian secret set db-password`,
-		Args: cli.ExactlyOneArg("NAME", "such as db-password"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Args:              cli.ExactlyOneArg("NAME", "such as db-password"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if err := apierr.CheckLabel(args[0]); err != nil {
 				return err
@@ -142,8 +143,9 @@ func secretDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Delete a secret",
 		Long: `Delete a secret, after confirmation. You cannot delete one that is in use. Changing a key in
 the web UI stores a new secret, so delete the old one here.`,
-		Example: "  meridian secret delete db-password",
-		Args:    cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Example:           "  meridian secret delete db-password",
+		Args:              cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {

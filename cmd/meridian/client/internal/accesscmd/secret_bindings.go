@@ -52,7 +52,8 @@ that the name may have.`,
 		Example: `  meridian secret bind db-password --use probe --to 10.0.1.0/24:5432
   meridian secret bind hook-key --to https://alerts.example.com/meridian
   meridian secret bind db-password --current`,
-		Args: cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Args:              cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if !current && bindingOrNil(binding) == nil {
 				return errors.New("say how the secret may be used: give --use for its purposes, --to for the hosts it may be sent to, or --current to allow only what it does now; to remove all limits, run meridian secret unbind")
@@ -113,11 +114,12 @@ func addCurrentUses(b *api.SecretBinding, secret api.SecretAccess) error {
 func secretUnbindCommand(g *cli.GlobalFlags) *cobra.Command {
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
-		Use:     "unbind NAME",
-		Short:   "Remove a secret's binding",
-		Long:    "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
-		Example: "  meridian secret unbind db-password",
-		Args:    cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
+		Use:               "unbind NAME",
+		Short:             "Remove a secret's binding",
+		Long:              "Remove a secret's binding. Editors without scopes, or with a scope for the secret, can then\nsend it anywhere.",
+		Example:           "  meridian secret unbind db-password",
+		Args:              cli.ExactlyOneArg("NAME", "a secret's name from meridian get secrets"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("secrets")),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {

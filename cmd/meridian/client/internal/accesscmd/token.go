@@ -144,8 +144,9 @@ func tokenRevokeCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Revoke a token on every node",
 		Long: `Revoke a token on every node. Nodes that cannot be reached are listed, and accept it until
 they reconnect. If several tokens share a name, as after a restore, give the ID.`,
-		Example: "  meridian token revoke 0a1b2c3d",
-		Args:    cli.ExactlyOneArg("ID or NAME", "from meridian token list"), ValidArgsFunction: cli.CompleteArgs(g, tokenNames),
+		Example:           "  meridian token revoke 0a1b2c3d",
+		Args:              cli.ExactlyOneArg("ID or NAME", "from meridian token list"),
+		ValidArgsFunction: cli.CompleteArgs(g, tokenNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {

@@ -124,8 +124,9 @@ func userSetCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Change a user's role, or disable or enable the user",
 		Long: `Change a user's role while keeping their scopes, or disable or enable the user. Disabling
 ends their sessions and blocks login until you enable them again.`,
-		Example: "  meridian user set anna --role operator\n  meridian user set anna --disable --reason \"on leave\"",
-		Args:    cli.ExactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: cli.CompleteArgs(g, userNames),
+		Example:           "  meridian user set anna --role operator\n  meridian user set anna --disable --reason \"on leave\"",
+		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
+		ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
 			case role == "" && !disable && !enable:
@@ -208,10 +209,11 @@ func findUser(ctx context.Context, conn *cli.Connection, name string) (api.User,
 func userPasswordCommand(g *cli.GlobalFlags) *cobra.Command {
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
-		Use:     "passwd NAME",
-		Short:   "Change a user's password and end their sessions",
-		Example: "  meridian user passwd anna",
-		Args:    cli.ExactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: cli.CompleteArgs(g, userNames),
+		Use:               "passwd NAME",
+		Short:             "Change a user's password and end their sessions",
+		Example:           "  meridian user passwd anna",
+		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
+		ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -247,10 +249,11 @@ func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 	var dryRun *cli.DryRunner
 	var yes bool
 	c := &cobra.Command{
-		Use:     "remove NAME",
-		Short:   "Remove a user and end their sessions",
-		Example: "  meridian user remove anna",
-		Args:    cli.ExactlyOneArg("NAME", "from meridian user list"), ValidArgsFunction: cli.CompleteArgs(g, userNames),
+		Use:               "remove NAME",
+		Short:             "Remove a user and end their sessions",
+		Example:           "  meridian user remove anna",
+		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
+		ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -267,7 +270,8 @@ func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 			}
 
 			return cli.SendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
-				cli.PrintNoUndo(out, "create the user again with meridian user add "+cli.ShellQuote(args[0])+" --role ROLE")
+				cli.PrintNoUndo(out,
+					"create the user again with meridian user add "+cli.ShellQuote(args[0])+" --role ROLE")
 			})
 		},
 	}

@@ -98,8 +98,9 @@ the node you are connected to. Agents can be removed while they run.
 
 The removal is also refused while the node's DNS address answers for your zones, because
 drains would no longer wait for it. Use --force if another server has taken that address.`,
-		Example: "  meridian cluster remove ns3",
-		Args:    cli.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"), ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
+		Example:           "  meridian cluster remove ns3",
+		Args:              cli.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -134,7 +135,8 @@ drains would no longer wait for it. Use --force if another server has taken that
 					fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
 						"To take it out of them instead: meridian zone nameservers --remove %s\n", status.Members[i].Node)
 				}
-				cli.PrintNoUndo(out, "to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
+				cli.PrintNoUndo(out,
+					"to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
 		},
 	}
@@ -166,7 +168,8 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 	m := s.Members[i]
 	switch {
 	case m.Agent:
-		return fmt.Sprintf("%s (%s) stops probing, leaving %s", m.Node, cli.OrDash(m.Region), cli.CountText(agents-1, "agent"))
+		return fmt.Sprintf("%s (%s) stops probing, leaving %s",
+			m.Node, cli.OrDash(m.Region), cli.CountText(agents-1, "agent"))
 	case m.Voter:
 		return fmt.Sprintf("%s (%s) stops serving DNS and voting, leaving %s; changes will need %d of them up", m.Node, cli.OrDash(m.Region), cli.CountText(voters-1, "voter"), (voters-1)/2+1)
 	}

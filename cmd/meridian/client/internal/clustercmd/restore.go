@@ -223,7 +223,8 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.C
 func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) string {
 	var lines []string
 	if terminal {
-		lines = append(cli.WarningsWithCode(message.OwnedChanged, plan), cli.WarningsWithCode(message.NameserverMoved, plan)...)
+		lines = append(cli.WarningsWithCode(message.OwnedChanged, plan),
+			cli.WarningsWithCode(message.NameserverMoved, plan)...)
 	}
 
 	if gone := cli.DeletionSummary(plan); gone != "" {

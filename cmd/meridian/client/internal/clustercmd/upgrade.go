@@ -70,7 +70,8 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, call, fmt.Sprintf("Feature level %d is now active.", f.Able), func(out io.Writer) {
+			activated := fmt.Sprintf("Feature level %d is now active.", f.Able)
+			return cli.SendWrite(cmd, g, call, activated, func(out io.Writer) {
 				cli.PrintNoUndo(out, "nodes can no longer be downgraded")
 			})
 		},

@@ -119,7 +119,8 @@ func drillActionCommand(g *cli.GlobalFlags, verb string) *cobra.Command {
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use: verb + " ID", Short: short, Example: "  meridian drill " + verb + " d17",
-		Args: cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
+		Args:              cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"),
+		ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {

@@ -29,7 +29,8 @@ func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
 				for _, r := range list.Items {
 					phase := MarkPractice(string(r.Phase), r.Practice)
 					rows = append(rows, []string{
-						r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor), phase, cli.OrDash(r.Code),
+						r.Id, r.Plan.Name, cli.FormatTime(r.CreatedAt), cmp.Or(r.ActorName, r.Actor),
+						phase, cli.OrDash(r.Code),
 						cli.OrDash(r.Achieved), cli.OrDash(r.TargetResult),
 					})
 				}
@@ -42,10 +43,11 @@ func drillListCommand(g *cli.GlobalFlags) *cobra.Command {
 func drillShowCommand(g *cli.GlobalFlags) *cobra.Command {
 	var follow drillFollower
 	c := &cobra.Command{
-		Use:     "show ID",
-		Short:   "Show a drill's steps, checks and timeline",
-		Example: "  meridian drill show d17\n  meridian drill show d17 --wait",
-		Args:    cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"), ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
+		Use:               "show ID",
+		Short:             "Show a drill's steps, checks and timeline",
+		Example:           "  meridian drill show d17\n  meridian drill show d17 --wait",
+		Args:              cli.ExactlyOneArg("ID", "a drill's ID from meridian drill list"),
+		ValidArgsFunction: cli.CompleteArgs(g, activeDrillNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if follow.enabled() {
 				conn, err := g.Connect()

@@ -81,7 +81,9 @@ report it again.`,
 }
 
 // loadUndoCommands returns the command lines that restore the loads which written replaces.
-func loadUndoCommands(ctx context.Context, conn *cli.Connection, written []api.LoadValue) (undoLines [][]string, err error) {
+func loadUndoCommands(
+	ctx context.Context, conn *cli.Connection, written []api.LoadValue,
+) (undoLines [][]string, err error) {
 	list, _, err := cli.Decode[api.LoadList](cli.ReadResponse(conn.ListLoad(ctx)))
 	words := []string{"load", "set"}
 	for _, l := range list.Items {

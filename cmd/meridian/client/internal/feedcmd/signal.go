@@ -123,7 +123,8 @@ func signalImpact(cfg *policy.Config, name string) string {
 	r := cli.CoverageWhere(cfg, "that", func(_ *policy.Region, p *policy.Pool, e *policy.Endpoint) bool {
 		return slices.ContainsFunc(monitors, func(m string) bool { return cli.CheckedBy(p, e, m) })
 	})
-	return cli.CountText(len(monitors), "monitor") + " (" + cli.ShortList(monitors) + ") using this signal; " + r.String()
+	return fmt.Sprintf("%s (%s) using this signal; %s",
+		cli.CountText(len(monitors), "monitor"), cli.ShortList(monitors), r)
 }
 
 // signalUndoCommand returns the command line that restores a signal to its current state.

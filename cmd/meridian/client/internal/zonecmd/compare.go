@@ -50,8 +50,9 @@ completed.`,
 		Example: `  meridian zone compare example.com --server ns1.old-provider.example
   meridian zone compare example.com --server 192.0.2.53 --file example.com.zone
   meridian zone compare example.com --server 192.0.2.53 --client 91.10.0.0/24,198.51.100.0/24`,
-		Args: cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
-		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		RunE:              func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
 	}
 
 	c.Flags().StringVar(&f.server, "server", "", "a nameserver of the old provider (host or host:port)")

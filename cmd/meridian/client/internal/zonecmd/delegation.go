@@ -24,15 +24,17 @@ them with the zone, and ask each delegated nameserver whether it serves the zone
 
 Exits with 0 if the delegation is correct, 2 if there is something to fix, and 1 if the
 check could not be completed.`,
-		Example: "  meridian zone delegation example.com\n  meridian zone delegation example.com --resolver 9.9.9.9",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Example:           "  meridian zone delegation example.com\n  meridian zone delegation example.com --resolver 9.9.9.9",
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
 				return err
 			}
 
-			d, r, err := cli.Decode[api.Delegation](cli.ReadResponse(conn.GetDelegation(cmd.Context(), args[0], &params)))
+			d, r, err := cli.Decode[api.Delegation](cli.ReadResponse(
+				conn.GetDelegation(cmd.Context(), args[0], &params)))
 			if err != nil {
 				return err
 			}

@@ -43,8 +43,9 @@ server of its parent.
   secure           every nameserver of the parent serves the DS record
   rolling          keys are being replaced
   leaving          the zone is being unsigned`,
-		Example: "  meridian zone status example.com\n  meridian zone status example.com --wait secure --max-wait 48h",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Example:           "  meridian zone status example.com\n  meridian zone status example.com --wait secure --max-wait 48h",
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if state != "" && !slices.Contains(signingStates, state) {
 				return fmt.Errorf("--wait must be one of %s, not %q", strings.Join(signingStates, ", "), state)
@@ -105,8 +106,9 @@ func zoneDSCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Print all DS records that the parent should have now, in master-file form.
 
 This fails while a DS record would break resolvers that still hold unsigned answers.`,
-		Example: "  meridian zone ds example.com",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Example:           "  meridian zone ds example.com",
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -212,7 +214,9 @@ func printZoneKeys(w io.Writer, s api.Dnssec) {
 	}
 
 	for _, k := range s.Foreign {
-		rows = append(rows, []string{strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, cli.FormatTimeOrDash(k.DropAt)})
+		rows = append(rows, []string{
+			strconv.Itoa(k.Tag), "foreign", k.Algorithm, k.Type, cli.FormatTimeOrDash(k.DropAt),
+		})
 	}
 	cli.PrintTable(w, []string{"KEY", "ROLE", "ALGORITHM", "USE", "RETIRES"}, rows)
 }

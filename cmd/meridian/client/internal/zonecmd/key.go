@@ -43,10 +43,11 @@ func zoneAndOneArg(what string) cobra.PositionalArgs {
 func zoneKeyListCommand(g *cli.GlobalFlags) *cobra.Command {
 	var records bool
 	c := &cobra.Command{
-		Use:     "list ZONE",
-		Short:   "List a zone's keys",
-		Example: "  meridian zone key list example.com\n  meridian zone key list example.com --dnskey",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Use:               "list ZONE",
+		Short:             "List a zone's keys",
+		Example:           "  meridian zone key list example.com\n  meridian zone key list example.com --dnskey",
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.GetDnssec(ctx, args[0])

@@ -86,7 +86,8 @@ func (j *nameserverJob) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Co
 		if g.Output == "table" {
 			cli.PrintProviderSteps(out, j.Steps)
 		}
-		return cli.SendDraft(cmd, g, &cli.DryRunner{}, "", map[string]any{"title": j.batch.Reason, "changes": j.Changes})
+		return cli.SendDraft(cmd, g, &cli.DryRunner{}, "",
+			map[string]any{"title": j.batch.Reason, "changes": j.Changes})
 	}
 
 	if !j.DryRun {

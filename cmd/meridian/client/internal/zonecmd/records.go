@@ -189,7 +189,8 @@ func editRRset(cmd *cobra.Command, g *cli.GlobalFlags, zone string, update api.U
 	}
 	now := "there is no " + update.Name + " " + update.Type + " yet"
 	if existed {
-		now = fmt.Sprintf("%s %d %s is currently %s", update.Name, before.Ttl, update.Type, cli.ShortList(before.Records))
+		now = fmt.Sprintf("%s %d %s is currently %s",
+			update.Name, before.Ttl, update.Type, cli.ShortList(before.Records))
 	}
 
 	impact := []string{now}

@@ -71,7 +71,8 @@ func (w *secondaryWrite) addTimeoutFlag() {
 
 // status fetches the zone's transfer status.
 func (w *secondaryWrite) status() (api.SecondaryStatus, error) {
-	status, _, err := cli.Decode[api.SecondaryStatus](cli.ReadResponse(w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
+	status, _, err := cli.Decode[api.SecondaryStatus](cli.ReadResponse(
+		w.conn.GetSecondaryStatus(w.cmd.Context(), w.zone)))
 	return status, err
 }
 

@@ -93,7 +93,8 @@ func printSecondarySummary(w io.Writer, z api.SecondaryStatus) {
 
 	if len(z.Awaiting) > 0 {
 		fmt.Fprintf(w, "Held for approval, because they would take names from other zones: %s\n", awaitingMembersText(z))
-		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n", cli.ShellQuote(z.Name))
+		fmt.Fprintf(w, "Delegate each, or run: meridian zone secondary approve %s --member ZONE\n",
+			cli.ShellQuote(z.Name))
 	}
 	if z.Hold != "" {
 		fmt.Fprintf(w, "The catalog needs approval, because %s.\nStill served: %s\n", z.Hold, cli.ShortList(z.Held))
@@ -120,7 +121,8 @@ func printSecondaryZone(w io.Writer, z api.SecondaryStatus) {
 	}
 
 	line(z.MemberOf != "", "Catalog", z.MemberOf)
-	line(z.Primary != "", "Transferred", fmt.Sprintf("%s by %s from %s", cli.FormatTime(z.TransferredAt), how, z.Primary))
+	line(z.Primary != "", "Transferred",
+		fmt.Sprintf("%s by %s from %s", cli.FormatTime(z.TransferredAt), how, z.Primary))
 	line(z.Primary != "", "Refreshed", cli.FormatTime(z.RefreshedAt))
 	line(!z.ExpiresAt.IsZero(), "Expires", cli.FormatTime(z.ExpiresAt))
 	line(!z.SignaturesExpireAt.IsZero(), "Signed", "by the primary, until "+cli.FormatTime(z.SignaturesExpireAt))

@@ -175,8 +175,9 @@ func transferDisableCommand(g *cli.GlobalFlags) *cobra.Command {
 
 Secondaries keep serving their copies until these expire, so remove their NS records
 first. The zones' serials never fall back.`,
-		Example: "  meridian zone transfer disable example.com",
-		Args:    cli.ExactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"), ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("zone-transfers")),
+		Example:           "  meridian zone transfer disable example.com",
+		Args:              cli.ExactlyOneArg("NAME", "the name of a set of zone transfer settings, from meridian get zone-transfers"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.NamesAt("zone-transfers")),
 	}
 
 	dryRun := cli.AddDryRunFlag(c)

@@ -99,11 +99,12 @@ func tsigSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var to api.TSIGKeyWrite
 	var none bool
 	c := &cobra.Command{
-		Use:     "set NAME",
-		Short:   "Change a key's grants or rate limit",
-		Long:    "Change what a key may update. --grant replaces all of its grants.\n\n" + grantHelp,
-		Example: "  meridian tsig set certbot --grant acme:example.com --grant acme:example.net\n  meridian tsig set dhcp --updates-per-minute 600",
-		Args:    cli.ExactlyOneArg("NAME", "from meridian tsig list"), ValidArgsFunction: cli.CompleteArgs(g, tsigNames),
+		Use:               "set NAME",
+		Short:             "Change a key's grants or rate limit",
+		Long:              "Change what a key may update. --grant replaces all of its grants.\n\n" + grantHelp,
+		Example:           "  meridian tsig set certbot --grant acme:example.com --grant acme:example.net\n  meridian tsig set dhcp --updates-per-minute 600",
+		Args:              cli.ExactlyOneArg("NAME", "from meridian tsig list"),
+		ValidArgsFunction: cli.CompleteArgs(g, tsigNames),
 	}
 
 	dryRun := cli.AddDryRunFlag(c)

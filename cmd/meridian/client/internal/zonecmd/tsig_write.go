@@ -177,8 +177,9 @@ func tsigRollCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Give a key a new secret, and keep the old one valid",
 		Long: `Give a key a new secret, which is printed only once. Both secrets work until you run
 meridian tsig retire, so you can move clients and peers over one at a time.`,
-		Example: "  meridian tsig roll transfer > transfer.key\n  meridian tsig roll transfer --secret-file from-the-peer.txt",
-		Args:    cli.ExactlyOneArg("NAME", "from meridian tsig list"), ValidArgsFunction: cli.CompleteArgs(g, tsigNames),
+		Example:           "  meridian tsig roll transfer > transfer.key\n  meridian tsig roll transfer --secret-file from-the-peer.txt",
+		Args:              cli.ExactlyOneArg("NAME", "from meridian tsig list"),
+		ValidArgsFunction: cli.CompleteArgs(g, tsigNames),
 	}
 
 	w := newTSIGWrite(c, g)

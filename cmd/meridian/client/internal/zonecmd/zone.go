@@ -58,8 +58,9 @@ func zoneExportCommand(g *cli.GlobalFlags) *cobra.Command {
 
 --signed adds the DNSSEC keys, signatures and denial records, for a verifier or another
 nameserver. Steered names then appear as plain records, so do not import that file here.`,
-		Example: "  meridian zone export example.com > example.com.zone\n  meridian zone export example.com --signed | ldns-verify-zone",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		Example:           "  meridian zone export example.com > example.com.zone\n  meridian zone export example.com --signed | ldns-verify-zone",
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
 			if err != nil {
@@ -125,12 +126,13 @@ func zoneDeleteCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes bool
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
-		Use:     "delete ZONE",
-		Short:   "Delete a zone",
-		Long:    "Delete a zone, after confirmation. You cannot delete a zone that contains a service.\nThe zone is saved in your cache directory so you can undo the deletion.",
-		Example: "  meridian zone delete example.com\n  meridian zone delete example.com --yes",
-		Args:    cli.ExactlyOneArg("ZONE", "from meridian zone list"), ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
-		RunE: func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, dryRun) },
+		Use:               "delete ZONE",
+		Short:             "Delete a zone",
+		Long:              "Delete a zone, after confirmation. You cannot delete a zone that contains a service.\nThe zone is saved in your cache directory so you can undo the deletion.",
+		Example:           "  meridian zone delete example.com\n  meridian zone delete example.com --yes",
+		Args:              cli.ExactlyOneArg("ZONE", "from meridian zone list"),
+		ValidArgsFunction: cli.CompleteArgs(g, cli.ZoneNames),
+		RunE:              func(cmd *cobra.Command, args []string) error { return deleteZone(cmd, g, args[0], yes, dryRun) },
 	}
 
 	dryRun = cli.AddDryRunFlag(c)
