@@ -22,6 +22,7 @@ import (
 
 // TestFailoverToNextAddress checks that any surviving node accepts a drain.
 func TestFailoverToNextAddress(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	good := apiServer(t, node)
 	refusing := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
@@ -63,6 +64,7 @@ func TestRetryAfterLostResponseWritesOnce(t *testing.T) {
 
 // TestApplyFailsOnConcurrentChange commits another user's change between the plan and the write (I-03).
 func TestApplyFailsOnConcurrentChange(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	inner := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	var once atomic.Bool
@@ -91,6 +93,7 @@ func TestApplyFailsOnConcurrentChange(t *testing.T) {
 
 // TestMissingRouteReportsOlderNode simulates an older node that lacks a route which the command needs.
 func TestMissingRouteReportsOlderNode(t *testing.T) {
+	t.Parallel()
 	inner := web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)})
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		r.URL.Path = "/api/v1/later"

@@ -44,6 +44,7 @@ func newUnsureNode(t *testing.T, unknown int64) (n *unsureNode, url string) {
 }
 
 func TestUnknownOutcomeIsRetried(t *testing.T) {
+	t.Parallel()
 	node, url := newUnsureNode(t, 1)
 	out, code := runArgs(t, url, "drain", "region/us-east", "--reason", "x")
 	if code != 0 || !strings.Contains(out, "The outcome is unknown; retrying") || node.State().Controls.Len() != 1 {
@@ -83,6 +84,7 @@ func proxyError(status int) http.HandlerFunc {
 }
 
 func TestWriteWithoutResponseIsRetried(t *testing.T) {
+	t.Parallel()
 	for name, response := range map[string]http.HandlerFunc{
 		"broken connection": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
 		"bad gateway":       proxyError(http.StatusBadGateway),
@@ -97,6 +99,7 @@ func TestWriteWithoutResponseIsRetried(t *testing.T) {
 }
 
 func TestRefusalAfterUnknownOutcome(t *testing.T) {
+	t.Parallel()
 	tooMany := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Type", "application/problem+json")
 		w.WriteHeader(http.StatusTooManyRequests)
@@ -116,6 +119,7 @@ func TestRefusalAfterUnknownOutcome(t *testing.T) {
 }
 
 func TestRequestIDRepeatsAnApply(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	for _, want := range []string{"Applied ", "No changes: "} {
 		out, code := runLine(t, addr, "apply -f - --request-id first", "regions: [{name: lab}]")

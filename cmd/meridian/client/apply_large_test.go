@@ -8,6 +8,7 @@ import (
 
 // A plan lists 1,000 differences at most. That must hide neither a deletion nor the true count.
 func TestPruneAsksPastTheListedDifferences(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	document := func(ttl int) string {

@@ -6,6 +6,7 @@ import (
 )
 
 func TestApplyAcceptsWhatGetPrints(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	for _, object := range []string{"pool web-eu", "region us-east", "monitor web", "service www.example.com"} {
 		for _, format := range []string{"yaml", "json"} {

@@ -11,6 +11,7 @@ import (
 
 // TestAuditListsRefusedChanges checks that refused changes are listed unless --refused=false excludes them.
 func TestAuditListsRefusedChanges(t *testing.T) {
+	t.Parallel()
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
 	if out, code := runLine(t, s.URL, "draft withdraw d99", ""); code != 1 {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestBackupAndRestore(t *testing.T) {
+	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 	addr := apiServer(t, loadedNode(t)).URL
 	dir := t.TempDir()
 	file := filepath.Join(dir, "meridian.backup")

@@ -10,6 +10,7 @@ import (
 )
 
 func TestDrainAsksBeforeOutage(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		line, typed  string
 		asks, drains bool

@@ -11,6 +11,7 @@ import (
 )
 
 func TestDrainOfLastHealthyRegion(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	node.SetVerdict("web-eu/a@web", policy.Down)
 	addr := apiServer(t, node).URL
@@ -53,6 +54,7 @@ func TestDrainOfLastHealthyRegion(t *testing.T) {
 }
 
 func TestRequireSafe(t *testing.T) {
+	t.Parallel()
 	const staticRecord = "zone add example.com old 60 A 192.0.2.11"
 	const twinGivesWay = "drain pool/twin --reason x --give-way"
 	unreliable := policy.Verdict{Check: "web-eu/a@web", Status: policy.Up, Ramp: 100, Failures: &policy.FailureVerdict{State: policy.StateUnreliable, Pool: true, Rate: 50, Settled: true}}
@@ -142,6 +144,7 @@ func dualStackNode(t *testing.T, service string) (node *webtest.Node, addr strin
 }
 
 func TestDrainOntoDeadIPv6(t *testing.T) {
+	t.Parallel()
 	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
 	node.SetVerdict("other/a@web#2001:db8::32", policy.Down)
 
@@ -154,6 +157,7 @@ func TestDrainOntoDeadIPv6(t *testing.T) {
 }
 
 func TestDrainWarnsOfClientsThatStay(t *testing.T) {
+	t.Parallel()
 	const warning = "service dual.example.com still answers with a (192.0.2.31), because some clients have no other IPv6 server"
 	for service, want := range map[string]bool{
 		"steer: {failover: [{pool: main}, {pool: other}]}":                                                                        false,
@@ -172,6 +176,7 @@ func TestDrainWarnsOfClientsThatStay(t *testing.T) {
 
 // Servers that were switched off during their drain are replaced by others, which are still off.
 func TestPreviewOfDrainedServersThatAreOff(t *testing.T) {
+	t.Parallel()
 	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
 	spare := func(endpoint string) string {
 		return `
@@ -192,6 +197,7 @@ services: [{name: spare.example.com, steer: {failover: [{pool: spare}, {pool: ot
 }
 
 func TestExplainFailsOverToExclusiveStandby(t *testing.T) {
+	t.Parallel()
 	node, addr := dualStackNode(t, "steer: {failover: [{pool: main}, {pool: other}]}")
 	const pair = `
 monitors: [{name: active, tcp: {port: 80}, exclusive: true}]

@@ -29,6 +29,7 @@ func TestStartsIn(t *testing.T) {
 }
 
 func TestDrainAtALaterTime(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	tomorrow := time.Now().Add(24 * time.Hour).Format(time.RFC3339)
 	expectLine(t, addr, "drain pool/web-eu --reason later --at "+tomorrow, "", 0, "Scheduled")

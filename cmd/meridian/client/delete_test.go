@@ -7,6 +7,7 @@ import (
 )
 
 func TestDeletingPoolInUseTakesFewLines(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	services := "services:\n"
 	for i := range 550 {

@@ -16,6 +16,7 @@ import (
 )
 
 func TestDrainWaitsForTraffic(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		rate, seconds int // after the drain; no seconds means no log at all
 		flags         string
@@ -58,6 +59,7 @@ services: [{name: www.example.com, ttl: 30, steer: {nearest: [{pool: web-us-east
 
 // Servers whose clients have moved to an unreliable pool may be needed again.
 func TestDrainBesideUnreliablePool(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		target string
 		status policy.Status // of the drained endpoints
@@ -121,6 +123,7 @@ func controlsOf(t *testing.T, addr string) []api.Control {
 }
 
 func TestRepeatedDrainKeepsItsBaseline(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	start := time.Unix(0, node.State().Clock).Add(time.Second) // when the first drain will begin
@@ -150,6 +153,7 @@ func TestRepeatedDrainKeepsItsBaseline(t *testing.T) {
 
 // Programs of earlier releases compare the total with their threshold, unless the tail has a problem.
 func TestTotalIsQualifiedForOldPrograms(t *testing.T) {
+	t.Parallel()
 	const config = `
 pools:
   - {name: main, endpoints: [{name: big, address: 192.0.2.76}, {name: small, address: 192.0.2.77}]}
@@ -189,6 +193,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, {pool: copy
 }
 
 func TestClusterStatusNotesSilentSources(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	logs := []feed.Source{{Target: "192.0.2.11", Log: "my log"}, {Target: "192.0.2.11", Log: tail.Dropped}}
 	if _, err := node.Propose(t.Context(), change.Change{Body: change.RememberLogs{Logs: logs}}); err != nil {
@@ -202,6 +207,7 @@ func TestClusterStatusNotesSilentSources(t *testing.T) {
 }
 
 func TestServersLearnOfDrains(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	out, _ := runLine(t, addr, "token create web --role drain-status", "")
@@ -265,6 +271,7 @@ func TestDrainOfARegionThatLostItsNode(t *testing.T) {
 }
 
 func TestObserveCountsClientsOnly(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	line := func(client, path, agent string) string {
 		return client + ` - - [26/Dec/2026:03:04:05 +0000] "GET ` + path + ` HTTP/1.1" 200 3 "-" "` + agent + "\"\n"
@@ -292,6 +299,7 @@ func TestObserveCountsClientsOnly(t *testing.T) {
 }
 
 func TestObserverRole(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	token := func(line string) string {
@@ -321,6 +329,7 @@ func TestObserverRole(t *testing.T) {
 }
 
 func TestObserverCannotCountForAnotherService(t *testing.T) {
+	t.Parallel()
 	const config = `
 pools:
   - {name: main, endpoints: [{name: a, address: 192.0.2.77}]}
@@ -357,6 +366,7 @@ services:
 }
 
 func TestDrainOfASharedAddress(t *testing.T) {
+	t.Parallel()
 	const config = `
 pools:
   - {name: main, endpoints: [{name: a, address: 192.0.2.77}]}
@@ -387,6 +397,7 @@ services: [{name: shop.example.com, steer: {failover: [{pool: main}, %s]}}]
 }
 
 func TestVerdictReadsTheLogsOfDrainedTwins(t *testing.T) {
+	t.Parallel()
 	const config = `
 pools:
   - {name: main, endpoints: [{name: a, address: 192.0.2.77}]}

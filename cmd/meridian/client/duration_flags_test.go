@@ -41,6 +41,7 @@ func TestEveryDurationFlagExplainsBareNumbers(t *testing.T) {
 }
 
 func TestBareDurationMeansSeconds(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	for duration, noted := range map[string]bool{"90": true, "90s": false} {
 		out, code := runLine(t, addr, "drain region/us-east --reason x --dry-run --for "+duration, "")

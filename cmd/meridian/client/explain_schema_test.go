@@ -68,6 +68,7 @@ func TestEveryFieldIsDocumented(t *testing.T) {
 }
 
 func TestExplainFieldOfEndpoint(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	expectLine(t, addr, "explain endpoint.addresses", "", 0, "list of")
 }

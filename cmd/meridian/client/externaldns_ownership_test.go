@@ -40,6 +40,7 @@ func (w *webhookFixture) restart(token string, shared ...string) *strings.Builde
 }
 
 func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	intruder := webhookRecord("evil", "A", "192.0.2.66", "pool=web-eu")
 	w.wantRejected("belongs to service www.example.com", intruder)
@@ -63,6 +64,7 @@ func TestWebhookKeepsNamesOutOfAnOperatorsPool(t *testing.T) {
 }
 
 func TestWebhookKeepsNamesOutOfEachOthersPools(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	at := func(name, target string) string { return webhookRecord(name, "A", target, "pool=shop") }
 	move := func(from, to string, status int, names ...string) {

@@ -14,6 +14,7 @@ import (
 )
 
 func TestWebhookDoubtsRemovalsAfterARestart(t *testing.T) {
+	t.Parallel()
 	var (
 		steered   = webhookRecord("app", "A", "192.0.2.7", "pool=eu")
 		unsteered = webhookRecord("app", "A", "192.0.2.7")

@@ -6,7 +6,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -29,7 +28,6 @@ type webhookFixture struct {
 }
 
 func newWebhookFixture(t *testing.T) *webhookFixture {
-	t.Setenv("MERIDIAN_CONFIG", filepath.Join(t.TempDir(), "config.yaml"))
 	w := &webhookFixture{t: t, node: loadedNode(t)}
 	direct := apiServer(t, w.node)
 	counted := httptest.NewServer(http.HandlerFunc(func(out http.ResponseWriter, r *http.Request) {
@@ -118,6 +116,7 @@ func webhookRecord(name, typ, target string, annotations ...string) string {
 }
 
 func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	if got := w.call(http.MethodGet, "/", "", http.StatusOK); got != `{"include":["example.com"]}` {
 		t.Errorf("the domain filter is %s", got)
@@ -155,6 +154,7 @@ func TestWebhookRecordsReadBackAsWritten(t *testing.T) {
 }
 
 func TestWebhookReadsOnlyWhatChanged(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	w.runAsOperator("zone import -", webtest.Zone+"new 30 A 192.0.2.9\n")
 	if !w.has(webhookRecord("new", "A", "192.0.2.9")) || w.fullReads.Load() != 1 {
@@ -167,6 +167,7 @@ func TestWebhookReadsOnlyWhatChanged(t *testing.T) {
 }
 
 func TestWebhookSeesARevertedChangeThatItReadEarly(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	const set = "zone set example.com new.example.com 30 A "
 	w.runAsOperator(set+"192.0.2.8", "")
@@ -179,6 +180,7 @@ func TestWebhookSeesARevertedChangeThatItReadEarly(t *testing.T) {
 }
 
 func TestWebhookKeepsItsServiceUntilAnOperatorEditsIt(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	plain := webhookRecord("app", "A", "192.0.2.7")
 	eu := webhookRecord("app", "A", "192.0.2.7", "pool=eu", "region=eu-central")
@@ -199,6 +201,7 @@ func TestWebhookKeepsItsServiceUntilAnOperatorEditsIt(t *testing.T) {
 }
 
 func TestWebhookFailsOverByPriority(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	active := webhookRecord("app", "A", "192.0.2.7", "pool=us", "region=us-east")
 	standby := webhookRecord("app", "A", "192.0.2.8", "pool=eu", "region=eu-central", "priority=010")
@@ -230,6 +233,7 @@ func TestWebhookFailsOverByPriority(t *testing.T) {
 }
 
 func TestWebhookHostsShareEndpoints(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	endpoints := func() int { return len(w.node.State().Pools.Ref("web-eu").Spec.Endpoints) }
 	before := endpoints()
@@ -249,6 +253,7 @@ func TestWebhookHostsShareEndpoints(t *testing.T) {
 }
 
 func TestWebhookBadRecordsBlockNoOthers(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	bad := map[string]string{
 		"already exists":     webhookRecord("ns1", "A", "192.0.2.99"),
@@ -279,6 +284,7 @@ func TestWebhookBadRecordsBlockNoOthers(t *testing.T) {
 }
 
 func TestWebhookFlattensAtTheApex(t *testing.T) {
+	t.Parallel()
 	atApex := func(annotations ...string) string {
 		return strings.Replace(webhookRecord("", "CNAME", "lb.example.net", annotations...), `".example.com"`, `"example.com"`, 1)
 	}

@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -29,8 +28,6 @@ func execute(ctx context.Context, args []string, in io.Reader, out, errs io.Writ
 // runArgs runs a command against the API at addr, and returns its combined output and exit code.
 func runArgs(t *testing.T, addr string, args ...string) (out string, code int) {
 	t.Helper()
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	t.Setenv("MERIDIAN_CONFIG", filepath.Join(t.TempDir(), "config.yaml"))
 	var b bytes.Buffer
 	code = execute(t.Context(), append(args, "--addr", addr, "--token", webtest.Token), strings.NewReader(""), &b, &b)
 	return b.String(), code
@@ -60,7 +57,6 @@ func loadedNode(t *testing.T) *webtest.Node {
 	t.Helper()
 	node := webtest.New()
 	addr := apiServer(t, node).URL
-	t.Setenv("XDG_CACHE_HOME", t.TempDir())
 
 	for _, c := range []struct{ text, line string }{{webtest.Zone, "zone import -"}, {webtest.Document, "apply -f -"}} {
 		var b bytes.Buffer

@@ -14,6 +14,7 @@ import (
 const hostileText = "x\x1b]0;title\x07\u009b2K\u202e\r\nFORGED"
 
 func TestControlCharactersFromUsersAreEscaped(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	reason, _ := json.Marshal(hostileText)
 	body := `{"reason":` + string(reason) + `,"changes":[{"putObject":{"pool":{"name":"new","endpoints":[{"name":"a","address":"192.0.2.1"}]}}}]}`

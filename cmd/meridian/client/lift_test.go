@@ -15,6 +15,7 @@ import (
 )
 
 func TestUndrainNamesAnotherDrainOfTheTarget(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	runLine(t, addr, "drain region/us-east --reason first", "")
 	runLine(t, addr, "drain region/us-east --reason second", "")
@@ -36,6 +37,7 @@ func (n cutOffNode) Cluster(ctx context.Context) policy.ClusterStatus {
 }
 
 func TestUndrainWithoutLeaderDoubtsItsList(t *testing.T) {
+	t.Parallel()
 	addr := serveFunc(t, web.New(web.Config{Node: cutOffNode{loadedNode(t)}, Log: slog.New(slog.DiscardHandler)}).ServeHTTP)
 	if out, code := runLine(t, addr, "undrain region/us-east", ""); code != 1 || !strings.Contains(out, "may have missed changes") {
 		t.Errorf("exit code %d: %s", code, out)
@@ -43,6 +45,7 @@ func TestUndrainWithoutLeaderDoubtsItsList(t *testing.T) {
 }
 
 func TestUndrainWarnsOfSomebodyElsesDrain(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	out, _ := runLine(t, addr, "token create anna --role operator -o json", "")
 	var made struct{ Token string }
@@ -94,6 +97,7 @@ func (w *interrupter) Write(p []byte) (int, error) {
 }
 
 func TestUndrainWaits(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		flags, state string
 		member       func(*policy.MemberStatus)
@@ -146,6 +150,7 @@ func (c expiring) Err() error {
 func (expiring) Value(any) any { return nil }
 
 func TestUndrainNamesTheWayOn(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	node.SetVerdict("web-us-east/a@web", policy.Down)

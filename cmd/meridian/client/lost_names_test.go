@@ -26,6 +26,7 @@ func (w *webhookFixture) wantExit(line, input string, code int, parts ...string)
 }
 
 func TestTruncatedImport(t *testing.T) {
+	t.Parallel()
 	const cut = "$ORIGIN example.org.\n$TTL 60\n@ SOA a.test. b.test. 1 1 1 1 1\n@ NS a.test.\n@ NS b.test.\n@ MX 10 h7\n"
 	const whole = cut + "$GENERATE 1-30 h$ A 192.0.2.$\n"
 	said := []string{"30 names stop resolving: h1.example.org", "pointing at nothing: example.org MX h7.example.org"}
@@ -46,6 +47,7 @@ func TestTruncatedImport(t *testing.T) {
 }
 
 func TestZoneAddRemovesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	w.runAsOperator("zone add example.com new.example.com 60 TXT first", "")
 	w.wantExit("zone add example.com new.example.com 30 TXT second", "", 0, `"first"`, `"second"`, "from 60 to 30")
@@ -56,6 +58,7 @@ func TestZoneAddRemovesNothing(t *testing.T) {
 }
 
 func TestWebhookDoesNotSplitAMassRemoval(t *testing.T) {
+	t.Parallel()
 	var apps []string
 	for i := range 14 {
 		apps = append(apps, webhookRecord(fmt.Sprint("app", i), "A", "192.0.2.7", fmt.Sprint("pool=p", i)))

@@ -12,6 +12,7 @@ import (
 )
 
 func TestObserveLeavesErrorsOutForAnOlderNode(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	current := apiServer(t, node).Config.Handler
 	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -30,6 +31,7 @@ func TestObserveLeavesErrorsOutForAnOlderNode(t *testing.T) {
 }
 
 func TestObserveWarnsOfALogWithoutClients(t *testing.T) {
+	t.Parallel()
 	const without, with = `{"ip":"91.10.3.77","uri":"/a","status":200}` + "\n", `{"remote_addr":"91.10.3.77","uri":"/a"}` + "\n"
 	url := apiServer(t, loadedNode(t)).URL
 	for log, want := range map[string]int{without + without: 1, with + without: 0} {

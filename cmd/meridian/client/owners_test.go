@@ -51,6 +51,7 @@ func (w *webhookFixture) wantOwners(pool, want string) {
 }
 
 func TestCommandsRespectOwners(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	w.wantOutput("apply -f -", sharedPoolDocument, true, "service app.example.com has no endpoint", "Undo: meridian undo")
 	for _, line := range []string{"explain app.example.com", "describe service/app.example.com", "get health", "safety"} {
@@ -90,6 +91,7 @@ func TestCommandsRespectOwners(t *testing.T) {
 }
 
 func TestWebhookMarksWhatItCreates(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	first := webhookRecord("app", "A", "192.0.2.7", "pool=eu", "set=a")
 	second := webhookRecord("app", "A", "192.0.2.8", "pool=eu", "set=b")
@@ -111,6 +113,7 @@ func TestWebhookMarksWhatItCreates(t *testing.T) {
 }
 
 func TestWebhookLeavesOtherOwnersAlone(t *testing.T) {
+	t.Parallel()
 	w := newWebhookFixture(t)
 	w.runAsOperator("apply -f -", sharedPoolDocument)
 	log := w.restart(webtest.Token)

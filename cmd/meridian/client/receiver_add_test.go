@@ -17,6 +17,7 @@ func expectLine(t *testing.T, addr, line, input string, code int, want string) s
 
 // The test node sends nothing, and reports every test as failed.
 func TestNotifyAddStoresWhatItsDryRunPrints(t *testing.T) {
+	t.Parallel()
 	const secret = "https://chat.example.com/hunter2"
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
@@ -58,6 +59,7 @@ func TestNotifyAddStoresWhatItsDryRunPrints(t *testing.T) {
 }
 
 func TestRefusedNotifyAddLeavesNothing(t *testing.T) {
+	t.Parallel()
 	const email = "email --server smtp.example.com --from dns@example.com "
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL

@@ -1,13 +1,12 @@
 package client
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 )
 
 func TestSecretAccessAndBinding(t *testing.T) {
-	t.Setenv("MERIDIAN_CONFIG", filepath.Join(t.TempDir(), "config.yaml"))
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	pool := func(address string) string {
 		return "{monitors: [{name: db, redis: {password: {secret: db}}}], pools: [{name: db, monitor: db, endpoints: [{name: a, address: " + address + "}]}]}"

@@ -65,6 +65,7 @@ func (s *smallTeam) reads(line string, parts ...string) string {
 }
 
 func TestFailedServerIsNamedOnce(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.fail("one-us-east/server-2@one")
 	s.reads("status", "Server 192.0.2.72 in pool one-us-east is down")
@@ -83,12 +84,14 @@ func TestFailedServerIsNamedOnce(t *testing.T) {
 }
 
 func TestOutageGivesItsErrorAndStart(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.fail("one-us-east/server-1@one", "one-us-east/server-2@one", "one-eu-central/server-1@one")
 	s.reads("status", "one.example.com is down (connection refused)", "meridian server list --service one.example.com\n          Since ")
 }
 
 func TestPreviewsNameServers(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("server replace 192.0.2.71 192.0.2.80 --dry-run", "192.0.2.71 -> 192.0.2.80")
 	s.reads("server add us-east=192.0.2.80 --service one.example.com --dry-run", "192.0.2.71 -> 192.0.2.80")
@@ -97,6 +100,7 @@ func TestPreviewsNameServers(t *testing.T) {
 }
 
 func TestUndrainNamesOtherDrains(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	wantOutput(t, s.addr, "drain endpoint/one-us-east/server-1 --reason disk", 0)
 	s.reads("undrain 192.0.2.71", "nothing was lifted", `in pool one-us-east, by bootstrap for "disk"; to lift that: meridian undrain c`)
@@ -107,6 +111,7 @@ func TestUndrainNamesOtherDrains(t *testing.T) {
 }
 
 func TestDualStackServerIsListedOnce(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("server add us-east=192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
 	wantOutput(t, s.addr, "drain endpoint/two-us-east/server-1 --reason disk", 0)
@@ -128,6 +133,7 @@ func TestDualStackServerThatIsDrainedOrDownIsDown(t *testing.T) {
 }
 
 func TestServerIsDrainedAsItIsListed(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("server replace 192.0.2.73 lb.example.net --no-probe", "Applied")
 
@@ -146,6 +152,7 @@ func TestServerIsDrainedAsItIsListed(t *testing.T) {
 }
 
 func TestOutageOfOneFamilySaysSo(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
 	s.node.SetVerdict("one-us-east/server-1@one", policy.Up)
@@ -156,6 +163,7 @@ func TestOutageOfOneFamilySaysSo(t *testing.T) {
 }
 
 func TestServerMayDieDuringItsReplacement(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.node.SetUnreachable("ns3", true) // which keeps the TTL window open
 	handler := web.New(web.Config{Node: s.node, Log: slog.New(slog.DiscardHandler)})
@@ -178,6 +186,7 @@ func TestServerMayDieDuringItsReplacement(t *testing.T) {
 
 // Without its only IPv6 address, a region loses all its clients, although its other server works.
 func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("server replace 192.0.2.71 192.0.2.71+2001:db8::71 --no-probe", "Applied")
 	s.reads("server replace 192.0.2.73 192.0.2.73+2001:db8::73 --no-probe", "Applied")
@@ -191,6 +200,7 @@ func TestServerThatEmptiesItsRegionSaysSo(t *testing.T) {
 }
 
 func TestServerIsUnknownUntilANewServiceHasProbedIt(t *testing.T) {
+	t.Parallel()
 	s := newSmallTeam(t)
 	s.reads("service create three.example.com --check tcp://:80 --no-probe --server us-east=192.0.2.71", "Created")
 	s.reads("server list 192.0.2.71", "us-east  unknown", "unknown in pool three-us-east")

@@ -15,6 +15,7 @@ import (
 
 // TestEditAfterAnotherWrite lets another command finish just before an edit's own write.
 func TestEditAfterAnotherWrite(t *testing.T) {
+	t.Parallel()
 	for other, want := range map[string]string{
 		"server add us-east=192.0.2.50 --service www.example.com":            "Applied 1 change",
 		"server add us-east=192.0.2.12+192.0.2.50 --service www.example.com": "since the preview",

@@ -13,6 +13,7 @@ import (
 )
 
 func TestCreateCommands(t *testing.T) {
+	t.Parallel()
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
 
@@ -56,6 +57,7 @@ func TestCreateCommands(t *testing.T) {
 }
 
 func TestCertificateAdvice(t *testing.T) {
+	t.Parallel()
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
 
@@ -81,6 +83,7 @@ func TestCertificateAdvice(t *testing.T) {
 }
 
 func TestNewMonitorGetsAdviceOnce(t *testing.T) {
+	t.Parallel()
 	s := httptest.NewServer(web.New(web.Config{Node: loadedNode(t), Log: slog.New(slog.DiscardHandler)}))
 	t.Cleanup(s.Close)
 

@@ -6,6 +6,7 @@ import (
 )
 
 func TestLaterShareOverridesEarlier(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	expectLine(t, addr, "share pool/web-eu 50 --reason first", "", 0, "Set a 50")
 	expectLine(t, addr, "share pool/web-eu 100 --reason second", "", 0, "overrides")

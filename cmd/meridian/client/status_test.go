@@ -29,6 +29,7 @@ func wantOutput(t *testing.T, addr, line string, code int, parts ...string) {
 }
 
 func TestStatusThroughAnIncident(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	setUSEast := func(status policy.Status) {
@@ -59,6 +60,7 @@ func TestStatusThroughAnIncident(t *testing.T) {
 }
 
 func TestTargetsByNameAlone(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	for name, target := range map[string]string{
 		"web-eu": "pool/web-eu", "web-us-east/a": "endpoint/web-us-east/a", "b": "endpoint/web-us-east/b", "aws": "provider/aws",
@@ -72,6 +74,7 @@ func TestTargetsByNameAlone(t *testing.T) {
 }
 
 func TestTargetByNameNeedsOnlyOneRoute(t *testing.T) {
+	t.Parallel()
 	for refused, problem := range map[string]api.Problem{
 		"/api/v1/config":  {Status: http.StatusTooManyRequests, Kind: "rate-limited"}, // a node that is busy with large reads
 		"/api/v1/targets": {Status: http.StatusNotFound, Kind: "not-found"},           // an earlier release

@@ -129,6 +129,7 @@ func TestDeleteAsksOnTerminal(t *testing.T) {
 }
 
 func TestWatchRedrawsTerminal(t *testing.T) {
+	t.Parallel()
 	node := loadedNode(t)
 	addr := apiServer(t, node).URL
 	keyboard, tty := openPTY(t)
@@ -155,6 +156,7 @@ func TestWatchRedrawsTerminal(t *testing.T) {
 
 // TestEmptyPassphraseIsRejected checks that an empty answer to --passphrase does not produce an unprotected backup.
 func TestEmptyPassphraseIsRejected(t *testing.T) {
+	t.Parallel()
 	keyboard, tty := openPTY(t)
 	shown := newSyncBuffer()
 	go func() { _, _ = io.Copy(shown, keyboard) }()

@@ -10,6 +10,7 @@ import (
 )
 
 func TestRevokeRefusesAmbiguousName(t *testing.T) {
+	t.Parallel()
 	node := webtest.New()
 	s := node.State().Clone()
 	s.Tokens.Set("restored", policy.Token{ID: "restored", Name: "bootstrap", Role: policy.RoleAdmin})
@@ -22,6 +23,7 @@ func TestRevokeRefusesAmbiguousName(t *testing.T) {
 }
 
 func TestRevokeByName(t *testing.T) {
+	t.Parallel()
 	addr := apiServer(t, loadedNode(t)).URL
 	expectLine(t, addr, "token create join --role node", "", 0, "Created")
 	expectLine(t, addr, "token revoke join -y", "", 0, "Revoked")

@@ -12,6 +12,7 @@ import (
 )
 
 func TestWaitsAreAnnounced(t *testing.T) {
+	t.Parallel()
 	const until = `\. The time limit is 1ms, until \d{4}-\d\d-\d\d [\d:]{8}Z\.\n`
 	for _, c := range []struct {
 		before, line string
