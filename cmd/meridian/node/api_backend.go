@@ -2,15 +2,13 @@ package node
 
 import (
 	"context"
-	"errors"
-	"fmt"
 	"net/netip"
 	"time"
 
+	dto "github.com/prometheus/client_model/go"
+
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
-	"github.com/meridian-gtm/meridian/dnsserver/tsig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -54,23 +52,9 @@ func (n *Node) Propose(ctx context.Context, c change.Change) (policy.Outcome, er
 
 	out, err := store.Propose(ctx, c)
 	if err == nil && store.State().Index >= out.Index {
-		n.awaitIndex(ctx, out.Index)
+		n.publisher.AwaitState(ctx, out.Index)
 	}
 	return out, err
-}
-
-// awaitIndex waits until State has reached index. Another goroutine copies states from the store, so State can lag a
-// proposal that has returned.
-func (n *Node) awaitIndex(ctx context.Context, index uint64) {
-	ctx, cancel := context.WithTimeout(ctx, rpc.ConfirmTimeout)
-	defer cancel()
-	for moved := n.Changed(); n.State().Index < index; moved = n.Changed() {
-		select {
-		case <-moved:
-		case <-ctx.Done():
-			return
-		}
-	}
 }
 
 // SealJoinKey returns the sealed verifier for a token with which nodes may join.
@@ -93,26 +77,8 @@ func (n *Node) Snapshot() (*snapshot.Snapshot, error) {
 
 // Draft compiles a hypothetical state without publishing it.
 func (n *Node) Draft(s *policy.State) (*snapshot.Snapshot, error) {
-	n.awaitConfig()
+	n.publisher.AwaitConfig(alarms.StallLimit)
 	return n.publisher.Draft(n.hostnames.WithResolutions(s))
-}
-
-// awaitConfig waits while the publisher compiles a new configuration, until it counts as stuck at most. A draft can then
-// reuse its tables of client networks, which take tens of megabytes each to build.
-func (n *Node) awaitConfig() {
-	served, latest := n.publisher.Snapshot(), n.State()
-	_, _, failed := n.publisher.Position()
-	if served == nil || failed != nil || served.State.ConfigRevision >= latest.ConfigRevision {
-		return
-	}
-
-	if n.publisher.Stalled(alarms.StallLimit) != nil {
-		return
-	}
-
-	ctx, cancel := context.WithTimeout(context.Background(), alarms.StallLimit)
-	defer cancel()
-	_, _ = n.publisher.Wait(ctx, latest.Index) // otherwise the draft builds its own
 }
 
 // Events returns a channel of the events after the given sequence number, followed by new ones, until ctx is done.
@@ -128,23 +94,21 @@ func (n *Node) Seal(name string, value []byte) ([]byte, error) { return n.dir.Se
 
 // Ready returns nil once the node serves DNS from a state, and therefore knows the API tokens. Otherwise it returns the
 // reason.
-func (n *Node) Ready() error {
-	at, _, err := n.publisher.Position()
-	store := n.members.RaftStore()
-	switch {
-	case n.members.IsRemoved():
-		return errors.New(n.members.Problem())
-	case n.publisher.IsCorrupt():
-		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
-	case at.Index > 0: // even with older answers: all nodes fail to compile together, and a load balancer would drop them all
-		return n.dns.CheckSigning()
-	case err != nil:
-		return fmt.Errorf("the cluster's newest data cannot be compiled into DNS answers: %w", err)
-	case store != nil && store.Held():
-		return fmt.Errorf("this node is catching up with the others, and is at change %d; try again shortly, or use another node", store.ReplicatedPosition().Index)
-	}
+func (n *Node) Ready() error { return n.status.Ready() }
 
-	return fmt.Errorf("this node has no data to serve yet: %s", n.members.Problem())
+// Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
+func (n *Node) Cluster(ctx context.Context) policy.ClusterStatus { return n.status.Cluster(ctx) }
+
+// BriefCluster is like Cluster, but without the alarms about missing members, outages, unreliable pools and
+// nameservers, which the status report words by itself. It adds the expiring certificates that the other members have
+// seen.
+func (n *Node) BriefCluster(ctx context.Context) policy.ClusterStatus {
+	return n.status.BriefCluster(ctx)
+}
+
+// Gather returns all of the node's metrics, as a scrape would.
+func (n *Node) Gather() ([]*dto.MetricFamily, error) {
+	return n.cfg.Metrics.LimitZones(n.registry).Gather()
 }
 
 // Expel permanently removes the member with the given label or ID. A node must be stopped first, or it would keep
@@ -185,7 +149,7 @@ func (n *Node) WindowClosed(names []string) (since time.Time, closed bool) {
 func (n *Node) Observe(batch []policy.Observation) {
 	n.residual.Observe(batch)
 	n.requests.Observe(n.State(), batch)
-	n.telemetry.demand.Observe(batch)
+	n.demand.Observe(batch)
 }
 
 // LoggedRequests returns what the access logs of the whole cluster currently show. It calls no other node.
@@ -193,7 +157,7 @@ func (n *Node) LoggedRequests() assess.Logs { return n.requests.Logs() }
 
 // Demand implements [web.DemandSource].
 func (n *Node) Demand(ctx context.Context, week bool) *capacity.Demand {
-	return n.telemetry.demand.Merged(ctx, week)
+	return n.demand.Merged(ctx, week)
 }
 
 // Residual asks every node which clients still came to drained targets in a period, and adds their locations.
@@ -247,6 +211,11 @@ func (n *Node) History(ctx context.Context, q policy.HistoryQuery) (policy.Endpo
 // only one.
 func (n *Node) Probe(ctx context.Context, id, vantage, monitor string) (policy.ProbeResult, error) {
 	return n.evidence.Probe(ctx, id, vantage, monitor)
+}
+
+// TryChecks has the nodes probe some checks of a state that is not stored, and returns a result for each.
+func (n *Node) TryChecks(ctx context.Context, next *policy.State, checks []policy.Check) []policy.TrialResult {
+	return n.evidence.Try(ctx, next, checks)
 }
 
 // Stats returns the query rates of every node, waiting at most a second, and counts of endpoints and services.
@@ -307,34 +276,12 @@ func (n *Node) Windows(ctx context.Context, list []policy.WindowQuery) []policy.
 // Certificates returns the certificates that endpoints presented to this node's probes.
 func (n *Node) Certificates() []policy.SeenCertificate { return n.vantage.Prober.Certificates() }
 
-// secret returns the unsealed value of one of the cluster's secrets.
-func (n *Node) secret(name string) (string, error) {
-	s, ok := n.State().Secrets.Get(name)
-	if !ok {
-		return "", fmt.Errorf("there is no secret %q", name)
-	}
-	v, err := n.dir.Unseal(name, s.Sealed)
-	return string(v), err
+// Notifications returns the delivery status of each receiver, as the leader knows it.
+func (n *Node) Notifications(ctx context.Context) (notification.Notifications, error) {
+	return n.alerting.Notifications(ctx)
 }
 
-// tsigKey returns a TSIG key with its secrets, or nil if it does not exist or cannot be unsealed.
-func (n *Node) tsigKey(name dnszone.Name) *tsig.Key {
-	stored := n.State().TSIGKeys.Ref(name.Key())
-	if stored == nil {
-		return nil
-	}
-
-	key := &tsig.Key{Name: name, Algorithm: stored.Algorithm}
-	for _, sealed := range [][]byte{stored.Sealed, stored.Previous} {
-		if len(sealed) == 0 {
-			continue
-		}
-		secret, err := n.dir.Unseal(stored.SealName(), sealed)
-		if err != nil {
-			return nil
-		}
-		key.Secrets = append(key.Secrets, secret)
-	}
-
-	return key
+// TestNotification has the leader send a test notification to a receiver.
+func (n *Node) TestNotification(ctx context.Context, name string) (notification.Delivery, error) {
+	return n.alerting.TestNotification(ctx, name)
 }

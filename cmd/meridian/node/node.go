@@ -1,7 +1,6 @@
 package node
 
 import (
-	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -10,12 +9,11 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alerting"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/apiserver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
@@ -23,7 +21,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
@@ -35,16 +32,16 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
 	"github.com/meridian-gtm/meridian/dnsserver"
 	"github.com/meridian-gtm/meridian/policy/change"
-	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -66,6 +63,9 @@ type Options struct {
 	Succession GracefulRestart          // graceful restarts are off if its Start is nil
 }
 
+// GracefulRestart tells a node when and how to start the process that replaces it.
+type GracefulRestart = restart.Config
+
 // TuneProcess sets up the scheduling of a process that runs one node. Call it between New and Run.
 func TuneProcess() { dnsserver.TuneProcess() }
 
@@ -85,15 +85,11 @@ type Node struct {
 	dir             *datadir.Dir
 	journal         *datadir.Journal
 	sockets         *dnsserver.Sockets
-	apiListener     net.Listener
-	plainListener   net.Listener // nil without api.loopback
-	localToken      string       // makes root an admin on the Unix socket
-	unixListener    net.Listener // the API's Unix socket; nil if it could not be opened
+	apiListeners    apiserver.Listeners
+	localToken      string // makes root an admin on the Unix socket
 	clusterListener net.Listener
-	files           *reload.Files       // certificates and geographic data
-	apiCert         *reload.Certificate // nil without TLS
-	dnsCert         *reload.Certificate // nil without TLS
-	acme            *acme.Manager
+	files           *reload.Files // certificates and geographic data
+	acme            *reload.ACME
 	oldProcess      *restart.OldProcess
 	newProcess      io.ReadWriteCloser // connection to the process that replaces this one
 
@@ -110,7 +106,7 @@ type Node struct {
 	// Serving.
 	dns        *dnsserver.Server
 	publisher  *publish.Publisher
-	gate       startGate
+	gate       membership.StartGate
 	confirmer  *publish.Confirmer
 	cookieKeys leader.CookieLoader
 	signing    *dnssec.Service
@@ -129,6 +125,7 @@ type Node struct {
 	drillEnv  *drills.ClusterEnv
 
 	// Reporting to operators.
+	status      *status.Service
 	events      *events.Log
 	evidence    *vantage.Inspector
 	incidents   *incidents.Recorder
@@ -142,152 +139,7 @@ type Node struct {
 	notifier    *notify.Notifier
 	alerting    *alerting.Watcher
 	backups     *datadir.BackupScheduler
-	telemetry   telemetry
-}
-
-// New opens a node's data directory, sockets and geographic data. Nothing runs until Run, and an error leaves nothing
-// open. A broken certificate or geolocation file is an error only for a node without a state, and in a graceful restart.
-func New(cfg Config, opts Options) (*Node, error) { return open(cfg, opts, opts.Before != nil) }
-
-// open implements New. If needFiles is set, a broken file is an error before the old process gives anything up.
-func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
-	n := newNode(cfg, opts) // not the result, which an error sets to nil before the listeners are closed
-	defer func() {
-		if err != nil {
-			n.closeListeners()
-			restart.CloseAll(opts.Sockets)
-		}
-	}()
-
-	n.files = reload.Open(cfg, n.log, n.registry)
-	n.apiCert, n.dnsCert = n.files.API, n.files.DNS
-	if err := n.files.Err(); err != nil && needFiles {
-		return nil, err
-	}
-
-	n.oldProcess = restart.NewOldProcess(opts.Before, n.announceServing)
-	if err := n.oldProcess.AwaitRelease(); err != nil {
-		return nil, err
-	}
-
-	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
-	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
-		return nil, fmt.Errorf("cannot create the data directory: %w", err)
-	}
-	if err := n.dir.ApplyEnrollment(); err != nil {
-		return nil, err
-	}
-	if err := n.dir.ApplyRecovery(); err != nil {
-		return nil, err
-	}
-	if err := n.dir.LoadKey(); err != nil {
-		n.log.Error("the cluster's key cannot be read; fetching it from another node", "error", err)
-	}
-	if identity, _ := n.dir.LoadIdentity(""); identity != nil && identity.Agent {
-		return nil, fmt.Errorf("%s is the data directory of an agent; give the node one of its own", cfg.DataDir)
-	}
-	if n.journal, err = datadir.OpenJournal(n.dir, n.log); err != nil {
-		return nil, err
-	}
-	if err := n.files.Err(); err != nil && n.journal.Initial == nil && !raftstore.HasRaftState(n.dir.Path(datadir.RaftDir)) {
-		return nil, err
-	}
-	if err := n.openACME(); err != nil {
-		return nil, err
-	}
-	if err := n.openDNS(); err != nil {
-		return nil, err
-	}
-
-	n.cookieKeys = leader.CookieLoader{Unseal: n.dir.Unseal, SetKeys: n.dns.SetCookieKeys, Log: n.log}
-	n.publisher = publish.New(cfg.Node, n.dns, n.events, n.log)
-	n.publisher.UseValidationCache(&n.validated)
-	n.publisher.UseHistory(n.journal)
-	n.publisher.UseClock(n.clock)
-	n.openRecorder()
-	n.publisher.Resume(n.journal.Initial, n.oldProcess)
-	n.publisher.OnSwap(n.recorder.RecordSwap)
-	n.breakGlass = &breakglass.Controller{
-		AuditLog: datadir.NewAuditLog(cfg.DataDir), Label: cfg.Node, Dir: n.dir, Log: n.log, Now: time.Now, State: n.publisher.ServedState,
-		Leader: n.followedLeader, CaughtUp: func() bool { return n.freshness.Lag().For == 0 }, Publish: n.publishBreakGlass,
-	}
-	n.breakGlass.Load()
-	n.publisher.UpdateLocal(func(l *snapshot.Local) { l.Controls, l.Suspended = n.breakGlass.Controls(), n.breakGlass.Suspended() })
-	n.files.FollowGeo(n.publisher.SetGeo)
-
-	if n.apiListener, err = net.Listen("tcp", cfg.API.Listen); err != nil {
-		return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.listen wrong?", err)
-	}
-	if cfg.API.Loopback != "" {
-		if n.plainListener, err = net.Listen("tcp", cfg.API.Loopback); err != nil {
-			return nil, fmt.Errorf("cannot listen for the API: %w; is another node running, or is api.loopback wrong?", err)
-		}
-	}
-	if n.clusterListener, err = net.Listen("tcp", cfg.Cluster.Listen); err != nil {
-		return nil, fmt.Errorf("cannot listen on the cluster port: %w; is another node running, or is cluster.listen wrong?", err)
-	}
-
-	n.unixListener = n.openSocket()
-	if n.port, err = peer.New(peer.Config{
-		Listener: n.clusterListener, Logger: n.log,
-		Refuse: func(id string) bool { return find.IsRemoved(n.State(), id) },
-		Behind: func(id string) bool { return find.IsLeftBehind(n.State(), id) },
-		Agent:  func(addr string) bool { return find.IsAgentAddr(n.State(), addr) },
-	}); err != nil {
-		return nil, err
-	}
-
-	n.crashes = crashloop.New(cfg.DataDir, n.log)
-	if n.crashes.Paused() {
-		n.publisher.EvaluateEagerly()
-	}
-
-	v := n.vantage
-	if v.Prober, v.References, err = vantage.NewProber(cfg, n.crashes, n.secret, v.SteeredNames, v.Standbys, n.recordSample, n.log, n.registry); err != nil {
-		return nil, err
-	}
-
-	n.notifier = n.newNotifier()
-	n.connectCluster()
-	n.connectReporting()
-	n.connectAlerting()
-	n.connectZones()
-	n.registerPeerHandlers()
-	n.registerDNSHandlers()
-	n.registerMetrics()
-	n.evidence.Store = history.Open(n.dir.Path(datadir.HistoryDir), n.log)
-	n.events.SaveVerdictChange = n.evidence.Store.AddVerdictChange
-
-	if n.members.RemovalRecorded() {
-		n.members.Withdraw()
-	}
-	return n, nil
-}
-
-// openDNS opens the DNS sockets and creates the server. Without a certificate, DNS over TLS fails every handshake.
-func (n *Node) openDNS() error {
-	cfg := n.cfg.DNS
-	cfg.Signing.Unseal = n.dir.Unseal
-	if n.dnsCert != nil {
-		cfg.TLS.Certificate = n.dnsCert.Current
-	}
-
-	var err error
-	if n.sockets, err = dnsserver.Listen(cfg, n.opts.Sockets...); err != nil {
-		return fmt.Errorf("DNS: %w", err)
-	}
-
-	n.dns, err = dnsserver.New(cfg, n.sockets, n.log, n.registry)
-	return err
-}
-
-func (n *Node) closeListeners() {
-	for _, l := range []net.Listener{n.apiListener, n.plainListener, n.unixListener, n.clusterListener} {
-		if l != nil {
-			l.Close()
-		}
-	}
-	if n.sockets != nil {
-		n.sockets.Close()
-	}
+	demand      *traffic.Demand
+	metrics     *metrics.Collector
+	dnstap      *dnstap.Sender // nil without a collector
 }

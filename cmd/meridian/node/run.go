@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"sync"
 	"time"
 
@@ -21,7 +22,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -47,7 +47,10 @@ func (n *Node) Run(ctx context.Context) error {
 	longLived.Go(func() error { return n.recorder.Store.Run(longLivedCtx) })
 	longLived.Go(func() error { return n.traffic.Rates.Run(longLivedCtx) })
 	longLived.Go(func() error { return n.traffic.Sampler.Run(longLivedCtx) })
-	longLived.Go(func() error { return n.telemetry.Run(longLivedCtx) })
+	longLived.Go(func() error {
+		n.runTelemetry(longLivedCtx)
+		return nil
+	})
 
 	if n.journal.Initial != nil {
 		n.applyState(n.journal.Initial)
@@ -63,8 +66,8 @@ func (n *Node) Run(ctx context.Context) error {
 		closePort()
 	})
 	work.Go(func() error { return n.port.Run(portCtx) })
-	work.Go(func() error { return n.serveAPI(workCtx) })
-	work.Go(func() error { return n.runACME(workCtx) })
+	work.Go(func() error { return n.apiListeners.Serve(workCtx, n.newAPIServer(), n.files.API) })
+	work.Go(func() error { return n.acme.Run(workCtx) })
 	work.Go(func() error { return n.files.Run(workCtx) })
 
 	cleanStop := func() bool { return ctx.Err() != nil || errors.Is(context.Cause(workCtx), restart.ErrReplaced) }
@@ -82,7 +85,7 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	})
 	work.Go(func() error { return n.runReporter(workCtx) })
-	work.Go(func() error { return alarms.LogStalls(workCtx, n.log, n.stalls) })
+	work.Go(func() error { return alarms.LogStalls(workCtx, n.log, n.status.Stalls) })
 	work.Go(func() error {
 		n.alerting.Run(workCtx)
 		return nil
@@ -104,18 +107,19 @@ func (n *Node) Run(ctx context.Context) error {
 		return n.members.Run(workCtx)
 	})
 	work.Go(func() error {
-		n.consultPeers(workCtx)
+		n.members.OpenGate(workCtx, &n.gate, n.island.Consult)
 		return nil
 	})
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
-	work.Go(func() error { return n.members.NewWakeGuard(n.publishedIndex, n.dns.SetWithheld).Run(workCtx) })
+	work.Go(func() error { return n.members.NewWakeGuard(n.publisher.ServedIndex, n.dns.SetWithheld).Run(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
 	work.Go(func() error { return n.awaitRestart(workCtx) })
 
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
 		select {
 		case <-longLivedCtx.Done():
-			return fmt.Errorf("this node is shutting down, because one of its essential background tasks failed: %w", context.Cause(longLivedCtx))
+			return fmt.Errorf("this node is shutting down, because one of its essential background tasks failed: %w",
+				context.Cause(longLivedCtx))
 		case <-workCtx.Done():
 			return nil
 		}
@@ -132,46 +136,37 @@ func (n *Node) Run(ctx context.Context) error {
 		err = e
 	}
 	if replaced {
-		return n.lameDuck(ctx, stopDNS)
+		return restart.LameDuck(ctx, n.newProcess, stopDNS, n.runAgain, n.log)
 	}
 	return err
 }
 
-// applyState passes a new state to the components that depend on it.
-func (n *Node) applyState(s *policy.State) {
-	if s.Index == 0 {
-		return // this node has no state yet
+// runTelemetry keeps the census and the history of loads, and sends dnstap samples, until ctx is done.
+func (n *Node) runTelemetry(ctx context.Context) {
+	var census sync.WaitGroup
+	defer census.Wait()
+
+	census.Go(func() { n.demand.Run(ctx) })
+	census.Go(func() { _ = n.residual.Run(ctx) }) // it never fails
+	if n.dnstap != nil {
+		n.dnstap.Run(ctx)
 	}
-
-	n.publisher.SetState(s)
-	s = n.State()
-	n.dns.SetHandOff(needsHandOff(s))
-	n.cookieKeys.Load(s.Cluster.Cookies)
-	n.vantage.UpdateProbes()
-	n.vantage.References.SetPeers(n.cfg.Region, find.Nodes(s, n.id.Get()))
 }
 
-// recordCommit passes the state after a commit to the components that must see every version of a zone.
-func (n *Node) recordCommit(s *policy.State) {
-	n.recorder.Tracker.NoteCommit(s)
-	n.outgoing.RecordState(s)
-}
-
-// yield lets a burst of verdicts go first. Components that are created before the publisher can take it as a function.
-func (n *Node) yield(ctx context.Context) { n.publisher.Yield(ctx) }
-
-// publishedIndex returns the index of the state that this node serves, or 0.
-func (n *Node) publishedIndex() uint64 {
-	if s := n.publisher.Snapshot(); s != nil {
-		return s.Position.Index
+// runReporter sends this node's opinions to the other nodes until ctx is done.
+func (n *Node) runReporter(ctx context.Context) error {
+	r := vantage.Reporter{
+		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.members.OtherNodes,
+		Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
+		Blocked: func() bool { return n.vantage.Prober.Blocked(alarms.StallLimit) },
+		Current: func() policy.Report { return n.vantage.OwnReport(n.State().Feature) },
+		Send: func(ctx context.Context, addr, call string, body []byte) error {
+			_, err := n.port.Call(ctx, addr, call, body)
+			n.members.CheckRemoved(err, addr)
+			return err
+		},
 	}
-	return 0
-}
-
-// needsHandOff reports whether a state has TSIG keys, secondaries or secondary zones, without which the handlers for
-// updates, NOTIFY and transfers have nothing to do.
-func needsHandOff(s *policy.State) bool {
-	return s.TSIGKeys.Len()+s.Editions.Len()+s.Fetched.Len() > 0
+	return r.Run(ctx)
 }
 
 // tickInterval is the period of the node's steps.
@@ -193,36 +188,41 @@ func (n *Node) steps() []timing.Step {
 		n.vantage.Recheck(ctx)
 	}
 
+	freeze := func(context.Context) {
+		hasLeader := n.leaders.Leaderless() == 0
+		n.publisher.SetFrozen(n.vantage.UpdateFrozen(hasLeader))
+	}
+
 	return []timing.Step{
 		{Interval: freshness.Interval, Do: n.freshness.Poll},
 		{Interval: tickInterval, Do: tick},
 		{Interval: tickInterval, Do: n.island.Save},
 		{Interval: tickInterval, Do: recheck},
 		{Interval: time.Second, Do: n.island.Poll},
-		{Interval: time.Second, Do: n.publishFrozen},
+		{Interval: time.Second, Do: freeze},
 		{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},
 		{Interval: requests.Interval, Do: n.requests.Poll},
 	}
 }
 
-// runReporter sends this node's opinions to the other nodes until ctx is done.
-func (n *Node) runReporter(ctx context.Context) error {
-	r := vantage.Reporter{
-		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.members.OtherNodes, Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
-		Blocked: func() bool { return n.vantage.Prober.Blocked(alarms.StallLimit) },
-		Current: func() policy.Report {
-			r := n.vantage.Prober.Report()
-			r.Vantage, r.Roles = n.id.Get(), n.State().Feature >= feature.Roles
-			r.Failures = n.State().Feature >= feature.FailureRates
-			return r
-		},
-		Send: func(ctx context.Context, addr, call string, body []byte) error {
-			_, err := n.port.Call(ctx, addr, call, body)
-			n.members.CheckRemoved(err, addr)
-			return err
-		},
+// applyState passes a new state to the components that depend on it.
+func (n *Node) applyState(s *policy.State) {
+	if s.Index == 0 {
+		return // this node has no state yet
 	}
-	return r.Run(ctx)
+
+	n.publisher.SetState(s)
+	s = n.State()
+	n.dns.SetHandOff(transfers.NeedsHandOff(s))
+	n.cookieKeys.Load(s.Cluster.Cookies)
+	n.vantage.UpdateProbes()
+	n.vantage.References.SetPeers(n.cfg.Region, find.Nodes(s, n.id.Get()))
+}
+
+// recordCommit passes the state after a commit to the components that must see every version of a zone.
+func (n *Node) recordCommit(s *policy.State) {
+	n.recorder.Tracker.NoteCommit(s)
+	n.outgoing.RecordState(s)
 }
 
 // lead runs all of the leader's duties until ctx is done.
@@ -253,7 +253,46 @@ func (n *Node) newDuties(term *leader.Term) *leader.Duties {
 	roller := &leader.CookieRoller{Term: term, Seal: n.dir.Seal}
 	return &leader.Duties{
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
-		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated, Published: n.publisher.Snapshot, Adoptable: n.island.Adoptable,
-		ReplaceFailing: n.hostnames.ReplaceFailing, Windows: n.Windows,
+		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated, Published: n.publisher.Snapshot,
+		Adoptable: n.island.Adoptable, ReplaceFailing: n.hostnames.ReplaceFailing, Windows: n.Windows,
 	}
+}
+
+// announceServing passes the DNS sockets to Options.Answers, to signal that this process serves DNS.
+func (n *Node) announceServing() {
+	if n.opts.Answers == nil {
+		return
+	}
+
+	sockets, err := n.sockets.Files()
+	if err != nil {
+		n.log.Warn("could not keep the DNS sockets for the next process", "error", err)
+	}
+	n.opts.Answers(sockets)
+	restart.CloseAll(sockets)
+}
+
+// awaitRestart returns restart.ErrReplaced when a new process asks to take over, or nil when ctx is done.
+func (n *Node) awaitRestart(ctx context.Context) error {
+	succession := n.opts.Succession.Requiring(func() int { return n.State().Feature })
+	n.newProcess = restart.AwaitNewProcess(ctx, succession, n.oldProcess, n.sockets.Files, n.log)
+	if n.newProcess != nil {
+		return restart.ErrReplaced
+	}
+	return nil
+}
+
+// runAgain runs a new Node in this process, which takes over through before as a new process would.
+func (n *Node) runAgain(ctx context.Context, before io.ReadWriteCloser) (err error) {
+	opts := n.opts
+	opts.Before = before
+	if opts.Sockets, err = n.sockets.Files(); err != nil {
+		return err
+	}
+
+	next, err := open(n.cfg, opts, false) // a broken file must not keep the node from coming back
+	if err != nil {
+		return err
+	}
+	return next.Run(ctx)
 }

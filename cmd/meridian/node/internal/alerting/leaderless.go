@@ -26,7 +26,7 @@ func (w *Watcher) watchLeader(ctx context.Context) {
 	_ = timing.Every(ctx, leaderlessInterval, func() {
 		switch without := w.Leaders.Leaderless(); {
 		case w.State().Receivers.Len() == 0:
-		case without == 0, w.IsRemoved():
+		case without == 0, w.Members.IsRemoved():
 			voice.Found(ctx, time.Now())
 		case without >= w.Grace:
 			voice.Lost(ctx, w.ownView(), time.Now())

@@ -45,7 +45,7 @@ func (w *Watcher) pollProblems(ctx context.Context) {
 // watchProblems passes the cluster's problems to the notifier if this node leads, and otherwise copies the leader's.
 func (w *Watcher) watchProblems(ctx context.Context) {
 	w.Publisher.Yield(ctx)
-	leader, self, err := w.Leader()
+	leader, self, err := w.leader()
 	snap := w.Publisher.Snapshot()
 	if err != nil || snap == nil || w.State().Receivers.Len() == 0 {
 		return

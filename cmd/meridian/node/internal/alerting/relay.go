@@ -45,8 +45,8 @@ func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (reply not
 	return reply, err
 }
 
-// ServeRelay sends a message for the leader.
-func (w *Watcher) ServeRelay(ctx context.Context, from string, body []byte) ([]byte, error) {
+// serveRelay sends a message for the leader.
+func (w *Watcher) serveRelay(ctx context.Context, from string, body []byte) ([]byte, error) {
 	var req notify.RelayRequest
 	if err := json.Unmarshal(body, &req); err != nil {
 		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)

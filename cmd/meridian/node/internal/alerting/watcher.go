@@ -1,5 +1,6 @@
-// Package alerting tells the notifier what its node sees: each new state, the problems that must be polled, and a
-// missing leader. It also saves the open alerts, and relays messages for the leader.
+// Package alerting connects the notifier to the cluster. It tells the notifier what its node sees: each new state, the
+// problems that must be polled, and a missing leader. It also saves the open alerts, relays messages for the leader,
+// and forwards operators' requests to it. Start with [NewNotifier] and [Watcher].
 package alerting
 
 import (
@@ -41,11 +42,10 @@ type Watcher struct {
 	Publisher *publish.Publisher
 	Peers     *rpc.Client
 	Vantage   *vantage.Vantage
+	Members   *membership.Manager
 	Leaders   *membership.LeaderTracker
 	Grace     time.Duration // without a leader, before the node says so
 
-	Leader        func() (m policy.Member, self bool, err error)
-	IsRemoved     func() bool
 	Cluster       func(context.Context) policy.ClusterStatus // with the expiring certificates that other members see
 	Certificates  func() []policy.SeenCertificate            // that this node sees
 	Logs          func() assess.Logs

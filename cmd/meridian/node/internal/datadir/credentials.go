@@ -7,6 +7,7 @@ import (
 	"errors"
 	"os"
 	"regexp"
+	"strings"
 	"syscall"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
@@ -27,6 +28,22 @@ func (d *Dir) LocalToken() (string, error) {
 		return "", err
 	}
 	return token, nil
+}
+
+// AdminToken returns the cluster's first token, or "" if the directory does not have it. It follows no link
+// out of the directory, because the caller may be root.
+func (d *Dir) AdminToken() (string, error) {
+	root, err := os.OpenRoot(d.Root())
+	if err != nil {
+		return "", err
+	}
+	defer root.Close()
+
+	token, err := root.ReadFile(TokenFile)
+	if errors.Is(err, os.ErrNotExist) {
+		return "", nil
+	}
+	return strings.TrimSpace(string(token)), err
 }
 
 // WritePassphrase generates PassphraseFile. It is derived from the cluster key, so one copy of it opens the backups of

@@ -6,6 +6,7 @@ import (
 
 	"golang.org/x/crypto/chacha20poly1305"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
@@ -75,4 +76,15 @@ func (d *Dir) Unseal(name string, sealed []byte) ([]byte, error) {
 		return nil, fmt.Errorf("the secret %q cannot be decrypted with this cluster's key", name)
 	}
 	return value, nil
+}
+
+// Secret returns the unsealed value of one of a state's secrets.
+func (d *Dir) Secret(s *policy.State, name string) (string, error) {
+	secret, ok := s.Secrets.Get(name)
+	if !ok {
+		return "", fmt.Errorf("there is no secret %q", name)
+	}
+
+	value, err := d.Unseal(name, secret.Sealed)
+	return string(value), err
 }

@@ -176,6 +176,9 @@ func (t *Tracker) Behind() time.Duration {
 	return 0
 }
 
+// StateAge is like Behind, but counts even a short time without a leader.
+func (t *Tracker) StateAge() time.Duration { return max(t.Behind(), t.Leaderless()) }
+
 // Explain returns why the node is behind, and what to do about it.
 func (t *Tracker) Explain() string {
 	_, pending := t.confirm()

@@ -143,6 +143,12 @@ func (m *Manager) CatchingUp() bool {
 	return store == nil || store.Held() || m.IsRemoved()
 }
 
+// ApplyStopped reports whether Raft runs, but no longer applies the log.
+func (m *Manager) ApplyStopped() bool {
+	store := m.store.Load()
+	return store != nil && (store.Status().Problem != "" || store.ApplyHangs())
+}
+
 // storeStartTimeout is how long a write waits for Raft to start.
 const storeStartTimeout = 10 * time.Second
 

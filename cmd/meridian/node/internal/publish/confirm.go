@@ -40,6 +40,16 @@ func (c *Confirmer) Confirm(ctx context.Context, index uint64) []policy.Publicat
 	return list
 }
 
+// NodesBehind is like Confirm, but returns the labels of the reachable nodes that have not published the change.
+func (c *Confirmer) NodesBehind(ctx context.Context, index uint64) (labels []string) {
+	for _, p := range c.Confirm(ctx, index) {
+		if p.Reachable && p.PublishedAt.IsZero() {
+			labels = append(labels, p.Node)
+		}
+	}
+	return labels
+}
+
 // ConfirmLocal waits until this node has published and journalled the change at index.
 func (c *Confirmer) ConfirmLocal(ctx context.Context, index uint64) policy.Publication {
 	p := policy.Publication{Reachable: true}

@@ -3,6 +3,7 @@ package publish
 import (
 	"context"
 	"log/slog"
+	"maps"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -180,6 +181,14 @@ func (p *Publisher) UpdateLocal(set func(*snapshot.Local)) {
 	p.dirty = true
 	p.mu.Unlock()
 	p.schedule()
+}
+
+// SetFrozen puts the endpoints whose verdicts cannot be renewed into the snapshot, where every view finds them. It
+// compiles nothing if they are unchanged.
+func (p *Publisher) SetFrozen(frozen map[string]bool) {
+	if !maps.Equal(frozen, p.LocalInputs().Frozen) {
+		p.UpdateLocal(func(l *snapshot.Local) { l.Frozen = frozen })
+	}
 }
 
 // recompile schedules a compilation although no input has changed.

@@ -233,6 +233,24 @@ func (p *Publisher) Position() (at policy.Position, on time.Time, err error) {
 	return at, on, err
 }
 
+// ServedIndex returns the index of the state that queries are answered from, or 0.
+func (p *Publisher) ServedIndex() uint64 {
+	if s := p.Snapshot(); s != nil {
+		return s.Position.Index
+	}
+	return 0
+}
+
+// ServedPosition returns the position that queries are answered from. It is zero if there is none, and while the newest
+// state cannot be compiled.
+func (p *Publisher) ServedPosition() policy.Position {
+	s := p.Snapshot()
+	if _, _, err := p.Position(); err != nil || s == nil {
+		return policy.Position{}
+	}
+	return s.Position
+}
+
 // Wait blocks until the change at index is published, and returns the time of publication.
 func (p *Publisher) Wait(ctx context.Context, index uint64) (time.Time, error) {
 	for {

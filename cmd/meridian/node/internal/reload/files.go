@@ -17,7 +17,7 @@ import (
 
 // Files holds the content of the files that a node's configuration names.
 type Files struct {
-	API, DNS *Certificate // nil unless the listener has certificate files
+	API, DNS *Certificate // nil unless the listener has certificate files, or gets its certificate from OpenACME
 
 	geo      geoDatabases
 	watchers []*watcher

@@ -14,6 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -67,6 +68,15 @@ func (v *Vantage) UpdateProbes() {
 
 // Standbys returns the unmonitored endpoints that the node may try in order to test its own network.
 func (v *Vantage) Standbys() []policy.Check { return v.workload.standbysFor(v.State()) }
+
+// OwnReport returns this node's current opinions, in a form that the nodes of a feature level can decode.
+func (v *Vantage) OwnReport(level int) policy.Report {
+	r := v.Prober.Report()
+	r.Vantage = v.ID()
+	r.Roles = level >= feature.Roles
+	r.Failures = level >= feature.FailureRates
+	return r
+}
 
 // AddReport records a report, which may be this node's own, and has the other vantages confirm the new failures in it.
 func (v *Vantage) AddReport(r policy.Report) {

@@ -1,0 +1,202 @@
+package status
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// statusTimeout is how long a member whose reports still arrive may take to give its status. It allows for a few lost
+// packets between continents.
+const statusTimeout = 3 * time.Second
+
+// Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
+func (svc *Service) Cluster(ctx context.Context) policy.ClusterStatus { return svc.cluster(ctx, false) }
+
+// BriefCluster is like Cluster, but without the alarms about missing members, outages, unreliable pools and
+// nameservers, which the status report words by itself. It adds the expiring certificates that the other members have
+// seen.
+func (svc *Service) BriefCluster(ctx context.Context) policy.ClusterStatus {
+	return svc.cluster(ctx, true)
+}
+
+// A survey holds what other servers have said for one cluster status.
+type survey struct {
+	ages        map[string]units.Duration // of the members' latest reports, by ID
+	replies     []rpc.Reply[rpc.StatusReply]
+	secondaries <-chan []string // receives the problems of the secondaries
+}
+
+// cluster implements Cluster and BriefCluster.
+func (svc *Service) cluster(ctx context.Context, brief bool) policy.ClusterStatus {
+	s := svc.State()
+	c := svc.raftStatus(s)
+	found := svc.ask(ctx, s, brief)
+
+	svc.addMembers(&c, found)
+	c.Feature = featureStatus(s, c.Leader, found.replies)
+	svc.addAlarms(&c, s, found, brief)
+	return c
+}
+
+// raftStatus returns the part of the cluster's status that describes this node's place in Raft.
+func (svc *Service) raftStatus(s *policy.State) policy.ClusterStatus {
+	c := policy.ClusterStatus{
+		Node: svc.Config.Node, ID: svc.ID(), Role: "none", Applied: s.Index,
+		Authority: alarms.AuthorityStatus(s.Cluster, time.Now()),
+	}
+
+	store := svc.Members.RaftStore()
+	if store == nil || svc.Members.IsRemoved() {
+		c.Problem = svc.Members.Problem()
+		return c
+	}
+
+	st := store.Status()
+	c.Role = st.Role
+	c.Term = st.Term
+	c.Commit = st.Commit
+	c.Problem = st.Problem
+	c.StateAge = units.Duration(svc.Freshness.StateAge())
+	if m, ok := s.Members.Get(st.Leader); ok {
+		c.Leader = m.Node
+	}
+	return c
+}
+
+// ask asks the members and the secondaries at the same time. It waits only for the members.
+func (svc *Service) ask(ctx context.Context, s *policy.State, expiring bool) survey {
+	ages := svc.Vantage.Reports.Ages()
+	req := rpc.StatusRequest{Expiring: expiring}
+	if store := svc.Members.RaftStore(); store != nil {
+		sum, _ := store.StableHash()
+		req.Sum = sum.At
+	}
+
+	secondaries := make(chan []string, 1)
+	go func() { secondaries <- svc.Outgoing.SecondaryProblems(ctx, s) }()
+
+	own := func(context.Context) (rpc.StatusReply, error) {
+		reply := svc.reply(rpc.StatusRequest{Sum: req.Sum})
+		reply.At = time.Time{} // no need to compare this node's clock with itself
+		return reply, nil
+	}
+
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Vantages(s), statusTimeout, callStatus, req, own)
+	return survey{ages: ages, replies: replies, secondaries: secondaries}
+}
+
+// addMembers adds each member's status, and how many members the cluster can lose.
+func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
+	reached := map[string]bool{}
+	c.NoBackups = len(found.replies) > 0
+	for _, r := range found.replies {
+		c.NoBackups = c.NoBackups && (r.Agent || r.Value.NoBackups)
+
+		st := r.Value.MemberStatus
+		if !r.Value.At.IsZero() {
+			st.Clock = rpc.ClockDifference(r.SentAt, r.ReceivedAt.Sub(r.SentAt), r.Value.At)
+		}
+
+		st.Member = r.Member
+		st.DNSAddress = dnsaddr.Of(r.Member)
+		st.LastHeard = units.Duration(time.Since(svc.Started))
+		if age, ok := found.ages[r.ID]; ok {
+			st.LastHeard = age
+		}
+
+		for _, seen := range r.Value.Expiring {
+			seen.SeenBy = r.Node
+			c.Expiring = append(c.Expiring, seen)
+		}
+
+		reached[r.ID] = st.Reachable
+		c.Members = append(c.Members, st)
+	}
+
+	c.Spare = svc.Vantage.FailureTolerance(func(id string) bool { return reached[id] })
+}
+
+// featureStatus returns the cluster's feature level and the members that hold it back, or nil if there is no cluster
+// yet. leader is the leader's label.
+func featureStatus(s *policy.State, leader string, replies []rpc.Reply[rpc.StatusReply]) *policy.FeatureStatus {
+	if s.Cluster.ID == "" {
+		return nil
+	}
+
+	f := &policy.FeatureStatus{Level: s.Feature}
+	f.Able, f.Behind = s.SupportedFeatureLevel()
+	for _, r := range replies {
+		justDowngraded := r.Value.Reachable && r.Value.Able < feature.Latest && !slices.Contains(f.Behind, r.Node)
+		if justDowngraded {
+			f.Able = min(f.Able, s.Feature)
+			f.Behind = append(f.Behind, r.Node)
+		}
+		if r.Node == leader {
+			f.RaisedIn = r.Value.RaisedIn
+		}
+	}
+	return f
+}
+
+// addAlarms adds the alarms and notes to a status that is otherwise complete.
+func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found survey, brief bool) {
+	alarmsOf := alarms.ForCluster
+	if brief {
+		alarmsOf = alarms.ForPresentMembers
+	}
+
+	c.Amiss = alarmsOf(*c, time.Now())
+	c.Notes = slices.Concat(svc.Vantage.DissentNotes(), svc.Vantage.Checks(s).LossNotes(s))
+	if snap := svc.Publisher.Snapshot(); snap != nil {
+		if note := snap.GeolocationNote(); note != "" {
+			c.Notes = append(slices.Clip(c.Notes), note)
+		}
+	}
+
+	if c.Leader != "" && c.Spare.Vantages >= 0 { // otherwise there is an alarm already
+		svc.Vantage.AddFrozenAlarm(&c.Amiss)
+		svc.Vantage.AddStalledAlarms(s, &c.Amiss)
+	}
+
+	if snap := svc.Publisher.Snapshot(); snap != nil && !brief {
+		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, svc.Clock.Now(), svc.Logs()))
+		alarms.AddNameservers(s, &c.Amiss)
+	}
+
+	var hashes []alarms.MemberHash
+	for _, r := range found.replies {
+		hashes = append(hashes, alarms.MemberHashOf(r.Member, r.Value))
+	}
+
+	alarms.AddHashMismatches(hashes, &c.Amiss)
+	dnsreach.AddAlarms(found.replies, &c.Amiss)
+	svc.Members.AddSplitAlarms(&c.Amiss)
+	alarms.AddSecondaryZones(s, &c.Amiss)
+	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Amiss)
+	dnssec.AddAlarms(s, &c.Amiss)
+
+	for _, text := range <-found.secondaries {
+		c.Amiss.RaiseWarning("secondary-server", "%s", text)
+	}
+
+	alarms.AddUnresolvedHostnames(s, &c.Amiss)
+	alarms.AddClusterClock(c.Members, svc.Members.ClockAhead(), &c.Amiss)
+	for _, alarm := range c.Coded {
+		if alarm.Severity == policy.SeverityNote {
+			c.Notes = append(slices.Clip(c.Notes), alarm.Text)
+		}
+	}
+}

@@ -1,0 +1,154 @@
+package status
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/units"
+)
+
+// Ready returns nil once the node serves DNS from a state, and therefore knows the API tokens. Otherwise it returns the
+// reason.
+func (svc *Service) Ready() error {
+	at, _, err := svc.Publisher.Position()
+	store := svc.Members.RaftStore()
+	switch {
+	case svc.Members.IsRemoved():
+		return errors.New(svc.Members.Problem())
+	case svc.Publisher.IsCorrupt():
+		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
+	case at.Index > 0: // even with older answers: all nodes fail to compile together, and a load balancer would drop them all
+		return svc.DNS.CheckSigning()
+	case err != nil:
+		return fmt.Errorf("the cluster's newest data cannot be compiled into DNS answers: %w", err)
+	case store != nil && store.Held():
+		return fmt.Errorf("this node is catching up with the others, and is at change %d; try again shortly, or use another node", store.ReplicatedPosition().Index)
+	}
+
+	return fmt.Errorf("this node has no data to serve yet: %s", svc.Members.Problem())
+}
+
+// reply returns this node's reply to a status request.
+func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
+	reply := rpc.StatusReply{
+		MemberStatus: svc.ownStatus(),
+		At:           svc.Wall(),
+		Sum:          svc.Members.StateHashAt(req.Sum),
+		Able:         feature.Latest,
+		RaisedIn:     svc.Upgrade.RaisedIn(svc.State(), time.Now()),
+		DNSChecks:    svc.DNSReach.Results(),
+		NoBackups:    svc.Config.Backup.Dir == "",
+	}
+	if req.Expiring && svc.Stalls().Prober == nil {
+		reply.Expiring = alarms.ExpiringForPeers(svc.Vantage.Prober.Certificates(), time.Now())
+	}
+	return reply
+}
+
+// maxWithheld keeps the status of a node small when it has found a mass failure in island mode.
+const maxWithheld = 1000
+
+// ownStatus returns this node's own status.
+func (svc *Service) ownStatus() policy.MemberStatus {
+	s := svc.State()
+	at, _, _ := svc.Publisher.Position()
+	m, _ := s.Members.Get(svc.ID())
+	local := svc.Publisher.LocalInputs()
+	withheld := local.Withheld()
+
+	return policy.MemberStatus{
+		Member: m, Reachable: true, Applied: s.Index, Published: at, Hash: fmt.Sprintf("%016x", s.Hash()),
+		Version: svc.Version, Certificate: alarms.CertificateStatus(svc.Port.Identity(), time.Now()),
+		Amiss: svc.localAlarms(time.Now()), Withheld: withheld[:min(len(withheld), maxWithheld)],
+	}
+}
+
+// Stalls returns what holds up the prober and the publisher. It never blocks.
+func (svc *Service) Stalls() alarms.Stalls {
+	return alarms.Stalls{
+		Prober:    svc.Vantage.Prober.Stalled(alarms.StallLimit),
+		Publisher: svc.Publisher.Stalled(alarms.StallLimit),
+	}
+}
+
+// localAlarms returns this node's own problems. The cluster status prefixes each with the node's label.
+func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
+	store := svc.Members.RaftStore()
+	if store == nil || svc.Members.IsRemoved() {
+		a.RaiseCritical("not-participating", "not participating in the cluster: %s", svc.Members.Problem())
+	} else if st := store.Status(); st.Problem != "" {
+		text := st.Problem
+		if remedy, ok := svc.Members.Remedy(); ok {
+			text += "; " + remedy
+		}
+		a.RaiseCritical("not-following", "cannot follow the cluster's changes: %s", text)
+	} else if st.Unsaved {
+		a.RaiseWarning("raft-snapshot-unsaved", "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", svc.Config.DataDir)
+	}
+
+	stalls := svc.Stalls()
+	stalls.Add(&a)
+	alarms.AddCrashLoop(&a, svc.Crashes)
+	if _, _, err := svc.Journal.Durable(); err != nil {
+		a.RaiseCritical("journal-unwritable", "the journal (this node's copy of the cluster's data on disk) cannot be written, so a restart while no other node is reachable would serve older data: %v", err)
+	}
+	if _, _, err := svc.Publisher.Position(); err != nil {
+		a.RaiseCritical("compile-failed", "the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
+	}
+	if err := svc.DNS.CheckSigning(); err != nil {
+		a.RaiseCritical("signing-failed", "cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
+	}
+
+	svc.addBehindAlarm(&a) // after its possible causes, because the status shows only the first few alarms
+	alarms.AddLowDisk(&a, svc.Config.DataDir)
+	svc.Files.AddAlarms(&a)
+	if svc.Files.DNS != nil && svc.Files.DNS.Current() != nil {
+		alarms.AddCertificateExpiry(&a, "dns.tls", svc.Files.DNS.Current().Leaf, now)
+	}
+	if svc.Files.API != nil && svc.Files.API.Current() != nil {
+		alarms.AddCertificateExpiry(&a, "api.tls", svc.Files.API.Current().Leaf, now)
+	}
+
+	local := svc.Publisher.LocalInputs()
+	island.AddWriterAlarms(&a, svc.State(), local.Writers)
+	if stalls.Prober == nil { // these ask the prober
+		alarms.AddAbstention(&a, svc.Vantage.References.Abstaining(), len(find.Nodes(svc.State(), svc.ID())) == 0)
+		vantage.AddOwnAlarms(&a, svc.Vantage.Prober, svc.Vantage.References)
+		vantage.AddUnprobedWarning(&a, svc.State(), svc.Vantage.Checks(svc.State()),
+			svc.Vantage.Reports.LastOpinions(svc.ID()))
+	}
+	if s := svc.State(); len(find.Nodes(s, svc.ID())) > 0 {
+		alarms.AddMissingReferences(&a, s, svc.Config.Cluster.Advertise, svc.Config.Probing.Reference)
+	}
+
+	for _, text := range svc.BreakGlass.Warnings() {
+		a.RaiseWarning("break-glass", "%s", text)
+	}
+	if snap := svc.Publisher.Snapshot(); snap != nil && len(svc.BreakGlass.Controls()) > 0 {
+		alarms.AddBreakGlassOutage(&a, assess.Of(snap, svc.Clock.Now()).SteeringOutages())
+	}
+	for _, text := range svc.Backups.Warnings() {
+		a.RaiseWarning("backup", "%s", text)
+	}
+	for _, text := range svc.ACME.Warnings() {
+		a.RaiseWarning("acme", "%s", text)
+	}
+	return a
+}
+
+// addBehindAlarm raises an alarm if this node is behind.
+func (svc *Service) addBehindAlarm(a *policy.Alarms) {
+	if d := svc.Freshness.Behind(); d > 0 && !svc.Members.IsRemoved() {
+		a.RaiseCritical("node-behind", "has been behind the cluster for %s, so its answers may lack drains and other changes: %s",
+			units.Duration(d.Round(time.Second)).Brief(), svc.Freshness.Explain())
+	}
+}

@@ -1,0 +1,73 @@
+// Package status gathers what a node's components know into the node's own status, the cluster's status, and the
+// gauges about the node. It changes nothing. Start with [Service.Cluster].
+package status
+
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/dnsserver"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
+)
+
+// Service reports on one node, and asks the other members for their reports. Its fields must be set before use.
+type Service struct {
+	Config  nodeconfig.Config
+	Version string // of the binary
+	Memory  int64  // bytes that the process may use; 0 if unknown
+	Started time.Time
+	Wall    func() time.Time // the clock that other members compare with theirs
+	Clock   timing.ClusterClock
+	ID      func() string // returns this node's member ID
+	State   func() *policy.State
+	Logs    func() assess.Logs
+
+	// Files.
+	Journal *datadir.Journal
+	Backups *datadir.BackupScheduler
+	Files   *reload.Files
+	ACME    *reload.ACME
+
+	// The cluster.
+	Port      *peer.Port
+	Peers     *rpc.Client
+	Members   *membership.Manager
+	Leaders   *membership.LeaderTracker
+	Freshness *freshness.Tracker
+	Upgrade   *leader.UpgradeTimer
+
+	// Serving and probing.
+	DNS        *dnsserver.Server
+	DNSReach   *dnsreach.Checker
+	Publisher  *publish.Publisher
+	Outgoing   *transfers.Outgoing
+	BreakGlass *breakglass.Controller
+	Vantage    *vantage.Vantage
+	Crashes    *crashloop.Guard
+}
+
+// callStatus is the call by which a node asks a member for its own status.
+const callStatus = "status"
+
+// RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.
+func (svc *Service) RegisterHandlers(port *peer.Port) {
+	port.Handle(callStatus, rpc.JSONHandler(func(_ string, req rpc.StatusRequest) rpc.StatusReply {
+		return svc.reply(req)
+	}))
+	port.Handle(callLocal, svc.handleLocal)
+}
