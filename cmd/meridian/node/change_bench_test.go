@@ -144,7 +144,7 @@ func (b *bench) apply(body change.Body) time.Duration {
 	start := time.Now()
 	next, out, err := b.validated.Apply(b.state, b.state.Index+1, change.Change{Actor: "bench", Reason: "to measure", Clock: b.state.Clock + 1e9, Body: body})
 	if err != nil || out.Refused != nil {
-		b.t.Fatal(err, out.Refused)
+		b.t.Fatalf("applying %s: error %v, refusal %v; want neither", change.KindOf(body), err, out.Refused)
 	}
 
 	b.state = next

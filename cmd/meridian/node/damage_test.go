@@ -108,7 +108,7 @@ func TestDamagedJournalIsRecoveredFromRaft(t *testing.T) {
 	stop2()
 	bases, err := filepath.Glob(n2.dir.Path(datadir.JournalDir + "/base-*"))
 	if err != nil || len(bases) == 0 {
-		t.Fatal(bases, err)
+		t.Fatalf("listing the base files of the journal: got %q, error %v; want at least one", bases, err)
 	}
 
 	for _, base := range bases {
@@ -137,7 +137,7 @@ func TestEmptiedJournal(t *testing.T) {
 		stop()
 		logs, err := filepath.Glob(n.dir.Path(datadir.JournalDir + "/log-*"))
 		if err != nil || len(logs) == 0 {
-			t.Fatal(logs, err)
+			t.Fatalf("listing the log files of the journal: got %q, error %v; want at least one", logs, err)
 		}
 
 		for _, log := range logs {

@@ -180,7 +180,7 @@ func TestALostFirstNodeMakesNoSecondCluster(t *testing.T) {
 		lost.Cluster.Advertise = "192.0.2.1:7300" // not loopback, so it listens for an existing cluster first; never announced
 		err := runUntilError(t, lost, nodetest.Token)
 		if apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "of cluster "+cluster) || !strings.Contains(err.Error(), "cluster.join") {
-			t.Errorf("%v", err)
+			t.Errorf("bootstrapping again: got %v, want a conflict that names cluster %s and cluster.join", err, cluster)
 		}
 	})
 	t.Run("it joins the configured cluster", func(t *testing.T) {

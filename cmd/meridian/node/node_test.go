@@ -86,7 +86,7 @@ func TestNewWithTakenAddress(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err := New(cfg, Options{Log: slog.New(slog.DiscardHandler)}); err == nil || !strings.Contains(err.Error(), "api.listen") {
-		t.Errorf("%v", err)
+		t.Errorf("New with a taken API address: got error %v, want one that names api.listen", err)
 	}
 
 	again, err := net.Listen("tcp", secure)

@@ -25,7 +25,7 @@ func TestARemovedNodeStops(t *testing.T) {
 	stop()
 
 	if out, err := n1.members.ForceRemove(t.Context(), m, change.Change{Actor: "test"}); err != nil || out.Refused != nil {
-		t.Fatal(err, out.Refused)
+		t.Fatalf("removing the stopped ns2: error %v, refusal %v; want neither", err, out.Refused)
 	}
 
 	nodetest.Eventually(t, "the third has applied the removal", func() bool {

@@ -49,7 +49,7 @@ func TestSigningFollowsPeersAndSurvivesThem(t *testing.T) {
 
 	for _, body := range []change.Body{change.PutZone{Zone: zone}, change.SignZone{Policy: signing, Keys: keys}} {
 		if out, err := n1.Propose(t.Context(), change.Change{Actor: "test", Body: body}); err != nil || out.Refused != nil {
-			t.Fatal(err, out.Refused)
+			t.Fatalf("proposing %s: error %v, refusal %v; want neither", change.KindOf(body), err, out.Refused)
 		}
 	}
 

@@ -81,7 +81,7 @@ func TestRealAlertmanager(t *testing.T) {
 	})
 
 	if d, err := n.Test(t.Context(), "am"); err != nil || d.Status != notification.Delivered || d.Code != 200 {
-		t.Errorf("%+v %v", d, err)
+		t.Errorf("testing the receiver am: got %+v, error %v; want a delivery with code 200", d, err)
 	}
 }
 

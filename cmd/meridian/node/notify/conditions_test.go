@@ -19,7 +19,7 @@ func TestNoticesNameTokens(t *testing.T) {
 	got := diffNotices(old, next, nil, nil)
 	if len(got) != 2 || got[0].Text != "deploy drained region/eu: work goes on" ||
 		got[1].Text != "drill d2 (weekly) was aborted (operator): aborted by deploy: enough" {
-		t.Errorf("%+v", got)
+		t.Errorf("got the notices %+v, want one for the drain and one for the drill, both naming deploy", got)
 	}
 }
 
@@ -37,6 +37,6 @@ func TestMissedRecoveryTargetWarns(t *testing.T) {
 
 	got := reported(31 * time.Second)
 	if len(got) != 1 || got[0].Severity != notification.Warning || got[0].Text != "drill d2 (weekly) missed its recovery target of 30s: new connections moved in 31s" {
-		t.Errorf("%+v", got)
+		t.Errorf("a drill that took 31s: got the notices %+v, want one warning that it missed its 30s", got)
 	}
 }

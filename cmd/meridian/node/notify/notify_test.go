@@ -145,7 +145,7 @@ func (w *testCluster) apply(b change.Body) {
 	next, out, err := change.Apply(old, old.Index+1, change.Change{Actor: "t", Reason: "why", Clock: int64(old.Index+1) * int64(time.Second), Body: b})
 	if err != nil || (out.Refused != nil && out.Refused.Kind != apierr.Unsafe) {
 		w.mu.Unlock()
-		w.t.Fatal(err, out.Refused)
+		w.t.Fatalf("applying %s: error %v, refusal %v; want at most a refusal as unsafe", change.KindOf(b), err, out.Refused)
 	}
 
 	w.state = next
@@ -253,7 +253,7 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 		t.Fatal(err)
 	}
 	if len(body.Notices) != 1 || body.Notices[0].Key != "pool/eu" || body.Notices[0].What != "down" || body.Notices[0].Severity != notification.Critical || body.Cluster != "test" {
-		t.Errorf("%+v", body)
+		t.Errorf("the webhook got %+v, want one critical notice from cluster test that pool/eu is down", body)
 	}
 	if a, b := p.received()[0], p.received()[2]; a != b {
 		t.Errorf("a retry is another message:\n%s\n%s", a, b)
@@ -267,7 +267,8 @@ func TestAWebhookIsSignedAndRetried(t *testing.T) {
 
 	d := n.Status().Deliveries[0]
 	if d.Attempts != 3 || d.Code != 202 || d.ID != body.ID || p.heads[2].Get("X-Meridian-Id") != body.ID {
-		t.Errorf("%+v", d)
+		t.Errorf("got the delivery %+v with the ID header %q, want 3 attempts, code 202 and the ID %q in both",
+			d, p.heads[2].Get("X-Meridian-Id"), body.ID)
 	}
 }
 
@@ -324,7 +325,8 @@ func TestPagerDutyTriggersAndResolves(t *testing.T) {
 			Payload     struct{ Summary, Source, Severity string }
 		}
 		if err := json.Unmarshal([]byte(p.received()[i]), &e); err != nil || e.EventAction != want || e.DedupKey != "meridian/test/region/eu" || e.RoutingKey != "k3y" || (want == "trigger") != (e.Payload.Severity == "critical") {
-			t.Errorf("%v %s", err, p.received()[i])
+			t.Errorf("request %d to PagerDuty is %s (error %v), want a %s for region/eu with the routing key k3y, "+
+				"critical only if it is a trigger", i, p.received()[i], err, want)
 		}
 	}
 }
@@ -345,7 +347,7 @@ func TestSlackURLStaysSecret(t *testing.T) {
 
 	text, _ := json.Marshal(n.Status())
 	if strings.Contains(string(text), "hidden") || !strings.Contains(string(text), "refused") || n.Status().Receivers[0].Failing == "" {
-		t.Errorf("%s", text)
+		t.Errorf("got the status %s, want a failing receiver and a refused connection, without the secret URL", text)
 	}
 
 	w.mu.Lock()
@@ -354,7 +356,8 @@ func TestSlackURLStaysSecret(t *testing.T) {
 
 	d, err := n.Test(t.Context(), "chat")
 	if err != nil || d.Status != notification.Delivered || !strings.Contains(allBodies(live), `"type":"mrkdwn","verbatim":true`) || !strings.Contains(allBodies(live), "this is a test") {
-		t.Errorf("%+v %v %s", d, err, allBodies(live))
+		t.Errorf("testing the repaired receiver: got %+v, error %v and the bodies %s; "+
+			"want a delivered test message in verbatim mrkdwn", d, err, allBodies(live))
 	}
 	if _, err := n.Test(t.Context(), "nobody"); apierr.KindOf(err) != apierr.NotFound {
 		t.Error(err)
@@ -375,10 +378,10 @@ func TestAlertmanagerAlertsAreResent(t *testing.T) {
 
 	var list []alert
 	if err := json.Unmarshal([]byte(p.received()[1]), &list); err != nil || len(list) != 2 || p.paths[0] != "/api/v2/alerts" { // a pool and a region
-		t.Fatalf("%v %s %v", err, p.received()[1], p.paths)
+		t.Fatalf("Alertmanager got %s (error %v) at %v, want 2 alerts at /api/v2/alerts", p.received()[1], err, p.paths)
 	}
 	if list[0].Labels["object"] != "pool/eu" || list[0].Labels["alertname"] != "MeridianPool" || list[0].StartsAt >= list[0].EndsAt {
-		t.Errorf("%+v", list[0])
+		t.Errorf("the first alert is %+v, want MeridianPool for pool/eu, ending after it starts", list[0])
 	}
 
 	w.setVerdicts(policy.Up, "eu/a@web")
@@ -406,7 +409,7 @@ func TestNewLeaderResumesDelivery(t *testing.T) {
 	eventually(t, "the missed notices are sent", func() bool { return len(p.received()) == 2 })
 
 	if a, b := p.received()[0], p.received()[1]; !strings.Contains(a, `"down"`) || strings.Contains(b, `"down"`) || !strings.Contains(b, `"up"`) {
-		t.Errorf("%s\n%s", a, b)
+		t.Errorf("the receiver got\n%s\nand then\n%s\nwant the failure, and then only the recovery", a, b)
 	}
 }
 
@@ -428,13 +431,13 @@ func TestNotificationAddressRestrictions(t *testing.T) {
 	n := w.addNotifier()
 	n.cfg.Allow = nil
 	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || !strings.Contains(d.Error, "plain HTTP") {
-		t.Errorf("%+v %v", d, err)
+		t.Errorf("plain HTTP to an unlisted host: got %+v, error %v; want a failure that names plain HTTP", d, err)
 	}
 
 	n.cfg.Allow = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
 	n.cfg.Check = func(netip.AddrPort) error { return errors.New("refused: it is private") }
 	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || !strings.Contains(d.Error, "it is private") {
-		t.Errorf("%+v %v", d, err)
+		t.Errorf("an address that the guard refuses: got %+v, error %v; want a failure with its reason", d, err)
 	}
 
 	n.cfg.Check = func(netip.AddrPort) error { return nil }
@@ -443,7 +446,7 @@ func TestNotificationAddressRestrictions(t *testing.T) {
 
 	w.apply(change.PutObject{Config: policy.Config{Notifications: []notification.Receiver{{Name: "ops", Webhook: &notification.WebhookReceiver{URL: away.URL}}}}})
 	if d, err := n.Test(t.Context(), "ops"); err != nil || d.Status != notification.Failed || d.Code != 307 {
-		t.Errorf("%+v %v", d, err)
+		t.Errorf("a receiver that redirects: got %+v, error %v; want a failure with code 307", d, err)
 	}
 	if len(p.received()) != 0 {
 		t.Errorf("it received: %s", allBodies(p))

@@ -122,11 +122,11 @@ func TestLongNamesGetSeparateIncidents(t *testing.T) {
 
 	post(false)
 	if len(d.incidents()) != 2 {
-		t.Errorf("%q", d.incidents())
+		t.Errorf("after the triggers, the incidents %q are open, want 2", d.incidents())
 	}
 
 	post(true)
 	if len(d.incidents()) != 0 {
-		t.Errorf("%q", d.incidents())
+		t.Errorf("after the resolutions, the incidents %q are open, want none", d.incidents())
 	}
 }

@@ -81,7 +81,7 @@ func TestDrainedHealthyRegionPages(t *testing.T) {
 	s.step(drainUS)
 	text := s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down", "service/www.example.com down", "stranded/c1 down")
 	if !strings.Contains(text, "region/us works but is drained (to use it: meridian undrain region/us)") {
-		t.Error(text)
+		t.Errorf("eu failed while us is drained: got %q, want the advice to undrain region/us", text)
 	}
 	s.step(liftUS, "service/www.example.com up", "stranded/c1 up")
 	s.step(drainUS, "service/www.example.com down", "stranded/c1 down")
@@ -117,7 +117,7 @@ func TestLoweredTTLIsNoLiftedDrain(t *testing.T) {
 		s.Controls.Delete("c0")
 		drainUS(s)
 	}); strings.Contains(text, "lifted") {
-		t.Error(text)
+		t.Errorf("a drain replaced an imminent one: got %q, want no mention of a lifted drain", text)
 	}
 }
 
@@ -126,7 +126,7 @@ func TestFailureWithoutLeaderIsNotified(t *testing.T) {
 		s.Reports.Set("f9", policy.EvacuationReport{ID: "f9", Code: drill.CodeNoLeader, Targets: []string{"endpoint/us/a"}})
 	}, "report/f9 was-down")
 	if !strings.Contains(text, "region us") || !strings.Contains(text, "drill report f9") {
-		t.Error(text)
+		t.Errorf("a failure without a leader: got %q, want it to name region us and drill report f9", text)
 	}
 }
 

@@ -23,7 +23,7 @@ func TestFlappingPoolIsOneIncident(t *testing.T) {
 	s.step(setVerdict("eu", policy.Down), "pool/eu down", "region/eu down")
 	text := s.step(setFailures(policy.Up, policy.StateUnreliable, 0), "pool/us down")
 	if !strings.Contains(text, "pool us is unreliable: 48% of its probes fail; to move its clients, set maxFailureRate on monitor m") {
-		t.Error(text)
+		t.Errorf("pool us became unreliable: got %q, want its failure rate and the advice to set maxFailureRate", text)
 	}
 
 	for _, status := range []policy.Status{policy.Down, policy.Up, policy.Down, policy.Up} {
@@ -33,7 +33,7 @@ func TestFlappingPoolIsOneIncident(t *testing.T) {
 	}
 
 	if text := s.step(setVerdict("us", policy.Up), "pool/us up"); !strings.Contains(text, "pool us is reliable again") {
-		t.Error(text)
+		t.Errorf("pool us recovered: got %q, want it to say that the pool is reliable again", text)
 	}
 }
 
