@@ -243,7 +243,12 @@ func (r *rota) settle() {
 
 func TestPagesFollowRandomProblems(t *testing.T) {
 	routes := map[string]notification.Route{"all": {}, "critical": onlyCritical, "team": {Services: []dnszone.Name{dnszone.MustName(app(1))}}}
-	for seed := range *pageSeeds {
+	seeds := *pageSeeds
+	if testing.Short() {
+		seeds = min(seeds, 3) // enough to try each feature level
+	}
+
+	for seed := range seeds {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				random := rand.New(rand.NewPCG(uint64(seed), 0))

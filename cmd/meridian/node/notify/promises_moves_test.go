@@ -151,8 +151,10 @@ type shares map[int]float64
 
 func sharesIn(answers [][]int) shares {
 	s := shares{}
-	for _, server := range slices.Concat(answers...) {
-		s[server] += 1 / float64(len(answers))
+	for _, servers := range answers {
+		for _, server := range servers {
+			s[server] += 1 / float64(len(answers))
+		}
 	}
 	return s
 }
@@ -200,9 +202,9 @@ type expectation struct {
 	stuck          bool // a full drain of some targets would make the answers worse
 }
 
-// expectations applies the rule to the answers of full drains.
-func (w world) expectations(moves []move) map[question]*expectation {
-	want, usual := map[question]*expectation{}, w.sample(w.snap, networks)
+// expectations applies the rule to the answers of full drains. usual holds the answers without any move.
+func (w world) expectations(moves []move, usual map[question][][]int) map[question]*expectation {
+	want := map[question]*expectation{}
 	for q := range usual {
 		want[q] = &expectation{dns: shares{}, explained: shares{}}
 	}
@@ -218,7 +220,12 @@ func (w world) expectations(moves []move) map[question]*expectation {
 
 		// Controls do not wait for ramps, so they must also be harmless by themselves.
 		controls := slices.DeleteFunc(slices.Clone(moves[:n]), func(m move) bool { return m.kind == "ramp" })
-		for i, some := range [][]move{moves[:n], controls} {
+		sets := [][]move{moves[:n]}
+		if len(controls) < n {
+			sets = append(sets, controls)
+		}
+
+		for i, some := range sets {
 			band, drained := w.without(some...)
 			for q, answers := range w.sample(band.snap, networks) {
 				got := sharesIn(answers)
@@ -239,8 +246,8 @@ func (w world) expectations(moves []move) map[question]*expectation {
 
 // checkMixture checks the answers while some moves are under way.
 func (w world) checkMixture(moves []move, seen map[string]int) {
-	want, during := w.expectations(moves), w.moving(moves...)
 	before := w.sample(w.snap, networks)
+	want, during := w.expectations(moves, before), w.moving(moves...)
 	for q, answers := range w.sample(during.snap, networks) {
 		got, usual := sharesIn(answers), sharesIn(before[q])
 		about := fmt.Sprintf(" (%v got %v, and usually %v)", q, got, usual)

@@ -24,9 +24,12 @@ const worlds = 250
 // defaultWorlds is the number that are tried, unless MERIDIAN_WORLDS asks for more.
 var defaultWorlds = worlds
 
-// worldCount returns the number of configurations to try.
+// worldCount returns the number of configurations to try. The quick suite tries a tenth.
 func worldCount() int {
 	more, _ := strconv.Atoi(os.Getenv("MERIDIAN_WORLDS"))
+	if testing.Short() {
+		return max(worlds/10, more)
+	}
 	return max(defaultWorlds, more)
 }
 

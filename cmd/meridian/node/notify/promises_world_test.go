@@ -214,8 +214,10 @@ func (w world) ask(snap *snapshot.Snapshot) replies {
 	got := replies{}
 	for q, answers := range w.sample(snap, draws) {
 		got[q] = map[int]int{}
-		for _, server := range slices.Concat(answers...) {
-			got[q][server]++
+		for _, servers := range answers {
+			for _, server := range servers {
+				got[q][server]++
+			}
 		}
 	}
 	return got
@@ -226,6 +228,11 @@ func (w world) ask(snap *snapshot.Snapshot) replies {
 func (w world) sample(snap *snapshot.Snapshot, n uint64) map[question][][]int {
 	view, responder := answer.NewView(nil, snap), answer.Responder{Options: answer.Options{UDPSize: 1232}}
 	got, parsed := map[question][][]int{}, map[string][]int{}
+
+	// These are reused, because a run of the tests asks millions of times.
+	var request answer.Request
+	response := make([]byte, 0, 1232)
+
 	for _, typ := range []uint16{dns.TypeA, dns.TypeAAAA, dns.TypeTXT} {
 		packet, _ := new(dns.Msg).SetQuestion(www+".", typ).Pack()
 		for _, from := range []netip.Prefix{homes[0].network, homes[1].network, homes[2].network, nowhere, office} {
@@ -233,13 +240,13 @@ func (w world) sample(snap *snapshot.Snapshot, n uint64) map[question][][]int {
 			for i := range n {
 				client := from.Addr().As4()
 				client[2] = byte(i)
-				request := answer.Request{Packet: packet, Client: netip.AddrFrom4(client), Mono: 1, Rand: math.MaxUint64 / (2 * n) * (2*i + 1)}
+				request = answer.Request{Packet: packet, Client: netip.AddrFrom4(client), Mono: 1, Rand: math.MaxUint64 / (2 * n) * (2*i + 1)}
 
-				response := string(responder.Respond(view, nil, &request))
-				if parsed[response] == nil {
-					parsed[response] = w.serversIn(response)
+				response = responder.Respond(view, response[:0], &request)
+				if answers[i] = parsed[string(response)]; answers[i] == nil {
+					answers[i] = w.serversIn(response)
+					parsed[string(response)] = answers[i]
 				}
-				answers[i] = parsed[response]
 			}
 			got[question{from, typ}] = answers
 		}
@@ -248,9 +255,9 @@ func (w world) sample(snap *snapshot.Snapshot, n uint64) map[question][][]int {
 }
 
 // serversIn returns the servers in a response, or 0 if it has none.
-func (w world) serversIn(packet string) (list []int) {
+func (w world) serversIn(packet []byte) (list []int) {
 	var response dns.Msg
-	if err := response.Unpack([]byte(packet)); err != nil {
+	if err := response.Unpack(packet); err != nil {
 		w.Fatal(err)
 	}
 

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -175,12 +176,22 @@ func (s *situation) disturb() {
 	s.serve(state)
 }
 
+// emptySnapshot returns the snapshot of a cluster without a configuration. Those that are compiled from it share its
+// estimate of where clients are, which takes longer to compute than all else in a situation.
+var emptySnapshot = sync.OnceValue(func() *snapshot.Snapshot {
+	snap, err := snapshot.Compile(nil, webtest.New().State(), snapshot.Local{})
+	if err != nil {
+		panic(err)
+	}
+	return snap
+})
+
 // serve makes the node answer from a state.
 func (s *situation) serve(state *policy.State) {
 	s.node.SetState(state)
 
 	var err error
-	s.node.served, err = snapshot.Compile(nil, state, snapshot.Local{Frozen: s.node.frozen})
+	s.node.served, err = snapshot.Compile(emptySnapshot(), state, snapshot.Local{Frozen: s.node.frozen})
 	if err != nil {
 		s.Fatal(err)
 	}
@@ -310,8 +321,13 @@ func pages(snap *snapshot.Snapshot) map[string]bool {
 //   - Notifications about endpoints, pools and regions follow the probes, so that no control alone raises one.
 //   - MeridianRegionDown cannot tell pending endpoints from unmonitored ones, so it fires for a region that is only degraded.
 func TestViewsAgree(t *testing.T) {
+	seeds := 30
+	if testing.Short() {
+		seeds = 2 * len(trees)
+	}
+
 	seen := map[string]int{}
-	for seed := range uint64(30) {
+	for seed := range uint64(seeds) {
 		t.Run(fmt.Sprint(seed), func(t *testing.T) {
 			s := newSituation(t, seed)
 			for i := range 18 {
