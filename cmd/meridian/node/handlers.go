@@ -33,7 +33,7 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle(freshness.Call, rpc.JSONHandler(n.freshness.Exchange))
 	n.port.Handle(island.Call, rpc.JSONHandler(n.island.Exchange))
 	n.port.Handle(incidents.Call, rpc.JSONHandler(n.incidents.Local))
-	n.port.Handle(incidents.CallPages, rpc.JSONHandler(n.incidents.Pages))
+	n.port.Handle(incidents.CallSegments, rpc.JSONHandler(n.incidents.Segments))
 	n.port.Handle(incidents.CallStates, rpc.JSONHandler(n.incidents.States))
 	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))
 	n.port.Handle("settle", n.confirmer.HandleConfirm)

@@ -259,8 +259,8 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 		reply = to.freshness.Exchange(from.name, in.(freshness.Progress))
 	case island.Call:
 		reply = to.island.Exchange(from.name, in.(island.Message))
-	case incidents.CallPages:
-		reply = to.incidents.Pages(from.name, in.(incidents.PagesRequest))
+	case incidents.CallSegments:
+		reply = to.incidents.Segments(from.name, in.(incidents.SegmentsRequest))
 	case "window":
 		reply = to.windows.LocalWindows(ctx, in.(window.Request))
 	case "settle":

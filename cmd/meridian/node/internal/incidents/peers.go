@@ -16,8 +16,8 @@ import (
 // These are the calls in which nodes copy each other's history. Release 0.5.0 knows neither. The protocol calls a
 // segment a page.
 const (
-	CallPages  = "history-pages"
-	CallStates = "history-states"
+	CallSegments = "history-pages"
+	CallStates   = "history-states"
 )
 
 const (
@@ -27,14 +27,14 @@ const (
 	maxExport    = 8 << 20 // the most bytes of states in a reply
 )
 
-// A PagesRequest asks a peer which segments it has added since an earlier reply, and for the data of the segments named
+// A SegmentsRequest asks a peer which segments it has added since an earlier reply, and for the data of the segments named
 // in Want.
-type PagesRequest struct {
+type SegmentsRequest struct {
 	After peerState `json:"after"`
 	Want  []string  `json:"want,omitempty"`
 }
 
-// A segmentsReply answers a PagesRequest.
+// A segmentsReply answers a SegmentsRequest.
 type segmentsReply struct {
 	State    peerState        `json:"state"`              // the next request's After
 	Until    int64            `json:"until"`              // the time of the peer's last observation
@@ -42,9 +42,9 @@ type segmentsReply struct {
 	Segments [][]byte         `json:"pages,omitempty"`    // the data of wanted segments, up to maxReply
 }
 
-// Pages serves CallPages. It offers the segments of all nodes, and not only this node's, so that a new node also gets
+// Segments serves CallSegments. It offers the segments of all nodes, and not only this node's, so that a new node also gets
 // the history of nodes that are gone.
-func (r *Recorder) Pages(_ string, req PagesRequest) segmentsReply {
+func (r *Recorder) Segments(_ string, req SegmentsRequest) segmentsReply {
 	a := r.archive
 	now := r.now()
 
@@ -116,14 +116,14 @@ func (r *Recorder) otherNodes() []policy.Member {
 // segments last. A new head no longer has the periods that were closed, so until their segments have arrived, those
 // periods would be missing from the story.
 func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
-	req := PagesRequest{After: r.archive.peer(m.ID)}
+	req := SegmentsRequest{After: r.archive.peer(m.ID)}
 	own := r.archive.ownHead().Name
 	received := map[string]int64{}
 	var heads []*segment
 
 	for {
 		var reply segmentsReply
-		if err := r.Peers.Call(ctx, m.Cluster, CallPages, req, &reply); err != nil {
+		if err := r.Peers.Call(ctx, m.Cluster, CallSegments, req, &reply); err != nil {
 			return err
 		}
 
@@ -133,7 +133,7 @@ func (r *Recorder) copySegmentsOf(ctx context.Context, m policy.Member) error {
 			seg, err := decodeSegment(data)
 			switch {
 			case err != nil:
-				r.logFailure(fmt.Errorf("reading a page from %s: %w", m.Node, err))
+				r.logFailure(fmt.Errorf("reading a segment from %s: %w", m.Node, err))
 				continue
 			case seg.Name == own:
 			case seg.Head != nil:

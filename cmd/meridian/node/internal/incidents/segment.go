@@ -105,7 +105,7 @@ func decodeSegment(data []byte) (*segment, error) {
 		return nil, err
 	}
 	if seg.Name == "" || slices.ContainsFunc(seg.Periods, isMalformed) {
-		return nil, errors.New("it is not a page of periods")
+		return nil, errors.New("it is not a segment of periods")
 	}
 
 	for _, p := range seg.Periods {

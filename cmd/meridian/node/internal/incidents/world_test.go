@@ -171,8 +171,8 @@ func (w *world) call(ctx context.Context, addr, name string, in, out any) error 
 
 	handle := rpc.JSONHandler(peer.Local)
 	switch name {
-	case CallPages:
-		handle = rpc.JSONHandler(peer.Pages)
+	case CallSegments:
+		handle = rpc.JSONHandler(peer.Segments)
 	case CallStates:
 		handle = rpc.JSONHandler(peer.States)
 	}
