@@ -129,9 +129,14 @@ CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./pol
 # The quick suite runs the other pure packages whole.
 SHORTENED = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(PURE:/...=))))
 
+# These only compute too, but are in packages that run under the race detector, where they try few cases.
+SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$'
+SIMULATIONS += ./cmd/meridian/node ./cmd/meridian/node/notify
+
+# This target and the next two run their second command even if the first fails.
 test-long: ## what the quick suite shortens among the tests that only compute
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SHORTENED) ./cmd/terraform-provider-meridian
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m -run 'TestSimulation$$' ./cmd/meridian/node
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SHORTENED) ./cmd/terraform-provider-meridian; first=$$?; \
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SIMULATIONS) && exit $$first
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
 BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow clients house kubernetes)
@@ -139,15 +144,15 @@ BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging
 BURST = ./cmd/meridian/test/bench
 
 test-black-box: peers ## the tests that start the built program
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX)
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST)
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX); first=$$?; \
+	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
 
 IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE)),$(WITH_TESTS)) $(CONCURRENT)
 
 test-race: peers ## the tests that run Meridian's goroutines in their own process, with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS)
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS)
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS); first=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS) && exit $$first
 
 # CI calls this while its cores would otherwise be idle. It links and runs nothing.
 compile-race:
