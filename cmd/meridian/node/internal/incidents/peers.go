@@ -27,8 +27,8 @@ const (
 	maxExport    = 8 << 20 // the most bytes of states in a reply
 )
 
-// A SegmentsRequest asks a peer which segments it has added since an earlier reply, and for the data of the segments named
-// in Want.
+// A SegmentsRequest asks a peer which segments it has added since an earlier reply, and for the data of the segments
+// named in Want.
 type SegmentsRequest struct {
 	After peerState `json:"after"`
 	Want  []string  `json:"want,omitempty"`
@@ -42,8 +42,8 @@ type segmentsReply struct {
 	Segments [][]byte         `json:"pages,omitempty"`    // the data of wanted segments, up to maxReply
 }
 
-// Segments serves CallSegments. It offers the segments of all nodes, and not only this node's, so that a new node also gets
-// the history of nodes that are gone.
+// Segments serves CallSegments. It offers the segments of all nodes, and not only this node's, so that a new node
+// also gets the history of nodes that are gone.
 func (r *Recorder) Segments(_ string, req SegmentsRequest) segmentsReply {
 	a := r.archive
 	now := r.now()
