@@ -25,7 +25,7 @@ func shell(t *testing.T, dir, script string) string {
 	cmd.Env = []string{"PATH=" + os.Getenv("PATH"), "GIT_CONFIG_NOSYSTEM=1", "GO=true"}
 	out, err := cmd.CombinedOutput()
 	if err != nil {
-		t.Fatalf("%s: %v\n%s", script, err, out)
+		t.Fatalf("the script %q failed: %v\n%s", script, err, out)
 	}
 	return strings.TrimSpace(string(out))
 }
