@@ -4982,7 +4982,7 @@ components:
           enum: [wait, switchover, refuse]
           description: |-
             What happens when you drain the primary of a database pool.
-            With `wait` (the default), writers stay until another server is promoted.
+            With `wait` (the default), writers stay until another server is promoted, which Galera does not need.
             With `switchover`, Meridian asks for a promotion, and with `refuse` it rejects the drain.
             Readers leave a drained server at once.
         switchover: {$ref: '#/components/schemas/Switchover', x-go-type: '*Switchover', description: 'How to promote another server, for `onDrain: switchover`.'}
@@ -5236,7 +5236,7 @@ components:
           enum: [primary, replica]
           description: |-
             With a `pool` whose monitor checks database roles: which of its servers to use.
-            `primary` sends writers to the primary, healthy or not, until another is promoted.
+            `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
             `replica` sends readers to the replicas.
         template: {type: string, description: Use the steering tree of this template.}
         failover: {type: array, description: Use the first available child., items: {$ref: '#/components/schemas/Branch'}}
@@ -5266,7 +5266,7 @@ components:
           type: boolean
           x-default: false
           description: |-
-            For `geo`: keep each client with its best match, even when that is down.
+            For `geo`: keep each client with its best match, even when that is down, unless a `lastResort` names another branch.
             Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
         minAvailable: {type: integer, minimum: 0, description: 'How many children must be available for this branch to be available, 1 by default.'}
         lastResort: {$ref: '#/components/schemas/LastResort', description: What this branch serves when nothing in the whole tree is available.}
@@ -5284,7 +5284,7 @@ components:
           enum: [primary, replica]
           description: |-
             With a `pool` whose monitor checks database roles: which of its servers to use.
-            `primary` sends writers to the primary, healthy or not, until another is promoted.
+            `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
             `replica` sends readers to the replicas.
         template: {type: string, description: Use the steering tree of this template.}
         failover: {type: array, description: Use the first available child., items: {$ref: '#/components/schemas/Branch'}}
@@ -5314,7 +5314,7 @@ components:
           type: boolean
           x-default: false
           description: |-
-            For `geo`: keep each client with its best match, even when that is down.
+            For `geo`: keep each client with its best match, even when that is down, unless a `lastResort` names another branch.
             Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
         minAvailable: {type: integer, minimum: 0, description: 'How many children must be available for this branch to be available, 1 by default.'}
         lastResort: {$ref: '#/components/schemas/LastResort', description: What this branch serves when nothing in the whole tree is available.}
@@ -5484,7 +5484,7 @@ components:
             authorization: {$ref: '#/components/schemas/SecretRef', description: A secret with the value of the Authorization header.}
         email:
           type: object
-          description: 'Sends email through an SMTP server, with up to 100 events in each. A 4xx reply is retried, and a 5xx reply is not.'
+          description: 'Sends email through an SMTP server, with up to 100 events in each. A 4xx reply is retried, and a 5xx reply only for a page.'
           additionalProperties: false
           required: [host, from, to]
           properties:

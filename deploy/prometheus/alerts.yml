@@ -59,7 +59,8 @@ groups:
           description: "Check that the other regions can carry the load. To control when traffic returns, run `meridian drain region/NAME`."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianregiondown
 
-      # A pool has fewer available endpoints than its `minAvailable` requires.
+      # A pool has fewer available endpoints than its `minAvailable` requires, or failures have left it without a
+      # service's clients.
       - alert: MeridianPoolDown
         expr: max by (job, pool) (meridian_pool_state{state="down"}) == 1
         for: 15s

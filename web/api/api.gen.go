@@ -1040,7 +1040,7 @@ type Branch struct {
 	// Failover Use the first available child.
 	Failover []Branch `json:"failover,omitempty,omitzero"`
 
-	// Fence For `geo`: keep each client with its best match, even when that is down.
+	// Fence For `geo`: keep each client with its best match, even when that is down, unless a `lastResort` names another branch.
 	// Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
 	Fence bool `json:"fence,omitempty,omitzero"`
 
@@ -1084,7 +1084,7 @@ type Branch struct {
 	Pool string `json:"pool,omitempty,omitzero"`
 
 	// Role With a `pool` whose monitor checks database roles: which of its servers to use.
-	// `primary` sends writers to the primary, healthy or not, until another is promoted.
+	// `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
 	// `replica` sends readers to the replicas.
 	Role BranchRole `json:"role,omitempty,omitzero"`
 
@@ -1109,7 +1109,7 @@ type Branch struct {
 }
 
 // BranchRole With a `pool` whose monitor checks database roles: which of its servers to use.
-// `primary` sends writers to the primary, healthy or not, until another is promoted.
+// `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
 // `replica` sends readers to the replicas.
 type BranchRole string
 
@@ -6266,7 +6266,7 @@ type Pool struct {
 	Name string `json:"name"`
 
 	// OnDrain What happens when you drain the primary of a database pool.
-	// With `wait` (the default), writers stay until another server is promoted.
+	// With `wait` (the default), writers stay until another server is promoted, which Galera does not need.
 	// With `switchover`, Meridian asks for a promotion, and with `refuse` it rejects the drain.
 	// Readers leave a drained server at once.
 	OnDrain PoolOnDrain `json:"onDrain,omitempty,omitzero"`
@@ -6304,7 +6304,7 @@ type Pool struct {
 }
 
 // PoolOnDrain What happens when you drain the primary of a database pool.
-// With `wait` (the default), writers stay until another server is promoted.
+// With `wait` (the default), writers stay until another server is promoted, which Galera does not need.
 // With `switchover`, Meridian asks for a promotion, and with `refuse` it rejects the drain.
 // Readers leave a drained server at once.
 type PoolOnDrain string
@@ -6867,7 +6867,7 @@ type Receiver struct {
 		Url SecretRef `json:"url"`
 	} `json:"discord,omitempty,omitzero"`
 
-	// Email Sends email through an SMTP server, with up to 100 events in each. A 4xx reply is retried, and a 5xx reply is not.
+	// Email Sends email through an SMTP server, with up to 100 events in each. A 4xx reply is retried, and a 5xx reply only for a page.
 	Email struct {
 		// Ca Names a secret, so that passwords and keys stay out of the configuration.
 		// Store the secret first, with `meridian secret set NAME` or `PUT /secrets/{name}`.
@@ -9184,7 +9184,7 @@ type Steering struct {
 	// Failover Use the first available child.
 	Failover []Branch `json:"failover,omitempty,omitzero"`
 
-	// Fence For `geo`: keep each client with its best match, even when that is down.
+	// Fence For `geo`: keep each client with its best match, even when that is down, unless a `lastResort` names another branch.
 	// Clients that match nothing get `default`, or an empty answer (NODATA) if there is none.
 	Fence bool `json:"fence,omitempty,omitzero"`
 
@@ -9216,7 +9216,7 @@ type Steering struct {
 	Pool string `json:"pool,omitempty,omitzero"`
 
 	// Role With a `pool` whose monitor checks database roles: which of its servers to use.
-	// `primary` sends writers to the primary, healthy or not, until another is promoted.
+	// `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
 	// `replica` sends readers to the replicas.
 	Role SteeringRole `json:"role,omitempty,omitzero"`
 
@@ -9228,7 +9228,7 @@ type Steering struct {
 }
 
 // SteeringRole With a `pool` whose monitor checks database roles: which of its servers to use.
-// `primary` sends writers to the primary, healthy or not, until another is promoted.
+// `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
 // `replica` sends readers to the replicas.
 type SteeringRole string
 

@@ -123,8 +123,8 @@ type Cluster struct {
 	// cluster.
 	WaitForPeers bool `json:"waitForPeers,omitempty"`
 	// RaftMultiplier multiplies Raft's timeouts: 1 to 20. The default suits
-	// [links between continents](/docs/operate/nodes#slow-links), with round trips of up to 300 ms and 3% packet loss. A
-	// higher value delays failover when the leader is lost. Default `1`.
+	// [links between continents](/docs/operate/nodes#slow-links). A higher value delays failover when the leader is lost.
+	// Default `1`.
 	RaftMultiplier float64 `json:"raftMultiplier,omitempty"`
 	// UpgradeAfter is how long every member must have run a newer version before this node, as the leader,
 	// [switches on the new features](/docs/operate/upgrade#switch-on-the-new-features): 1s to 8760h. Default `24h`.

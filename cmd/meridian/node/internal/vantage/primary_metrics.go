@@ -17,7 +17,7 @@ func (svc *Inspector) Collector() prometheus.Collector { return primaryMetrics{s
 var (
 	primaryDesc = prometheus.NewDesc("meridian_database_primary", "1 for the endpoint that counts as a pool's primary.", []string{"pool", "endpoint"}, nil)
 	missingDesc = prometheus.NewDesc("meridian_database_without_primary_seconds", "How long a pool has had no primary, or 0 while it has one.", []string{"pool"}, nil)
-	rivalsDesc  = prometheus.NewDesc("meridian_database_primaries", "How many endpoints of a pool claim to be its primary. It should be 1.", []string{"pool"}, nil)
+	rivalsDesc  = prometheus.NewDesc("meridian_database_primaries", "How many endpoints of a pool claim to be its primary. It should be 1. A Galera cluster counts as one.", []string{"pool"}, nil)
 	lagDesc     = prometheus.NewDesc("meridian_database_replica_lag_seconds", "How far a replica is behind its primary, as the median of what the members measure.", []string{"pool", "endpoint"}, nil)
 )
 
