@@ -66,8 +66,12 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		list = append(list, [2]string{recovery, notMeasured})
 	} else if v.Reached > 0 {
 		reached := RecoveryText(v.Reached, v.RTO)
-		if v.Met != nil {
-			reached += map[bool]string{true: " (target met)", false: " (target missed)"}[*v.Met]
+		switch {
+		case v.Met == nil:
+		case *v.Met:
+			reached += " (target met)"
+		default:
+			reached += " (target missed)"
 		}
 		list = append(list, [2]string{recovery, reached})
 	}

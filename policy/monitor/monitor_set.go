@@ -47,7 +47,10 @@ func (m *Set) Validate(at string, monitors map[string]int, p *apierr.Problems) {
 	}
 
 	names, need := m.Names()
-	key := map[bool]string{true: "all", false: "any"}[len(m.All) > 0]
+	key := "any"
+	if len(m.All) > 0 {
+		key = "all"
+	}
 	if len(m.All)+len(m.Any) == 0 {
 		key = "of"
 		if need < 1 || need > len(names) {

@@ -150,7 +150,11 @@ func (m *Member) processes() []int {
 // Patroni resumes a replay that is paused by SQL.
 func (m *Member) Lag(t testing.TB, on bool) {
 	t.Helper()
-	signal := map[bool]syscall.Signal{true: syscall.SIGSTOP, false: syscall.SIGCONT}[on]
+	signal := syscall.SIGCONT
+	if on {
+		signal = syscall.SIGSTOP
+	}
+
 	found := false
 	for _, pid := range processTree(postmasterPID(m.dir)) {
 		title, _ := os.ReadFile(fmt.Sprintf("/proc/%d/cmdline", pid))
