@@ -23,13 +23,8 @@ const MaxScopes = 100
 // IsSecretScope reports whether a scope grants secrets.
 func IsSecretScope(scope string) bool { return strings.HasPrefix(scope, "secret/") }
 
-// CheckScopes returns an error if a scope is malformed, or if the role cannot have scopes. Only operators, editors
-// and observers can.
-func CheckScopes(role string, scopes Scopes) error {
-	return CheckScopesAt(feature.Latest, role, scopes)
-}
-
-// CheckScopesAt is like CheckScopes, but accepts only the scopes of a feature level.
+// CheckScopesAt returns an error if a scope is malformed or unknown at a feature level, or if the role cannot have
+// scopes. Only operators, editors and observers can.
 func CheckScopesAt(level int, role string, scopes Scopes) error {
 	var p apierr.Problems
 	counted := 0

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 func TestScopes(t *testing.T) {
@@ -54,19 +55,19 @@ func TestScopes(t *testing.T) {
 
 func TestCheckScopes(t *testing.T) {
 	for _, bad := range []string{"", "zone", "zone/", "*", "*/x", "monitor/web", "zone/*example.com", "zone/a.*.com", "zone/*.", "service/**", "region/*east", "pool/a b", "pool/web/a", "region/us*east"} {
-		if err := CheckScopes(RoleEditor, Scopes{bad}); apierr.KindOf(err) != apierr.Invalid {
-			t.Errorf("CheckScopes(%q) = %v, want an Invalid error", bad, err)
+		if err := CheckScopesAt(feature.Latest, RoleEditor, Scopes{bad}); apierr.KindOf(err) != apierr.Invalid {
+			t.Errorf("CheckScopesAt(%q) = %v, want an Invalid error", bad, err)
 		}
 	}
 
 	for _, good := range []string{"zone/example.com", "zone/*", "service/*.example.com", "region/us-*", "pool/web"} {
-		if err := CheckScopes(RoleOperator, Scopes{good}); err != nil {
-			t.Errorf("CheckScopes(%q) = %v, want nil", good, err)
+		if err := CheckScopesAt(feature.Latest, RoleOperator, Scopes{good}); err != nil {
+			t.Errorf("CheckScopesAt(%q) = %v, want nil", good, err)
 		}
 	}
 
 	for _, role := range []string{RoleAdmin, RoleViewer, RoleNode} {
-		if CheckScopes(role, Scopes{"zone/*"}) == nil || CheckScopes(role, nil) != nil {
+		if CheckScopesAt(feature.Latest, role, Scopes{"zone/*"}) == nil || CheckScopesAt(feature.Latest, role, nil) != nil {
 			t.Errorf("scopes of the role %s", role)
 		}
 	}

@@ -1333,3 +1333,8 @@ func (a *Alarms) AddWarning(format string, args ...any) { a.RaiseWarning(otherAl
 func (a *Alarms) AddCritical(format string, args ...any) {
 	a.RaiseCritical(otherAlarm, format, args...)
 }
+
+// Deprecated: Use [CheckScopesAt].
+func CheckScopes(role string, scopes Scopes) error {
+	return CheckScopesAt(feature.Latest, role, scopes)
+}

@@ -21,3 +21,14 @@ func (p *Prober) Now(ctx context.Context, check policy.Check) (policy.ProbeResul
 
 // Deprecated: Use [Prober.ReplyCounts].
 func (p *Prober) Answers() (sampled, ok int) { return p.ReplyCounts() }
+
+// SetTargets is like SetPeers for cluster ports, as host:port, whose regions are unknown.
+//
+// Deprecated: Use [References.SetPeers].
+func (r *References) SetTargets(addresses []string) {
+	nodes := make([]policy.Member, len(addresses))
+	for i, a := range addresses {
+		nodes[i].Cluster = a
+	}
+	r.SetPeers("", nodes)
+}

@@ -103,15 +103,6 @@ func NewReferences(cfg ReferencesConfig) (*References, error) {
 	return r, nil
 }
 
-// SetTargets is like SetPeers for cluster ports, as host:port, whose regions are unknown.
-func (r *References) SetTargets(addresses []string) {
-	nodes := make([]policy.Member, len(addresses))
-	for i, a := range addresses {
-		nodes[i].Cluster = a
-	}
-	r.SetPeers("", nodes)
-}
-
 // SetPeers makes the other nodes reference targets of a vantage in the given region. If the configuration names targets,
 // only the nodes that are known to be in other regions count. A target that remains keeps its last result.
 func (r *References) SetPeers(region string, nodes []policy.Member) {

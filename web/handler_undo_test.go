@@ -157,7 +157,7 @@ func TestUndoCannotOverwriteAConcurrentWrite(t *testing.T) {
 	} {
 		r := newLoadedRig(t)
 		rev := r.commit(c[0])
-		batch, err := change.Inverse(r.node.State(), rev, false)
+		batch, err := new(change.ValidationCache).Inverse(r.node.State(), rev, false)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -191,13 +191,8 @@ func (c *countingWriter) Write(p []byte) (int, error) {
 	return n, err
 }
 
-// ReadBackup reads a backup. It fails if the backup is damaged or needs a feature level above level.
-func ReadBackup(in io.Reader, level int) (*policy.State, backup.Header, error) {
-	return ReadBackupWithin(in, level, nil)
-}
-
-// ReadBackupWithin is like ReadBackup, but first passes charge, if set, an estimate of the memory that each part will
-// take. It stops at the first error from charge, and returns it.
+// ReadBackupWithin reads a backup. It fails if the backup is damaged or needs a feature level above level. If charge is
+// set, it is first passed an estimate of the memory that each part will take, and its first error ends the reading.
 func ReadBackupWithin(in io.Reader, level int, charge func(bytes int64) error) (*policy.State, backup.Header, error) {
 	return readBackup(in, level, charge, true)
 }

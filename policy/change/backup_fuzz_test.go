@@ -38,7 +38,7 @@ func FuzzRestore(f *testing.F) {
 			return
 		}
 
-		_, _, plain := ReadBackup(bytes.NewReader(body.Data), s.Feature)
+		_, _, plain := ReadBackupWithin(bytes.NewReader(body.Data), s.Feature, nil)
 		_, _, metered := ReadBackupWithin(bytes.NewReader(body.Data), s.Feature, func(int64) error { return nil })
 		if (plain == nil) != (metered == nil) {
 			t.Fatalf("the API reads %v, but Apply reads %v", metered, plain)

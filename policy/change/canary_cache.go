@@ -7,12 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// ApplyDraft returns the state that publishing an open draft would produce.
-func ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
-	return (*ValidationCache)(nil).ApplyDraft(s, v)
-}
-
-// ApplyDraft is like [ApplyDraft], but uses and updates the cache.
+// ApplyDraft returns the state that publishing an open draft would produce. The cache may be nil.
 func (cache *ValidationCache) ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
 	body, err := draftChange(s, v)
 	if err != nil {

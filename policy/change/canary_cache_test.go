@@ -37,7 +37,7 @@ func TestTrialCacheMatchesFreshApply(t *testing.T) {
 		}
 
 		v, _ := cl.s.Drafts.Get(id)
-		want, err := ApplyDraft(cl.s, v)
+		want, err := noCache.ApplyDraft(cl.s, v)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -140,7 +140,7 @@ func TestUndoAndRollbackRestoreOwnersExactly(t *testing.T) {
 		want, first := cl.s.Config(), cl.s.Revision
 		changed := cl.accept(b).Revision
 
-		undo, err := Inverse(cl.s, changed, false)
+		undo, err := noCache.Inverse(cl.s, changed, false)
 		if err != nil {
 			t.Fatal(err)
 		}

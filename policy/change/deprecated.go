@@ -2,9 +2,11 @@ package change
 
 import (
 	"encoding/json"
+	"io"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/backup"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 )
 
@@ -55,7 +57,7 @@ func DrillEnds(s *policy.State, now int64) (at int64) { return NextDrillDeadline
 // Deprecated: Use [CanaryDeadline].
 func CanaryEnds(s *policy.State, node string) int64 { return CanaryDeadline(s, node) }
 
-// Deprecated: Use [ApplyDraft].
+// Deprecated: Use [ValidationCache.ApplyDraft].
 func Drafted(s *policy.State, v policy.Draft) (*policy.State, error) { return ApplyDraft(s, v) }
 
 // Deprecated: Use [CanaryCache].
@@ -85,3 +87,18 @@ func (b UpdateZone) Granted(s *policy.State) error { return b.CheckGrant(s) }
 
 // Deprecated: Use [DeleteLimit].
 func GuardedDeletes(n int) int { return DeleteLimit(n) }
+
+// Deprecated: Use [ReadBackupWithin].
+func ReadBackup(in io.Reader, level int) (*policy.State, backup.Header, error) {
+	return ReadBackupWithin(in, level, nil)
+}
+
+// Deprecated: Use [ValidationCache.ApplyDraft].
+func ApplyDraft(s *policy.State, v policy.Draft) (*policy.State, error) {
+	return (*ValidationCache)(nil).ApplyDraft(s, v)
+}
+
+// Deprecated: Use [ValidationCache.Inverse].
+func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
+	return (*ValidationCache)(nil).Inverse(s, revision, force)
+}

@@ -19,7 +19,7 @@ func TestOnlyADocumentSwitchesGeolocation(t *testing.T) {
 	mustEqual(t, "the data after an upgrade", cl.s.Geolocation(), policy.GeolocationCountries)
 	cl.reject(apierr.Invalid, "is not built-in geolocation data", choose("cities"))
 	cl.accept(choose(policy.GeolocationSubdivisions))
-	if _, err := Inverse(cl.s, cl.s.Revision, false); err == nil || !strings.Contains(err.Error(), `"geolocation: countries"`) {
+	if _, err := noCache.Inverse(cl.s, cl.s.Revision, false); err == nil || !strings.Contains(err.Error(), `"geolocation: countries"`) {
 		t.Errorf("undoing the switch: %v", err)
 	}
 

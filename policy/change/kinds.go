@@ -22,7 +22,7 @@ type Change struct {
 	Scopes   policy.Scopes // what the actor may change, checked on apply; empty means everything
 	Syntax   Syntax        // set by the proposing node
 	Loads    *LoadCheck    // set by the proposing node; may be nil
-	Undoes   uint64        // the revision whose [Inverse] the body is, or 0; set by the proposing node
+	Undoes   uint64        // the revision whose inverse the body is, or 0; set by the proposing node
 	Body     Body
 }
 

@@ -89,7 +89,7 @@ func TestLargeDeletionByEveryWay(t *testing.T) {
 		"draft":    {records, func(cl *testCluster) Change { return Change{Body: PublishDraft{cl.createDraft("t", empty)}} }},
 		"rollback": {records, func(cl *testCluster) Change { return Change{Body: Rollback{Revision: cl.s.Revision - 1}} }},
 		"older undo": {records, func(cl *testCluster) Change {
-			batch, _ := Inverse(cl.s, cl.s.Revision, true)
+			batch, _ := noCache.Inverse(cl.s, cl.s.Revision, true)
 			return Change{Body: batch, Undoes: cl.s.Revision}
 		}},
 		"staged write": {records, func(cl *testCluster) Change {
@@ -177,12 +177,12 @@ func TestMaxRemovedExemptions(t *testing.T) {
 	cl.accept(Rollback{Revision: cl.s.Revision - 1})
 
 	cl.accept(servicesOn("us", series(30, "s%d.example.com")))
-	undo, _ := Inverse(cl.s, cl.s.Revision, true)
+	undo, _ := noCache.Inverse(cl.s, cl.s.Revision, true)
 	cl.reject(apierr.Unsafe, "keep-names", undo)
 	cl.acceptChange(Change{Body: undo, Undoes: cl.s.Revision})
 
 	cl.accept(servicesOn("us", series(30, "s%d.example.com")))
-	undo, _ = Inverse(cl.s, cl.s.Revision, true)
+	undo, _ = noCache.Inverse(cl.s, cl.s.Revision, true)
 	drafted, _ := Encode(Change{Body: undo, Undoes: cl.s.Revision})
 	cl.accept(PublishDraft{cl.accept(PutDraft{Title: "undo", Body: drafted}).Made})
 
@@ -208,7 +208,7 @@ func TestReplacingAllNameservers(t *testing.T) {
 	mustWarnWithCode(t, o, message.NameserversReplaced, "example.com")
 
 	cl.accept(putRegion("later", 1))
-	undo, _ := Inverse(cl.s, o.Revision, false)
+	undo, _ := noCache.Inverse(cl.s, o.Revision, false)
 	cl.acceptChange(Change{Body: undo, Undoes: o.Revision})
 	mustEqual(t, "the recorded losses", cl.s.NameLosses.Len(), 1)
 	for _, l := range cl.s.NameLosses.All {

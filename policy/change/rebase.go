@@ -30,7 +30,7 @@ func draftChange(s *policy.State, v policy.Draft) (Body, error) {
 	return batch, nil
 }
 
-// rebaseUndo rebases a part of an [Inverse] on s. Its IfMatch says what it is based on.
+// rebaseUndo rebases a part of a [ValidationCache.Inverse] on s. Its IfMatch says what it is based on.
 func rebaseUndo(s *policy.State, part Part) Part {
 	var current uint64
 	switch b := bodyValue(part.Body).(type) {

@@ -56,7 +56,7 @@ func (cl *testCluster) draftOfParts(undoes uint64, parts ...Part) PublishDraft {
 // undoOf returns the change that undoes a revision, as previewed now.
 func (cl *testCluster) undoOf(revision uint64) Change {
 	cl.t.Helper()
-	batch, err := Inverse(cl.s, revision, false)
+	batch, err := noCache.Inverse(cl.s, revision, false)
 	if err != nil {
 		cl.t.Fatalf("Inverse(%d): %v", revision, err)
 	}
@@ -142,7 +142,7 @@ func TestUndoKeepsRegistrations(t *testing.T) {
 			mustEqual(t, "panicThreshold", cl.usPool().PanicThreshold, 0)
 			mustList(t, "servers", cl.usServers(), "a", "b", "i-2", "i-3")
 
-			_, err := Inverse(cl.s, bad, false)
+			_, err := noCache.Inverse(cl.s, bad, false)
 			mustEqual(t, "a second undo", fmt.Sprint(err), fmt.Sprintf("revision %d is already undone", bad))
 		}
 	}
@@ -181,7 +181,7 @@ func TestUndoConflicts(t *testing.T) {
 
 		previewed := cl.undoOf(bad)
 		cl.accept(later)
-		if _, err := Inverse(cl.s, bad, false); err == nil || !strings.Contains(err.Error(), want) {
+		if _, err := noCache.Inverse(cl.s, bad, false); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("got %v, want %q", err, want)
 		}
 		if cl.apply(previewed).Refused == nil {
@@ -198,7 +198,7 @@ func TestUndoBlamesTheWriteOfItsEndpoint(t *testing.T) {
 	p.PanicThreshold = 50
 	cl.accept(writePool(p))
 
-	if _, err := Inverse(cl.s, first, false); !strings.Contains(fmt.Sprint(err), fmt.Sprintf("undo revision %d first", first+1)) {
+	if _, err := noCache.Inverse(cl.s, first, false); !strings.Contains(fmt.Sprint(err), fmt.Sprintf("undo revision %d first", first+1)) {
 		t.Errorf("undoing revision %d: %v", first, err)
 	}
 }
@@ -226,7 +226,7 @@ func TestDraftKeepsRegistrations(t *testing.T) {
 
 			cl.accept(registration(2, owner))
 			cl.accept(DeleteEndpoint{Pool: "us", Name: "i-1"})
-			canary, err := ApplyDraft(cl.s, *cl.s.Drafts.Ref(publish.ID))
+			canary, err := noCache.ApplyDraft(cl.s, *cl.s.Drafts.Ref(publish.ID))
 			mustEqual(t, "error", err, nil)
 
 			cl.accept(publish)

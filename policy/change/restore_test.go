@@ -26,7 +26,7 @@ func restoreOf(t *testing.T, s *policy.State, b Backup) Restore {
 		t.Fatal(err)
 	}
 
-	from, h, err := ReadBackup(&file, feature.Latest)
+	from, h, err := ReadBackupWithin(&file, feature.Latest, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -286,7 +286,7 @@ func TestRestoreRefuses(t *testing.T) {
 	if _, err := (Backup{}).Write(&file, bad); err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err := ReadBackup(&file, feature.Latest); err == nil || !strings.Contains(err.Error(), `the control "c1" is not valid cluster data`) {
+	if _, _, err := ReadBackupWithin(&file, feature.Latest, nil); err == nil || !strings.Contains(err.Error(), `the control "c1" is not valid cluster data`) {
 		t.Error(err)
 	}
 }
@@ -304,7 +304,7 @@ func TestBackupUnderAPassphrase(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	from, _, err := ReadBackup(&file, feature.Latest)
+	from, _, err := ReadBackupWithin(&file, feature.Latest, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,13 +22,8 @@ func Undoable(edit auditlog.Edit) bool {
 	return ok || kind == "zone" || kind == "rrset"
 }
 
-// Inverse builds a batch that undoes one revision and keeps later ones. Each part carries the revision it is
-// based on, so the batch cannot overwrite a concurrent write. Apply never calls it: its errors are not stored.
-func Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
-	return (*ValidationCache)(nil).Inverse(s, revision, force)
-}
-
-// Inverse is like the function [Inverse], but uses and updates the cache.
+// Inverse builds a batch that undoes one revision and keeps later ones. Each part carries the revision it is based on,
+// so the batch cannot overwrite a concurrent write. Apply never calls it: its errors are not stored. The cache may be nil.
 func (cache *ValidationCache) Inverse(s *policy.State, revision uint64, force bool) (Batch, error) {
 	target, err := stateWithoutRevision(s, revision)
 	if err != nil {

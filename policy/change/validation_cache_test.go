@@ -8,6 +8,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
+// noCache validates everything anew.
+var noCache *ValidationCache
+
 // Incremental validation of a changed service gives exactly the outcome of full validation.
 func TestIncrementalValidationOfOneService(t *testing.T) {
 	base := startCluster(t).s

@@ -56,9 +56,6 @@ type Route struct {
 	Countries []string `json:"countries,omitempty"`
 }
 
-// AllMoves returns Moves and the moves omitted from it.
-func (e *Effect) AllMoves() []Move { return slices.Concat(e.Moves, e.unlisted) }
-
 // Move describes clients of one country whose answer changes from one region or endpoint to another.
 type Move struct {
 	Country   string  `json:"country"`   // ISO 3166-1; "" if unknown

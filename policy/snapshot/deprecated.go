@@ -279,3 +279,8 @@ func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
 func (s *Snapshot) ReachFrom(before *Snapshot, svc *Service, typ uint16) Effect {
 	return s.Compare(before, nil).Difference(svc, typ)
 }
+
+// AllMoves returns Moves and the moves omitted from it.
+//
+// Deprecated: Use Moves, which has the largest ones.
+func (e *Effect) AllMoves() []Move { return slices.Concat(e.Moves, e.unlisted) }

@@ -384,11 +384,11 @@ func (j *simJudge) openProber(v *simVantage) {
 	simCheck(err)
 
 	if v.agent {
-		var nodes []string
+		var nodes []policy.Member
 		for i := range j.nodes {
-			nodes = append(nodes, fmt.Sprintf("ns%d:7300", i+1))
+			nodes = append(nodes, policy.Member{Cluster: fmt.Sprintf("ns%d:7300", i+1)})
 		}
-		v.vantage.References.SetTargets(nodes)
+		v.vantage.References.SetPeers("", nodes)
 	}
 
 	v.vantage.Prober, err = probes.New(probes.Config{

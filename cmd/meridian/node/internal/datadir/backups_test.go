@@ -69,9 +69,9 @@ func TestBackupsBySchedule(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	s, h, err := change.ReadBackup(bytes.NewReader(data), feature.Latest)
+	s, h, err := change.ReadBackupWithin(bytes.NewReader(data), feature.Latest, nil)
 	if err != nil || h.Node != "ns1" || h.TakenAt.Hour() != 2 || s.Pools.Len() != 1 {
-		t.Errorf("ReadBackup() gave the header %+v, %v; want ns1's backup from hour 2, with one pool", h, err)
+		t.Errorf("ReadBackupWithin() gave the header %+v, %v; want ns1's backup from hour 2, with one pool", h, err)
 	}
 
 	// A new process continues the schedule.
