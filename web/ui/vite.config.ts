@@ -32,6 +32,5 @@ export default defineConfig({
   },
   server: { proxy },
   preview: { proxy, headers: { 'Content-Security-Policy': policy } },
-  // This pool loads jsdom once for each worker. The default one does so for each file, which takes most of the time.
-  test: { environment: 'jsdom', pool: 'vmThreads', include: ['src/**/*.test.{ts,tsx}'] },
+  test: { environment: 'jsdom', include: ['src/**/*.test.{ts,tsx}'] },
 })
