@@ -419,7 +419,7 @@ func TestStatusOrderAndCause(t *testing.T) {
 		sample: &policy.SampleView{Cause: monitor.CauseCertificate, Error: expired},
 		cluster: func(c *policy.ClusterStatus) {
 			c.Raise(policy.Alarm{Code: "references-missing", Severity: policy.SeverityWarning, Members: []string{"ns1", "ns2"}})
-			c.AddWarning("ns2: the disk is nearly full")
+			c.RaiseWarning("other", "ns2: the disk is nearly full")
 		},
 	})
 

@@ -550,7 +550,7 @@ func TestDrillYear(t *testing.T) {
 		busy := at.Weekday() == time.Tuesday && at.Hour() >= 8 && at.Hour() < 13
 		leaderless := false
 		if at.Weekday() == time.Tuesday {
-			blocked, _ := drill.Windows(&p, time.Date(at.Year(), at.Month(), at.Day(), 9, 15, 0, 0, time.UTC).UnixNano())
+			blocked, _ := drill.WindowsText(&p, time.Date(at.Year(), at.Month(), at.Day(), 9, 15, 0, 0, time.UTC).UnixNano())
 			switch {
 			case week%13 == 6: // no leader all morning
 				want[day] = policy.DrillSkipped + " " + drill.CodeMissed

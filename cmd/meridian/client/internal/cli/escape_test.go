@@ -7,9 +7,6 @@ import (
 	"testing"
 )
 
-// hostileText contains terminal escape sequences and a forged line.
-const hostileText = "x\x1b]0;title\x07\u009b2K\u202e\r\nFORGED"
-
 func TestEscapingWriter(t *testing.T) {
 	p := &PageBuffer{Colour: true}
 	w := escapingWriter{p}

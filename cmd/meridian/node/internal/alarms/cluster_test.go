@@ -92,9 +92,9 @@ func TestMissingMemberAlarms(t *testing.T) {
 	}
 
 	list := world("vvv")
-	list[0].AddWarning("the disk is slow")
-	list[2].AddCritical("the journal is gone")
-	list[2].AddWarning("the disk is slow")
+	list[0].RaiseWarning("other", "the disk is slow")
+	list[2].RaiseCritical("other", "the journal is gone")
+	list[2].RaiseWarning("other", "the disk is slow")
 	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
 	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
 		t.Errorf("ForCluster() = %q, want v3's journal as critical, and then one warning for the disks of v1 and v3",
