@@ -31,7 +31,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 ##@ Build
 
 build: ## build bin/meridian
-	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes about three minutes on two cores.'
+	@[ -e bin/meridian ] || echo 'Compiling Meridian. The first build takes two to five minutes on two cores.'
 	$(GO) build $(LAZY_GC) -ldflags '-s -w -X main.version=$(VERSION)' -o bin/meridian ./cmd/meridian
 
 run: build ## the three-region demo on loopback
@@ -85,8 +85,8 @@ help: ## list the targets
 
 # Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
 # one Go decides, because it knows a container's CPU limit and getconf does not.
-EXTRA_JOBS = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + $(1))))
-TEST_FLAGS = $(LAZY_GC) -vet off $(call EXTRA_JOBS,2)
+OVERCOMMIT = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo $(1) $$((n + $(2))))
+TEST_FLAGS = $(LAZY_GC) -vet off $(call OVERCOMMIT,-p,2)
 
 # Packages start in the order given. These take longest, and would otherwise end the run alone.
 LONGEST = ./raftstore ./web ./cmd/meridian/node ./probes
@@ -129,9 +129,9 @@ CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./pol
 # The quick suite runs the other pure packages whole.
 SHORTENED = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(PURE:/...=))))
 
-# These only compute too, but are in packages that run under the race detector, where they try few cases.
-SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$'
-SIMULATIONS += ./cmd/meridian/node ./cmd/meridian/node/notify
+# These only compute too, but are in packages that run under the race detector, where they try few cases or none.
+SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$|DoesNoHarm$$'
+SIMULATIONS += ./cmd/meridian/node ./cmd/meridian/node/notify ./cmd/meridian/test/requests
 
 # This target and the next two run their second command even if the first fails.
 test-long: ## what the quick suite shortens among the tests that only compute
@@ -143,8 +143,9 @@ BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging
 # Its burst of requests takes every core, and would make the others' nodes time out.
 BURST = ./cmd/meridian/test/bench
 
+# Their tests mostly wait for probes and TTLs, so a small machine also runs more of a package's tests at once.
 test-black-box: peers ## the tests that start the built program
-	$(GO) test $(TEST_FLAGS) -timeout 30m $(BLACK_BOX); first=$$?; \
+	$(GO) test $(LAZY_GC) -vet off $(call OVERCOMMIT,-p,1) $(call OVERCOMMIT,-parallel,1) -timeout 30m $(BLACK_BOX); first=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
 
 IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE)),$(WITH_TESTS)) $(CONCURRENT)

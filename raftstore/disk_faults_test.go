@@ -17,6 +17,7 @@ import (
 // whichever disk operation fails, on the leader or a follower, the process survives and the other nodes
 // continue. The node reports the problem, keeps its state, and recovers when the disk does.
 func TestDiskFailures(t *testing.T) {
+	t.Parallel()
 	for _, op := range []string{"StoreLogs", "Set", "GetLog"} {
 		for _, role := range []string{"leader", "follower"} {
 			t.Run(op+" on the "+role, func(t *testing.T) {
@@ -106,6 +107,7 @@ func hangOp(op string) (fault func(string) error, entered chan struct{}, release
 
 // a leader whose disk hangs steps down, the others elect a new one, and it recovers with the disk.
 func TestHangingDiskOfLeader(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	faulty := c.leader()
 	rest := c.followers()
@@ -148,6 +150,7 @@ func TestHangingDiskOfLeader(t *testing.T) {
 
 // A node whose disk hangs forever still stops in bounded time, and Run returns the reason.
 func TestStopWithHangingDisk(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
 	fault, entered, release := hangOp("StoreLogs")
@@ -168,6 +171,7 @@ func TestStopWithHangingDisk(t *testing.T) {
 
 // If the log cannot be opened, the store retries until it can.
 func TestOpenIsRetried(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
 	nd.write("a")

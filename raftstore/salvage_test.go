@@ -11,6 +11,7 @@ import (
 
 // After the other nodes are lost, a node's whole log is salvaged, and a single-node cluster continues from it.
 func TestRecover(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	last := c.followers()[0]
 	last.write("a")

@@ -95,6 +95,7 @@ func TestLeaderCutOffIsReplaced(t *testing.T) {
 
 // I-06: without a leader, a write fails promptly with the reason, and reads continue.
 func TestNoLeaderFailsFast(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("slow; run make test-all")
 	}
@@ -236,6 +237,7 @@ func TestStateNeverFallsBehindTheJournal(t *testing.T) {
 
 // a node whose log is lost does not vote or bootstrap again, and keeps its state.
 func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	nd := c.nodes[0]
 	nd.write("a")
@@ -257,6 +259,7 @@ func TestLostLogIsNotReplacedByAnEmptyOne(t *testing.T) {
 }
 
 func TestSecondProcessFailsFast(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 1)
 	second := newNode(t, must(peer.NewAuthority("c1")), 7)
 	second.cfg.Dir = c.nodes[0].cfg.Dir

@@ -13,6 +13,9 @@ const (
 	fullRun = 320 // worlds
 )
 
+// raceDetector reports whether the tests were built with -race.
+var raceDetector bool
+
 // worldsPerKind returns how many worlds of each kind to run. MERIDIAN_WORLDS sets their total.
 func worldsPerKind() int {
 	if n, err := strconv.Atoi(os.Getenv("MERIDIAN_WORLDS")); err == nil {
@@ -29,6 +32,9 @@ func worldsPerKind() int {
 func compare(t *testing.T, key, other string, check func(t *testing.T, k kind, with, without float64)) {
 	if testing.Short() {
 		t.Skip("one world of each kind would say too little")
+	}
+	if raceDetector {
+		t.Skip("the race detector makes this ten times slower; run make test-long")
 	}
 
 	var totalWith, totalWithout float64

@@ -1,0 +1,5 @@
+//go:build race
+
+package requests
+
+func init() { raceDetector = true }
