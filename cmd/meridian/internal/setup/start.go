@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -125,8 +126,10 @@ func (m *machine) awaitReady() error {
 		}
 	}
 
-	if m.cfg.HTTPS() && !accepts(m.cfg.API.Listen) {
-		m.say("warning: HTTPS is not served at %s. To see why, run sudo meridian cluster check.", m.cfg.API.Listen)
+	for _, alarm := range status.Coded {
+		if alarm.Code == "file-broken" && slices.Contains(alarm.Members, m.cfg.Node) {
+			m.say("warning: %s", alarm.Text)
+		}
 	}
 
 	m.say("%s is ready. The cluster has %s", m.cfg.Node, describeTolerance(nodes, status.Spare.Voters))

@@ -91,7 +91,7 @@ func serveHTTPS(d *debian, address string) {
 	d.expect(cd+"mkdir -m 700 live; cp key.pem live; ! "+join+"live/key.pem", "cannot enter a directory")
 	d.expect(cd+"install -m 600 key.pem /etc/shared.pem; ! "+join+"/etc/shared.pem", "copy it")
 	d.expect(cd+"chmod 600 key.pem; "+join+"key.pem 2>&1 | grep -o 'sudo chgrp.*' >advice; sh advice", "")
-	d.expect(cd+join+"key.pem 2>log; test -z \"$(grep 'not served' log)\"; curl -fs --cacert cert.pem https://"+address, "/assets/")
+	d.expect(cd+join+"key.pem 2>log; test -z \"$(grep 'cannot be loaded' log)\"; curl -fs --cacert cert.pem https://"+address, "/assets/")
 
-	d.expect(cd+"chmod 600 key.pem; systemctl restart meridian; meridian join", "HTTPS is not served")
+	d.expect(cd+"chmod 600 key.pem; systemctl restart meridian; meridian join", "does not serve the API with a valid certificate")
 }
