@@ -203,3 +203,12 @@ func TestMergeIsAMapUpdate(t *testing.T) {
 		}
 	})
 }
+
+// A state stores equal trees once. Copying them for each service would take gigabytes in a large configuration.
+func TestCanonicalSharesTreesWithoutTo(t *testing.T) {
+	tree := policy.Steering{Failover: []policy.Branch{{Steering: policy.Steering{Pool: "x"}}}}
+	c := canonical(&policy.Config{Services: []policy.Service{{Steer: tree}}})
+	if &c.Services[0].Steer.Failover[0] != &tree.Failover[0] {
+		t.Error("canonical copied a tree that was already canonical, want it shared")
+	}
+}

@@ -131,7 +131,7 @@ func toYAML(data []byte) ([]byte, error) {
 }
 
 // canonical returns a copy of a configuration with its branches in policy.Branch's canonical form, and with empty lists
-// for keys that are always written.
+// for keys that are always written. The copy shares data with c.
 func canonical(c *policy.Config) *policy.Config {
 	if c == nil {
 		return new(policy.Config)
@@ -161,8 +161,30 @@ func canonical(c *policy.Config) *policy.Config {
 	return &d
 }
 
-// canonicalSteering returns a copy of a steering tree with each branch's "to" inlined.
+// canonicalSteering returns a steering tree with each branch's "to" inlined. It copies only a tree that has one, because
+// a state's services share equal trees, and a copy for each could take many times the memory of the state.
 func canonicalSteering(s policy.Steering) policy.Steering {
+	if !hasTo(&s) {
+		return s
+	}
+	return inlineTo(s)
+}
+
+// hasTo reports whether any branch of a steering tree has a "to".
+func hasTo(s *policy.Steering) bool {
+	for _, list := range [...][]policy.Branch{s.Failover, s.Weighted, s.Nearest, s.Latency, s.Geo} {
+		for i := range list {
+			if list[i].To != nil || hasTo(&list[i].Steering) {
+				return true
+			}
+		}
+	}
+
+	return (s.Default != nil && hasTo(s.Default)) || (s.LastResort != nil && hasTo(&s.LastResort.Steering))
+}
+
+// inlineTo returns a copy of a steering tree with each branch's "to" inlined.
+func inlineTo(s policy.Steering) policy.Steering {
 	for _, list := range []*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo} {
 		*list = slices.Clone(*list)
 		for i := range *list {
@@ -170,12 +192,12 @@ func canonicalSteering(s policy.Steering) policy.Steering {
 			if kind, _ := b.Kind(); b.To != nil && kind == "" && b.MinAvailable == 0 && b.LastResort == nil {
 				b.Steering, b.To = *b.To, nil
 			}
-			b.Steering = canonicalSteering(b.Steering)
+			b.Steering = inlineTo(b.Steering)
 		}
 	}
 
 	if s.Default != nil {
-		d := canonicalSteering(*s.Default)
+		d := inlineTo(*s.Default)
 		s.Default = &d
 	}
 
