@@ -212,3 +212,22 @@ func TestCanonicalSharesTreesWithoutTo(t *testing.T) {
 		t.Error("canonical copied a tree that was already canonical, want it shared")
 	}
 }
+
+func TestCanonicalInlinesToAnywhere(t *testing.T) {
+	pool := policy.Steering{Pool: "x"}
+	nested := policy.Steering{Failover: []policy.Branch{{To: &pool}}}
+	inlined := policy.Steering{Failover: []policy.Branch{{Steering: pool}}}
+	places := map[string]func(policy.Steering) policy.Steering{
+		"child":   func(s policy.Steering) policy.Steering { return policy.Steering{Geo: []policy.Branch{{Steering: s}}} },
+		"default": func(s policy.Steering) policy.Steering { return policy.Steering{Default: &s} },
+		"lastResort": func(s policy.Steering) policy.Steering {
+			return policy.Steering{LastResort: &policy.LastResort{Steering: s}}
+		},
+	}
+
+	for name, place := range places {
+		if got, want := canonicalSteering(place(nested)), place(inlined); !reflect.DeepEqual(got, want) {
+			t.Errorf("under %s: got %s, want %s", name, rawJSON(got), rawJSON(want))
+		}
+	}
+}

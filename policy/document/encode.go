@@ -170,11 +170,16 @@ func canonicalSteering(s policy.Steering) policy.Steering {
 	return inlineTo(s)
 }
 
+// childLists returns pointers to the lists of children that a branch can have.
+func childLists(s *policy.Steering) [5]*[]policy.Branch {
+	return [...]*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
+}
+
 // hasTo reports whether any branch of a steering tree has a "to".
 func hasTo(s *policy.Steering) bool {
-	for _, list := range [...][]policy.Branch{s.Failover, s.Weighted, s.Nearest, s.Latency, s.Geo} {
-		for i := range list {
-			if list[i].To != nil || hasTo(&list[i].Steering) {
+	for _, list := range childLists(s) {
+		for i := range *list {
+			if b := &(*list)[i]; b.To != nil || hasTo(&b.Steering) {
 				return true
 			}
 		}
@@ -185,7 +190,7 @@ func hasTo(s *policy.Steering) bool {
 
 // inlineTo returns a copy of a steering tree with each branch's "to" inlined.
 func inlineTo(s policy.Steering) policy.Steering {
-	for _, list := range []*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo} {
+	for _, list := range childLists(&s) {
 		*list = slices.Clone(*list)
 		for i := range *list {
 			b := &(*list)[i]
