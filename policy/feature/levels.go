@@ -91,7 +91,10 @@ const (
 	Receipts        = 16 // the state records what each receiver has accepted, and which are failing
 	RemovedFailures = 16 // an audit entry lists the endpoints that were down when its change removed them
 	HostnameDrains  = 16 // a control can target a server by its hostname
+
+	// Level 17 has a name for each of its subjects.
+	Renames = 17 // drains and holds follow the servers that a change renames
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
-const Latest = WindowTimeouts
+const Latest = Renames
