@@ -26,10 +26,10 @@ const firstInheritedFD = 3
 // one. The inherited sockets are the descriptors below that one.
 const predecessorEnv = "MERIDIAN_PREDECESSOR"
 
-// gracefulRestart returns the hooks with which SIGUSR2 replaces this process by the binary that is then on disk.
+// gracefulRestart returns the hooks with which SIGHUP or SIGUSR2 replaces this process by the binary that is then on disk.
 func gracefulRestart() node.GracefulRestart {
 	wanted := make(chan os.Signal, 1)
-	signal.Notify(wanted, syscall.SIGUSR2)
+	signal.Notify(wanted, syscall.SIGHUP, syscall.SIGUSR2)
 	return node.GracefulRestart{Wanted: wanted, Start: startSuccessor, Level: func() (int, error) { return featureLevelOf(os.Args[0]) }}
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"io"
+	stdlog "log"
 	"log/slog"
 	"net"
 	"os"
@@ -14,6 +15,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/logqueue"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
@@ -53,8 +55,8 @@ cluster port that the nodes can reach, and the token on its first start.
   dataDir: /var/lib/meridian
   cluster: {listen: "198.51.100.9:7300", join: ["192.0.2.53:7300"]}
 
-Send SIGUSR2 to restart without dropping a query. A new process starts from the current
-binary and configuration file, and takes over once it is serving.`,
+Send SIGHUP or SIGUSR2 to restart without dropping a query. A new process starts from the
+current binary and configuration file, and takes over once it is serving.`,
 		Example: "  meridian serve --config /etc/meridian/node.yaml",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
@@ -65,7 +67,10 @@ binary and configuration file, and takes over once it is serving.`,
 				}
 			}()
 
-			log, err := newLogger(cmd.ErrOrStderr(), level)
+			logs, closeOutput := queueOutput(cmd.Root())
+			defer closeOutput()
+
+			log, err := newLogger(logs, level)
 			if err != nil {
 				return err
 			}
@@ -88,6 +93,7 @@ binary and configuration file, and takes over once it is serving.`,
 				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Terminal: term.IsTerminal(int(os.Stdout.Fd())),
 				Notify:  func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
 				Sockets: sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(ownManual()),
+				DroppedLines: logs.Dropped,
 				Answers: func(sockets []*os.File) {
 					if err := notifySystemdReady(sockets); err != nil {
 						log.Warn("cannot notify systemd that this process is ready", "error", err)
@@ -120,6 +126,23 @@ binary and configuration file, and takes over once it is serving.`,
 	c.Flags().StringVarP(&file, "config", "c", "/etc/meridian/node.yaml", "the node's configuration file")
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	return c
+}
+
+// queueOutput makes all of a command's output go through queues, so that no reader can hold up or end the process. It
+// returns the queue of standard error, and a function to call before exiting.
+func queueOutput(root *cobra.Command) (logs *logqueue.Writer, closeOutput func()) {
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // unlike Ignore, this is not inherited by other programs
+
+	out := logqueue.New(root.OutOrStdout())
+	logs = logqueue.New(root.ErrOrStderr())
+	root.SetOut(out)
+	root.SetErr(logs)
+	stdlog.SetOutput(logs) // libraries use it
+
+	return logs, func() {
+		out.Close()
+		logs.Close()
+	}
 }
 
 // warnOfOwner warns if root runs a node on another user's data. That is common in containers, so it is allowed.

@@ -40,7 +40,7 @@ func Run(ctx context.Context, root *cobra.Command, args []string, in io.Reader, 
 	end := cli.ExitCodeError{Code: cli.ExitError, Cause: err}
 	errors.As(err, &end)
 	if end.Cause != nil {
-		fmt.Fprintln(errs, "Error:", strings.ReplaceAll(end.Cause.Error(), "\n", "\n  "))
+		fmt.Fprintln(root.ErrOrStderr(), "Error:", strings.ReplaceAll(end.Cause.Error(), "\n", "\n  "))
 	}
 	return end.Code
 }

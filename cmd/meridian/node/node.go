@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
@@ -55,12 +56,27 @@ type Options struct {
 	// Terminal reports that Notify writes to a terminal. Otherwise it gets only the path of the token's file.
 	Terminal bool
 
+	DroppedLines func() uint64 // counts the lines that Log has lost; may be nil
+
 	Manual http.Handler // serves /docs on the API's port; may be nil
 
 	Sockets    []*os.File               // DNS sockets that are already open
 	Before     io.ReadWriteCloser       // connection to the process that this one replaces, or nil
 	Answers    func(sockets []*os.File) // called once when this process serves DNS; may be nil
 	Succession GracefulRestart          // graceful restarts are off if its Start is nil
+}
+
+// processCollectors returns the metrics of the process, which nodes and agents share.
+func (o Options) processCollectors() []prometheus.Collector {
+	list := []prometheus.Collector{collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})}
+	if o.DroppedLines == nil {
+		return list
+	}
+
+	return append(list, prometheus.NewCounterFunc(prometheus.CounterOpts{
+		Name: "meridian_node_log_dropped_lines_total",
+		Help: "Lines that are missing from the log, because standard error was blocked or could not be written.",
+	}, func() float64 { return float64(o.DroppedLines()) }))
 }
 
 // GracefulRestart tells a node when and how to start the process that replaces it.

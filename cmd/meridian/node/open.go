@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
@@ -61,8 +60,7 @@ func open(cfg Config, opts Options, needFiles bool) (_ *Node, err error) {
 		return nil, err
 	}
 
-	n.registry.MustRegister(collectors.NewGoCollector())
-	n.registry.MustRegister(collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	n.registry.MustRegister(opts.processCollectors()...)
 	if err := n.openData(); err != nil {
 		return nil, err
 	}

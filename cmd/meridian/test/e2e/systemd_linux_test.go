@@ -186,10 +186,12 @@ func TestSystemdKeepsTheSockets(t *testing.T) {
 	m.receiveUntil("the node is ready, and hands over its sockets", func() bool { return m.ready && len(m.stored) > 1 })
 	closeFiles(unit)
 
-	before := m.mainPID
-	awaitExit(t, before, func() { c.Must(syscall.Kill(before, syscall.SIGUSR2)) })
-	m.receiveUntil("another process is the service", func() bool { return m.mainPID != before && len(m.stored) > 1 })
-	answered("after a reload", ask("udp"), ask("tcp"))
+	for _, signal := range []syscall.Signal{syscall.SIGUSR2, syscall.SIGHUP} {
+		before := m.mainPID
+		awaitExit(t, before, func() { c.Must(syscall.Kill(before, signal)) })
+		m.receiveUntil("another process is the service", func() bool { return m.mainPID != before && len(m.stored) > 1 })
+		answered("after a reload", ask("udp"), ask("tcp"))
+	}
 
 	awaitExit(t, m.mainPID, func() { c.Must(syscall.Kill(m.mainPID, syscall.SIGTERM)) })
 	early = []*dns.Conn{ask("udp"), ask("tcp")}

@@ -2,7 +2,7 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian":                     {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
 	"cmd/meridian/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/accesslog":           {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
@@ -16,6 +16,7 @@ var commandImports = importRules{
 	"cmd/meridian/internal/typed":      {"policy"},
 	"cmd/meridian/internal/resolver":   {},
 	"cmd/meridian/internal/localadmin": {},
+	"cmd/meridian/internal/logqueue":   {},
 	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 	"cmd/meridian/internal/manual":     {},

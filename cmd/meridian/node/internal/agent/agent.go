@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"golang.org/x/sync/errgroup"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
@@ -47,6 +46,7 @@ type Options struct {
 	Before     io.ReadWriteCloser       // connection to the process that this one replaces, or nil
 	Answers    func(sockets []*os.File) // called once, with nil, when this process has taken over; may be nil
 	Succession restart.Config
+	Collectors []prometheus.Collector // the metrics of the process
 }
 
 // Agent is a cluster member that only probes. It runs the checks assigned to it and reports to every node. It holds
@@ -93,7 +93,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		return nil, err
 	}
 
-	a.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}))
+	a.registry.MustRegister(opts.Collectors...)
 	if err := os.MkdirAll(cfg.DataDir, 0o700); err != nil {
 		return nil, fmt.Errorf("cannot create the data directory: %w", err)
 	}

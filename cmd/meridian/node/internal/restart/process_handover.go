@@ -122,12 +122,12 @@ func AwaitNewProcess(ctx context.Context, s Config, before *OldProcess, sockets 
 
 	for {
 		select {
-		case <-s.Wanted:
+		case signal := <-s.Wanted:
+			log.Info("starting a replacement process", "signal", signal)
 		case <-ctx.Done():
 			return nil
 		}
 
-		log.Info("starting a replacement process")
 		var conn io.ReadWriteCloser
 		files, err := sockets()
 		if err == nil {
