@@ -5,6 +5,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -23,6 +24,13 @@ func (w *Watcher) watchLeader(ctx context.Context) {
 	saved := strings.Fields(string(data))
 	voice := w.Notifier.NewLeaderless(saved)
 
+	var saving sync.WaitGroup
+	defer saving.Wait()
+
+	unsaved := make(chan []string, 1)
+	defer close(unsaved)
+	saving.Go(func() { w.saveLeaderless(unsaved) })
+
 	_ = timing.Every(ctx, leaderlessInterval, func() {
 		switch without := w.Leaders.Leaderless(); {
 		case w.State().Receivers.Len() == 0:
@@ -34,11 +42,23 @@ func (w *Watcher) watchLeader(ctx context.Context) {
 
 		if open := voice.Open(); !slices.Equal(open, saved) {
 			saved = open
-			if err := w.Dir.Write(leaderlessFile, []byte(strings.Join(open, "\n"))); err != nil {
-				w.Log.Warn("cannot record the alert about the missing leader; after a restart, resolve it by hand", "error", err)
+			select {
+			case <-unsaved: // superseded
+			default:
 			}
+			unsaved <- open
 		}
 	})
+}
+
+// saveLeaderless writes each list of receivers to leaderlessFile. It runs by itself, because a hung disk may be why the
+// node has no leader, and must not delay its notices.
+func (w *Watcher) saveLeaderless(lists <-chan []string) {
+	for open := range lists {
+		if err := w.Dir.Write(leaderlessFile, []byte(strings.Join(open, "\n"))); err != nil {
+			w.Log.Warn("cannot record the alert about the missing leader; after a restart, resolve it by hand", "error", err)
+		}
+	}
 }
 
 // ownView returns what is wrong for this node's clients. It calls no service down if it distrusts its own probes.

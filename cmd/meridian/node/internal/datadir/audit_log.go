@@ -3,10 +3,13 @@ package datadir
 import (
 	"bufio"
 	"encoding/json"
+	"errors"
 	"io"
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
@@ -14,19 +17,55 @@ import (
 const (
 	maxAuditBytes   = 1 << 20 // bytes; one rotated file is kept as well
 	maxAuditEntries = 1000
+
+	auditTimeout    = time.Second // for one entry to reach the disk
+	maxOverdueNotes = 100         // entries that wait in memory for a hanging disk
+)
+
+var (
+	errAuditLate    = errors.New("the disk is slow or hangs; the entry will be written once it responds")
+	errAuditDropped = errors.New("the disk hangs, and too many entries are waiting for it")
 )
 
 // AuditLog is a node's own audit log, for actions that never go through Raft. It uses two files of bounded size.
 type AuditLog struct {
 	directory string
-	mutex     sync.Mutex
+	mutex     sync.Mutex   // held while the files are in use
+	overdue   atomic.Int32 // entries that Note has stopped waiting for
 }
 
 // NewAuditLog returns the audit log in the directory dir.
 func NewAuditLog(dir string) *AuditLog { return &AuditLog{directory: dir} }
 
-// Note appends an entry, and returns once it is on disk.
+// Note appends an entry, and returns once it is on disk. A break-glass drain comes after its entry, so Note waits only
+// for a second, and not at all while an earlier entry is overdue.
 func (l *AuditLog) Note(act auditlog.LocalEntry) error {
+	overdue := l.overdue.Load()
+	if overdue >= maxOverdueNotes {
+		return errAuditDropped
+	}
+
+	written := make(chan error, 1)
+	go func() { written <- l.write(act) }()
+
+	if overdue == 0 {
+		select {
+		case err := <-written:
+			return err
+		case <-time.After(auditTimeout):
+		}
+	}
+
+	l.overdue.Add(1)
+	go func() {
+		<-written
+		l.overdue.Add(-1)
+	}()
+	return errAuditLate
+}
+
+// write appends an entry and syncs it.
+func (l *AuditLog) write(act auditlog.LocalEntry) error {
 	conn, err := json.Marshal(act)
 	if err != nil {
 		return err

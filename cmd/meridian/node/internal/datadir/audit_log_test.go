@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
@@ -50,5 +51,24 @@ func TestAuditLogRotation(t *testing.T) {
 	}
 	if err := a.Note(auditlog.LocalEntry{At: time.Unix(1, 0), Kind: auditlog.LocalBreakGlass, Call: "POST /controls"}); err != nil {
 		t.Fatal(err)
+	}
+}
+
+// A hanging disk holds up no caller, and gets the entries when it is back.
+func TestAuditLogOnHangingDisk(t *testing.T) {
+	a := NewAuditLog(t.TempDir())
+	entry := auditlog.LocalEntry{At: time.Unix(1, 0), Kind: auditlog.LocalBreakGlass}
+
+	a.mutex.Lock() // as a write that hangs does
+	for range 3 {
+		if err := a.Note(entry); err != errAuditLate {
+			t.Errorf("Note returned %v, want %v", err, errAuditLate)
+		}
+	}
+	a.mutex.Unlock()
+
+	nodetest.Eventually(t, "no entry is overdue", func() bool { return a.overdue.Load() == 0 })
+	if list, err := a.Acts(); err != nil || len(list) != 3 {
+		t.Errorf("Acts returned %d entries and error %v, want 3", len(list), err)
 	}
 }
