@@ -54,7 +54,8 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, reopen ch
 
 		misses++
 		if misses >= maxWatchdogMisses {
-			reopen <- fmt.Errorf("this leader has committed nothing for %v and is stepping down; %s", time.Duration(misses)*2*s.cfg.WatchInterval, inst.guard.describeHang(0))
+			s.log.Error("this leader cannot commit, and steps down", "disk", inst.guard.describeHang(0))
+			reopen <- fmt.Errorf("this leader has committed nothing for %v and is stepping down", time.Duration(misses)*2*s.cfg.WatchInterval)
 			return
 		}
 	}

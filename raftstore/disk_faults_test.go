@@ -134,6 +134,9 @@ func TestHangingDiskOfLeader(t *testing.T) {
 	}
 
 	eventually(t, "the sick node to say so", func() bool { return strings.Contains(faulty.store.Status().Problem, "hang") })
+	if problem := faulty.store.Status().Problem; strings.Count(problem, "the disk hangs") != 1 {
+		t.Errorf("Problem = %q, want the hang in it once", problem)
+	}
 	if !faulty.store.State().Members.Has("before") {
 		t.Error("the state is gone with the disk")
 	}

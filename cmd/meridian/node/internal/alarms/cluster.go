@@ -15,9 +15,9 @@ import (
 const MemberLostAfter = 10 * time.Second
 
 // ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own
-// problems, clocks, certificates and versions.
-func ForCluster(c policy.ClusterStatus, now time.Time) (a policy.Alarms) {
-	AddMissingMembers(c, &a)
+// problems, clocks, certificates and versions. othersLeader is as for [AddMissingMembers].
+func ForCluster(c policy.ClusterStatus, othersLeader string, now time.Time) (a policy.Alarms) {
+	AddMissingMembers(c, othersLeader, &a)
 	addPresentMembers(c, &a, now)
 	return a
 }
@@ -59,7 +59,8 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 }
 
 // AddMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
-func AddMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
+// othersLeader is the label of the leader that other nodes follow, or "".
+func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Alarms) {
 	var silent, absent []string
 	voters := 0
 	reached := 0
@@ -90,6 +91,8 @@ func AddMissingMembers(c policy.ClusterStatus, a *policy.Alarms) {
 	}
 
 	switch {
+	case c.Leader == "" && othersLeader != "":
+		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it still serves DNS, but misses their changes; check its other alarms and its link to %[2]s, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "":
 		a.RaiseCritical("no-leader", "the cluster has no leader: DNS is still served, but changes are blocked and the cluster cannot mark servers up or down; %d of %d voting nodes can be reached from %s, and %d are needed", reached, voters, c.Node, voters/2+1)
 	case tolerance.Vantages < 0:

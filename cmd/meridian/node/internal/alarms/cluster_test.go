@@ -22,7 +22,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	now := end.Add(-20 * 24 * time.Hour)
 	old := policy.MemberStatus{Member: policy.Member{Node: "ns9", Feature: 6}, Reachable: true} // an earlier release reports no details
 	of := func(authority *policy.NodeCertificate, members ...policy.MemberStatus) policy.Alarms {
-		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, now)
+		return ForCluster(policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: members, Authority: authority}, "", now)
 	}
 	if got := of(nil, member("ns1", "v1"), member("ns2", "v1"), old).Warnings; got != nil {
 		t.Errorf("unexpected alarms: %q", got)
@@ -84,18 +84,23 @@ func TestMissingMemberAlarms(t *testing.T) {
 		{"vvvx", "v1", policy.FailureTolerance{Voters: 1, Vantages: 1}, nil,
 			[]string{"agent x4 is absent (no probe results for over a minute): other nodes and agents have taken over the probing. Two regions must now agree before a server is marked down. If an agent is gone for good, run meridian cluster remove x4"}},
 	} {
-		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, time.Now())
+		got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: c.leader, Members: world(c.members), Spare: &c.spare}, "", time.Now())
 		if !slices.Equal(got.Critical, c.critical) || !slices.Equal(got.Warnings, slices.Concat(c.critical, c.warnings)) {
 			t.Errorf("%s: ForCluster() = %q, want the critical alarms %q, and then the warnings %q",
 				c.members, got, c.critical, c.warnings)
 		}
 	}
 
+	stranded := ForCluster(policy.ClusterStatus{Node: "v1", Members: world("vvv")}, "v2", time.Now()).Critical
+	if want := "v1 has no leader, although other nodes follow v2:"; len(stranded) != 1 || !strings.HasPrefix(stranded[0], want) {
+		t.Errorf("ForCluster() = %q, want one alarm that begins with %q", stranded, want)
+	}
+
 	list := world("vvv")
 	list[0].RaiseWarning("other", "the disk is slow")
 	list[2].RaiseCritical("other", "the journal is gone")
 	list[2].RaiseWarning("other", "the disk is slow")
-	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, time.Now())
+	got := ForCluster(policy.ClusterStatus{Node: "v1", Leader: "v1", Members: list}, "", time.Now())
 	if !slices.Equal(got.Warnings, []string{"v3: the journal is gone", "v1, v3: the disk is slow"}) || !slices.Equal(got.Critical, got.Warnings[:1]) {
 		t.Errorf("ForCluster() = %q, want v3's journal as critical, and then one warning for the disks of v1 and v3",
 			got)

@@ -63,7 +63,7 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 	}
 
 	c := w.Cluster(ctx)
-	alarms.AddMissingMembers(c, &c.Amiss)
+	alarms.AddMissingMembers(c, c.Leader, &c.Amiss)
 	a := assess.WithLogs(snap, 0, w.Logs())
 	p := notify.Problems{Alarms: c.All(), Findings: a.Detected()}
 	for _, open := range w.Notifier.OpenProblems() {

@@ -72,7 +72,8 @@ func (v *localView) apply(l *snapshot.Local) {
 }
 
 // events describes how the view differs from an earlier value of local.
-func (v *localView) events(s *policy.State, was snapshot.Local) (list []notification.Event) {
+func (v *localView) events(in *inputs, was snapshot.Local) (list []notification.Event) {
+	s := in.state
 	if !maps.Equal(was.Down, v.local.Down) {
 		names := make([]string, 0, len(v.local.Down))
 		for _, check := range slices.Sorted(maps.Keys(v.local.Down)) {
@@ -82,9 +83,13 @@ func (v *localView) events(s *policy.State, was snapshot.Local) (list []notifica
 				names = append(names, "address/"+address.String())
 			}
 		}
+
 		text := "this node follows the cluster's verdicts again"
-		if len(names) > 0 {
+		switch {
+		case len(names) > 0:
 			text = fmt.Sprintf("in island mode, this node has removed %s from its answers", strings.Join(names, ", "))
+		case in.lag.For > 0:
+			text = "this node is still behind, but island mode no longer removes anything from its answers"
 		}
 		list = append(list, notification.Event{Type: "island", Index: s.Index, Text: text, Data: names})
 	}

@@ -97,7 +97,7 @@ func (w *Watcher) update() {
 	}
 
 	w.Publisher.UpdateLocal(w.view.apply)
-	for _, e := range w.view.events(in.state, was) {
+	for _, e := range w.view.events(in, was) {
 		w.Log.Warn(e.Text)
 		w.Emit(e)
 	}

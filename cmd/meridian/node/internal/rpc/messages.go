@@ -21,7 +21,8 @@ type StatusReply struct {
 	Able     int             `json:"able"`               // the highest feature level that it supports
 	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
 
-	NoBackups bool `json:"noBackups,omitempty"` // it schedules none; earlier releases do not say
+	NoBackups bool   `json:"noBackups,omitempty"` // it schedules none; earlier releases do not say
+	Leader    string `json:"leader,omitempty"`    // label of the leader that it follows; earlier releases do not say
 
 	DNSChecks map[string]DNSCheck      `json:"dnsChecks,omitempty"` // of the other nodes, by member ID
 	Expiring  []policy.SeenCertificate `json:"expiring,omitempty"`  // of the servers that it probes

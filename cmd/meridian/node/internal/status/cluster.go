@@ -151,14 +151,30 @@ func featureStatus(s *policy.State, leader string, replies []rpc.Reply[rpc.Statu
 	return f
 }
 
+// leaderOfOthers returns the label of a leader that another node follows, or "". self is this node's label.
+func leaderOfOthers(s *policy.State, self string, replies []rpc.Reply[rpc.StatusReply]) string {
+	for _, r := range replies {
+		leader := r.Value.Leader
+		if sum := r.Value.Sum; leader == "" && sum != nil { // an earlier release names it only there
+			m, _ := s.Members.Get(sum.Leader)
+			leader = m.Node
+		}
+
+		if r.Node != self && leader != "" && leader != self {
+			return leader
+		}
+	}
+	return ""
+}
+
 // addAlarms adds the alarms and notes to a status that is otherwise complete.
 func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found survey, brief bool) {
-	alarmsOf := alarms.ForCluster
 	if brief {
-		alarmsOf = alarms.ForPresentMembers
+		c.Amiss = alarms.ForPresentMembers(*c, time.Now())
+	} else {
+		c.Amiss = alarms.ForCluster(*c, leaderOfOthers(s, c.Node, found.replies), time.Now())
 	}
 
-	c.Amiss = alarmsOf(*c, time.Now())
 	c.Notes = slices.Concat(svc.Vantage.DissentNotes(), svc.Vantage.Checks(s).LossNotes(s))
 	if snap := svc.Publisher.Snapshot(); snap != nil {
 		if note := snap.GeolocationNote(); note != "" {

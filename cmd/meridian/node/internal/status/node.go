@@ -47,6 +47,7 @@ func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
 		RaisedIn:     svc.Upgrade.RaisedIn(svc.State(), time.Now()),
 		DNSChecks:    svc.DNSReach.Results(),
 		NoBackups:    svc.Config.Backup.Dir == "",
+		Leader:       svc.Leaders.LeaderLabel(),
 	}
 	if req.Expiring && svc.Stalls().Prober == nil {
 		reply.Expiring = alarms.ExpiringForPeers(svc.Vantage.Prober.Certificates(), time.Now())
