@@ -3,8 +3,6 @@ package probes
 import (
 	"bufio"
 	"context"
-	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"io"
 	"math"
@@ -235,18 +233,6 @@ func (t *Target) newRequest(h hop, c *monitor.HTTPCheck) (*http.Request, error) 
 	return req, nil
 }
 
-// requestWebSocket turns req into the opening handshake of a WebSocket (RFC 6455 section 4.1).
-func requestWebSocket(req *http.Request) {
-	key := make([]byte, 16)
-	rand.Read(key)
-
-	req.Close = false
-	req.Header.Set("Connection", "Upgrade")
-	req.Header.Set("Upgrade", "websocket")
-	req.Header.Set("Sec-WebSocket-Version", "13")
-	req.Header.Set("Sec-WebSocket-Key", base64.StdEncoding.EncodeToString(key))
-}
-
 // hasExpectedStatus reports whether the monitor accepts the response's status code.
 func hasExpectedStatus(resp *http.Response, c *monitor.HTTPCheck) bool {
 	return slices.ContainsFunc(c.Status, func(r monitor.StatusRange) bool { return r.Has(resp.StatusCode) })
@@ -256,6 +242,11 @@ func hasExpectedStatus(resp *http.Response, c *monitor.HTTPCheck) bool {
 func (t *Target) checkHTTPResponse(resp *http.Response, c *monitor.HTTPCheck) error {
 	if !hasExpectedStatus(resp, c) {
 		return fail(monitor.CauseStatus, uint16(resp.StatusCode), "status %d, expected %s", resp.StatusCode, formatStatuses(c.Status))
+	}
+	if c.OpensWebSocket() {
+		if err := checkWebSocket(resp); err != nil {
+			return err
+		}
 	}
 	if err := checkHeaders(resp.Header, c.Headers); err != nil {
 		return err

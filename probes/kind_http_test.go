@@ -313,3 +313,32 @@ func TestWebSocket(t *testing.T) {
 	wantOK(t, probeOnce(t, newTarget(t, serveHTTP(t, server.ServeHTTP), m)))
 	wantError(t, probeOnce(t, newTarget(t, serveHTTP(t, http.NotFound), m)), "status 404, expected 101")
 }
+
+func TestWebSocketHandshakeIsVerified(t *testing.T) {
+	const key, accept = "dGhlIHNhbXBsZSBub25jZQ==", "s3pPLMBiTxaQ9kYGzzhZRbK+xOo=" // from RFC 6455
+	for _, c := range []struct{ header, value, want string }{
+		{"Connection", "keep-alive, UPGRADE", ""},
+		{"Upgrade", "WebSocket", ""},
+		{"Sec-WebSocket-Protocol", "chat", ""},
+		{"Upgrade", "", "no Upgrade: websocket"},
+		{"Connection", "keep-alive", "no Connection: Upgrade"},
+		{"Sec-WebSocket-Accept", "", "Sec-WebSocket-Accept"},
+		{"Sec-WebSocket-Accept", key, "Sec-WebSocket-Accept"},
+		{"Sec-WebSocket-Protocol", "mqtt", "Sec-WebSocket-Protocol"},
+		{"Sec-WebSocket-Extensions", "permessage-deflate", "Sec-WebSocket-Extensions"},
+	} {
+		server := serveHTTP(t, func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Upgrade", "websocket")
+			w.Header().Set("Connection", "Upgrade")
+			w.Header().Set("Sec-WebSocket-Accept", accept)
+			w.Header().Set(c.header, c.value)
+			w.WriteHeader(http.StatusSwitchingProtocols)
+		})
+
+		headers := map[string]string{"Sec-WebSocket-Key": key, "Sec-WebSocket-Protocol": "json, chat"}
+		m := monitor.Monitor{HTTP: &monitor.HTTPCheck{Status: monitor.HTTPStatuses(101), RequestHeaders: headers}}
+		if got := probeOnce(t, newTarget(t, server, m)); got.OK != (c.want == "") || !strings.Contains(got.Error, c.want) {
+			t.Errorf("%s: %s: got the error %q, want %q", c.header, c.value, got.Error, c.want)
+		}
+	}
+}
