@@ -57,6 +57,11 @@ func (n *Notifier) request(ctx context.Context, method string, m message, limit 
 		a.retryAfter = egress.RetryAfter(res.Header, time.Now(), time.Hour)
 		a.err = fmt.Errorf("the receiver returned %d %s%s%s", a.code, http.StatusText(a.code), reasonIn(body), n.cfg.Proxy.StatusHint(req, a.code))
 	}
+
+	a.byProxy = n.cfg.Proxy.MayHaveReplied(req, a.code)
+	if a.byProxy && a.code == http.StatusProxyAuthRequired { // no receiver says that
+		return nil, attempt{err: a.err}
+	}
 	return body, a
 }
 

@@ -23,13 +23,14 @@ type RelayReply struct {
 	Code       int           `json:"code"`
 	RetryAfter time.Duration `json:"retryAfter,omitempty"`
 	Error      string        `json:"error,omitempty"`
+	ByProxy    bool          `json:"byProxy,omitempty"` // it may come from the node's proxy, so a further node should try
 }
 
-// sendOrRelay is like send, but has another node try if this one cannot connect. A receiver that is only slow
-// would get a copy from each.
+// sendOrRelay is like send, but has another node try if this one cannot connect, or may have reached only its proxy. A
+// receiver that is only slow would get a copy from each.
 func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m message) attempt {
 	a := n.send(ctx, r, m)
-	if a.connected || n.cfg.Relay == nil {
+	if (a.connected && !a.byProxy) || n.cfg.Relay == nil {
 		return a
 	}
 
@@ -39,7 +40,7 @@ func (n *Notifier) sendOrRelay(ctx context.Context, r *notification.Receiver, m 
 	}
 
 	reply, err := n.cfg.Relay(ctx, req)
-	if err != nil {
+	if err != nil || (reply.ByProxy && a.connected && !a.refused) { // another proxy's refusal must not end the retries
 		return a
 	}
 
@@ -94,7 +95,7 @@ func (n *Notifier) Relay(ctx context.Context, req RelayRequest) (reply RelayRepl
 		return reply, a.err
 	}
 
-	reply = RelayReply{Code: a.code, RetryAfter: a.retryAfter}
+	reply = RelayReply{Code: a.code, RetryAfter: a.retryAfter, ByProxy: a.byProxy}
 	if a.err != nil {
 		reply.Error = a.err.Error()
 	}

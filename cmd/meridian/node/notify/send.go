@@ -25,6 +25,7 @@ const (
 // An attempt is the result of sending a message once.
 type attempt struct {
 	connected  bool
+	byProxy    bool // the reply may be the proxy's own
 	refused    bool // the same message would be refused again
 	code       int  // the HTTP status or SMTP reply code, or 0
 	retryAfter time.Duration

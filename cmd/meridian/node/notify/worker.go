@@ -27,7 +27,7 @@ type worker struct {
 	seq     int    // of the next notice to read
 	index   uint64 // up to which the receiver has all notices, once it has the events
 	events  []notification.Notice
-	expires time.Time // when those are given up
+	expires map[string]time.Time // when each of those is given up, by ID
 
 	backoff backoff
 	refused bool                 // the last failure may have been due to the message
@@ -131,11 +131,46 @@ func (w *worker) read() []notification.Notice {
 // queue adds to the events that wait for delivery.
 func (w *worker) queue(events []notification.Notice, now time.Time) {
 	if len(w.events) == 0 {
-		w.expires = now.Add(retryFor)
+		w.expires = map[string]time.Time{}
 	}
-	if len(w.events) < maxNotices {
-		w.events = append(w.events, events...)
+	if len(w.events) >= maxNotices {
+		return
 	}
+
+	w.events = append(w.events, events...)
+	for _, v := range events {
+		w.expires[v.ID] = now.Add(retryFor)
+	}
+}
+
+// deadline returns when the last of the events among some notices is given up. Pages have no such time.
+func (w *worker) deadline(list []notification.Notice, now time.Time) (last time.Time) {
+	for _, v := range list {
+		last = timing.Later(last, w.expires[v.ID])
+	}
+	return cmp.Or(last, now.Add(retryFor))
+}
+
+// dequeue removes the events that need no further attempt after one for some notices.
+func (w *worker) dequeue(tried []notification.Notice, a attempt, now time.Time) {
+	before := len(w.events)
+	w.events = slices.DeleteFunc(w.events, func(v notification.Notice) bool {
+		included := w.receiver.PagerDuty == nil || v.ID == tried[0].ID
+		return included && (a.final() || now.After(w.expires[v.ID]))
+	})
+	if len(w.events) == before {
+		return
+	}
+
+	expires := make(map[string]time.Time, len(w.events))
+	for _, v := range w.events {
+		expires[v.ID] = w.expires[v.ID]
+	}
+
+	if !a.final() && !now.After(w.deadline(tried, now)) { // otherwise the whole message is recorded as failed
+		w.n.cfg.Log.Warn("gave up delivering the oldest notifications", "receiver", w.receiver.Name, "notices", before-len(w.events))
+	}
+	w.expires = expires
 }
 
 // mayTry reports whether a page, or with "" the events, may be sent now. A refusal delays only what was refused.
@@ -174,7 +209,7 @@ func (w *worker) send(ctx context.Context, list []notification.Notice, now time.
 	}
 
 	for part := range slices.Chunk(list, size) {
-		a := w.deliver(ctx, w.receiver, part, w.expires)
+		a := w.deliver(ctx, w.receiver, part, w.deadline(part, now))
 		for _, v := range part {
 			if a.mayHaveArrived() {
 				w.pager.Sent(v, a.accepted())
@@ -187,9 +222,7 @@ func (w *worker) send(ctx context.Context, list []notification.Notice, now time.
 			}
 		}
 
-		if a.final() || now.After(w.expires) {
-			w.events = slices.DeleteFunc(w.events, func(v notification.Notice) bool { return w.receiver.PagerDuty == nil || v.ID == part[0].ID })
-		}
+		w.dequeue(part, a, now)
 		if !a.accepted() {
 			w.backoff.fail(a, timing.Later(now, time.Now()))
 			w.refused = a.refused

@@ -2,6 +2,7 @@ package notify
 
 import (
 	"errors"
+	"log/slog"
 	"net/netip"
 	"regexp"
 	"slices"
@@ -266,4 +267,23 @@ func TestOverloadOfAFurtherServiceWakesNobodyTwice(t *testing.T) {
 	s.wait(100, "+overload/region/eu")
 	s.poll(overload(app(0), app(1)))
 	s.wait(100, "~overload/region/eu")
+}
+
+func TestEachEventHasItsOwnDeadline(t *testing.T) {
+	s := newShift(t, 1, notification.Route{})
+	s.n.cfg.Log = slog.New(slog.DiscardHandler)
+	w, began := s.sender, s.now()
+
+	s.reply = silence
+	w.queue([]notification.Notice{{ID: "1", Key: "early"}}, began)
+	w.queue([]notification.Notice{{ID: "2", Key: "late"}}, began.Add(retryFor-time.Minute))
+	w.send(t.Context(), slices.Clone(w.events), began.Add(retryFor+time.Minute))
+	if len(w.events) != 1 || w.events[0].Key != "late" {
+		t.Errorf("got the queue %v after the first event's time, want the late event alone", w.events)
+	}
+
+	w.send(t.Context(), slices.Clone(w.events), began.Add(2*retryFor))
+	if len(w.events) != 0 {
+		t.Errorf("got the queue %v after the second event's time, want it empty", w.events)
+	}
 }

@@ -18,31 +18,44 @@ const (
 )
 
 // Relay asks the other nodes in turn to send a message, until the receiver responds to one.
-func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (reply notify.RelayReply, err error) {
+func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
 	timeout := relayTimeout
 	if o := w.State().Receivers.Ref(req.Receiver); o != nil && o.Spec.Email != nil {
 		timeout = mailRelayTimeout
 	}
 
-	err = errors.New("no other node can be reached")
+	var byProxy *notify.RelayReply
+	err := errors.New("no other node can be reached")
 	silent := ""
 	fresh := w.Vantage.FreshMembers()
 	for _, m := range find.Nodes(w.State(), w.Peers.Self()) {
-		if err != nil && fresh(m.ID) {
-			ctx, cancel := context.WithTimeout(ctx, timeout)
-			err = w.Peers.Call(ctx, m.Cluster, "relay-notice", req, &reply)
-			cancel()
+		if !fresh(m.ID) {
+			continue
+		}
 
-			if _, ok := errors.AsType[*peer.CallError](err); ok {
-				silent = m.Node
-			}
+		var reply notify.RelayReply
+		ctx, cancel := context.WithTimeout(ctx, timeout)
+		err = w.Peers.Call(ctx, m.Cluster, "relay-notice", req, &reply)
+		cancel()
+
+		switch _, unanswered := errors.AsType[*peer.CallError](err); {
+		case unanswered:
+			silent = m.Node
+		case err != nil:
+		case !reply.ByProxy:
+			return reply, nil
+		case byProxy == nil || reply.Code >= 500: // which, unlike a refusal, is retried
+			byProxy = &reply
 		}
 	}
 
-	if err != nil && silent != "" { // the message may have arrived
-		return notify.RelayReply{Error: "the leader cannot connect to the receiver, and " + silent + " did not say whether it could"}, nil
+	switch {
+	case silent != "": // the message may have arrived
+		return notify.RelayReply{Error: "the leader cannot reach the receiver, and " + silent + " did not say whether it could"}, nil
+	case byProxy != nil:
+		return *byProxy, nil
 	}
-	return reply, err
+	return notify.RelayReply{}, err
 }
 
 // serveRelay sends a message for the leader.

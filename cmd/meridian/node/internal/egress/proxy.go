@@ -93,14 +93,21 @@ func (p *Proxy) Hint() string {
 	return "; HTTPS_PROXY is set on the node but not used, so set proxy.url in node.yaml if you need a proxy"
 }
 
-// StatusHint returns a clause for the error about a response's status if that may be the proxy's own. Without TLS there is
-// no tunnel, so nothing tells the two apart.
-func (p *Proxy) StatusHint(req *http.Request, code int) string {
+// MayHaveReplied reports whether a response's status may be the proxy's own, and not the destination's. Without TLS there
+// is no tunnel, so nothing tells the two apart.
+func (p *Proxy) MayHaveReplied(req *http.Request, code int) bool {
 	proxy, _ := p.For(req)
-	if proxy == nil || req.URL.Scheme == "https" {
+	denials := []int{http.StatusUnauthorized, http.StatusForbidden, http.StatusProxyAuthRequired}
+	return proxy != nil && req.URL.Scheme != "https" && (code >= 500 || slices.Contains(denials, code))
+}
+
+// StatusHint returns a clause for the error about a response's status if that may be the proxy's own.
+func (p *Proxy) StatusHint(req *http.Request, code int) string {
+	if !p.MayHaveReplied(req, code) {
 		return ""
 	}
 
+	proxy, _ := p.For(req)
 	hint := "; that may come from the proxy " + proxy.Host
 	if code == http.StatusUnauthorized || code == http.StatusProxyAuthRequired {
 		hint += ", so check the user and password in proxy.url in node.yaml"
