@@ -22,6 +22,8 @@ import (
 // would wait forever. It can handle an error, so it gets one.
 type diskGuard struct {
 	disk
+	present func() error // returns an error if the file is no longer in its directory
+
 	failed chan struct{} // closed when poisoned
 	once   sync.Once
 	err    error // set before failed is closed
@@ -37,7 +39,7 @@ type diskOp struct {
 }
 
 func newDiskGuard(d disk) *diskGuard {
-	return &diskGuard{disk: d, failed: make(chan struct{}), pending: map[*diskOp]struct{}{}}
+	return &diskGuard{disk: d, present: func() error { return nil }, failed: make(chan struct{}), pending: map[*diskOp]struct{}{}}
 }
 
 // poison marks the guard as failed. Only the first error is kept.
@@ -98,6 +100,17 @@ func (g *diskGuard) do(name string, benign func(error) bool, fn func() error) er
 		return exitOrReturn(err)
 	}
 	return err
+}
+
+// write is like do for an entry or a vote, which must not be acknowledged if it went to a deleted file.
+func (g *diskGuard) write(name string, fn func() error) error {
+	return g.do(name, nil, func() error {
+		err := fn()
+		if err := g.present(); err != nil {
+			g.poison(err)
+		}
+		return err
+	})
 }
 
 // exitOrReturn ends the calling goroutine, unless that is Raft's pipeline replication, to which it returns err.
@@ -172,7 +185,7 @@ func (g *diskGuard) GetLog(index uint64, log *raft.Log) error {
 func (g *diskGuard) StoreLog(log *raft.Log) error { return g.StoreLogs([]*raft.Log{log}) }
 
 func (g *diskGuard) StoreLogs(logs []*raft.Log) error {
-	return g.do("StoreLogs", nil, func() error { return g.disk.StoreLogs(logs) })
+	return g.write("StoreLogs", func() error { return g.disk.StoreLogs(logs) })
 }
 
 func (g *diskGuard) DeleteRange(from, to uint64) error {
@@ -180,11 +193,11 @@ func (g *diskGuard) DeleteRange(from, to uint64) error {
 }
 
 func (g *diskGuard) Set(key, value []byte) error {
-	return g.do("Set", nil, func() error { return g.disk.Set(key, value) })
+	return g.write("Set", func() error { return g.disk.Set(key, value) })
 }
 
 func (g *diskGuard) SetUint64(key []byte, value uint64) error {
-	return g.do("Set", nil, func() error { return g.disk.SetUint64(key, value) })
+	return g.write("Set", func() error { return g.disk.SetUint64(key, value) })
 }
 
 // isKeyNotFound reports whether err means that a key was never set. It compares the text, as Raft does.

@@ -37,6 +37,7 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 	inst.group.Go(func() { inst.watchRivals(work) })
 	inst.group.Go(func() { s.measureLinks(work, inst) })
 	inst.group.Go(func() { s.runStepAside(work, inst) })
+	inst.group.Go(func() { s.watchLogFile(work, inst) })
 
 	var why error
 	select {

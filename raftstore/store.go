@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -96,8 +97,14 @@ func (s *Store) Run(ctx context.Context) error {
 			return err
 		}
 
-		if repair && errors.Is(err, errLogLost) && s.cfg.OnLost != nil {
+		deleted := errors.Is(err, ErrDeleted)
+		if (deleted || (repair && errors.Is(err, errLogLost))) && s.cfg.OnLost != nil {
 			s.cfg.OnLost(err)
+		}
+		if deleted { // a new file would lack this node's votes
+			s.setProblem(err.Error())
+			<-ctx.Done()
+			return nil
 		}
 
 		repair = isRepairable(err)
@@ -214,6 +221,10 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	}
 
 	inst.guard = newDiskGuard(d)
+	if inst.guard.present, err = newPresenceCheck(filepath.Join(s.cfg.Dir, logFileName)); err != nil {
+		return err
+	}
+
 	files, err := openSnapshots(s.cfg.Dir, s.raftLogger)
 	if err != nil {
 		return fmt.Errorf("opening the raft snapshots in %s: %w", s.cfg.Dir, err)

@@ -2,6 +2,7 @@ package node
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -127,4 +128,23 @@ func TestRejoinIsRefused(t *testing.T) {
 	if _, ok := nodetest.MemberOf(n1, "ns2"); ok {
 		t.Error("it was taken back")
 	}
+}
+
+// A node whose data directory is deleted under it says so, rejoins, and can then restart alone.
+func TestDeletedDataDirectory(t *testing.T) {
+	nodes, cfgs, stops := startThreeNodes(t)
+	commitChanges(t, nodes[0], 1)
+	old := nodes[1].id.Get()
+
+	nodetest.Must(t, os.Rename(cfgs[1].DataDir, filepath.Join(t.TempDir(), "gone")))
+	nodetest.Eventually(t, "it votes under another id", rejoinedAs(nodes[0], "ns2", old))
+	if got := nodes[0].Cluster(t.Context()).Critical; !strings.Contains(strings.Join(got, "\n"), "ns2: files in "+cfgs[1].DataDir+" were deleted") {
+		t.Errorf("got the critical alarms %q, want one about the deletion", got)
+	}
+
+	for _, stop := range stops {
+		stop()
+	}
+	n2, _ := restartNode(t, cfgs[1])
+	nodetest.Eventually(t, "it serves its journal", func() bool { return n2.Ready() == nil && n2.State().Secrets.Has("s0") })
 }

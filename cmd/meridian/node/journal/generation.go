@@ -62,7 +62,20 @@ func (l *logFile) append(entries []entry) error {
 	if _, err := l.Write(b); err != nil {
 		return err
 	}
-	return l.Sync()
+	return errors.Join(l.Sync(), l.checkPresent())
+}
+
+// checkPresent returns an error if the log has been deleted or replaced, after which writes to it still succeed.
+func (l *logFile) checkPresent() error {
+	open, err := l.Stat()
+	if err != nil {
+		return err
+	}
+
+	if found, err := os.Stat(l.Name()); errors.Is(err, os.ErrNotExist) || (err == nil && !os.SameFile(open, found)) {
+		return fmt.Errorf("%s was deleted or replaced", l.Name())
+	}
+	return nil
 }
 
 // full reports whether a new generation is due.

@@ -174,6 +174,14 @@ func (j *Journal) Discard() {
 	j.wakeWriter()
 }
 
+// Rewrite has the whole state written again, because the files may have been deleted. It does not wait for the disk.
+func (j *Journal) Rewrite() {
+	j.mu.Lock()
+	j.rebase = true
+	j.mu.Unlock()
+	j.wakeWriter()
+}
+
 // wakeWriter tells Run that there is work, without blocking.
 func (j *Journal) wakeWriter() {
 	select {
@@ -222,6 +230,9 @@ func (j *Journal) flush() error {
 
 	if rebase {
 		j.closeLog()
+		if err := os.MkdirAll(j.dir, 0o700); err != nil { // it may have been deleted
+			return j.recordFailure(err, forget)
+		}
 	}
 	if forget {
 		if err := errors.Join(j.prune(0), atomicfile.SyncDir(j.dir)); err != nil { // a power cut must not bring it back

@@ -249,7 +249,7 @@ func TestRecoversFromWriteFailure(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "j")
 	j, _ := mustOpen(t, dir)
 	states, data := makeChanges(t, policy.NewState(), 2)
-	if err := os.RemoveAll(dir); err != nil {
+	if err := errors.Join(os.RemoveAll(dir), os.WriteFile(dir, nil, 0o600)); err != nil {
 		t.Fatal(err)
 	}
 
@@ -264,13 +264,38 @@ func TestRecoversFromWriteFailure(t *testing.T) {
 			}
 		}
 
-		if err := os.MkdirAll(dir, 0o700); err != nil {
+		if err := os.Remove(dir); err != nil {
 			t.Fatal(err)
 		}
 
 		j.Append(states[1].Index, data[1], states[1])
 		if _, err := j.Wait(ctx, states[1].Index); err != nil {
 			t.Fatal(err)
+		}
+	})
+
+	_, s := mustOpen(t, dir)
+	wantState(t, s, states[1])
+}
+
+// A change that went to a deleted log does not count as saved until the journal has been written again.
+func TestDeletedJournalIsWrittenAgain(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "j")
+	j, _ := mustOpen(t, dir)
+	states, data := makeChanges(t, policy.NewState(), 2)
+
+	withRunning(t, j, func(ctx context.Context) {
+		for i, s := range states {
+			if i > 0 {
+				if err := os.RemoveAll(dir); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			j.Append(s.Index, data[i], s)
+			if _, err := j.Wait(ctx, s.Index); err != nil {
+				t.Fatal(err)
+			}
 		}
 	})
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -158,12 +159,37 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 
 // handleLostLog handles the loss of Raft's data: the node rejoins under a new ID if it knows any other node.
 func (m *Manager) handleLostLog(why error) {
+	if errors.Is(why, raftstore.ErrDeleted) {
+		m.saveFromMemory()
+	}
+
 	if len(m.OtherNodes())+len(m.Config.Cluster.Join) > 0 { // its list of members may be lost too
 		m.Rejoin(why.Error())
 		return
 	}
 	text := recoverAdvice
 	m.problemText.Store(&text)
+}
+
+// saveFromMemory writes the state and the cluster key again after a deletion in the data directory. This process may
+// have the only copies, and a rejoin or a recovery can make everything else from them.
+func (m *Manager) saveFromMemory() {
+	m.deleted.Store(true)
+	m.Log.Error("files were deleted from the data directory; saving the state and the cluster's key again", "dir", m.Config.DataDir)
+
+	m.Journal.Rewrite()
+	if key := m.Dir.Key(); key != nil {
+		if err := m.Dir.Write(datadir.ClusterKeyFile, key); err != nil {
+			m.Log.Error("could not save the cluster's key", "error", err)
+		}
+	}
+}
+
+// AddDeletionAlarm raises an alarm if files were deleted from the data directory since the node started.
+func (m *Manager) AddDeletionAlarm(a *policy.Alarms) {
+	if m.deleted.Load() {
+		a.RaiseCritical("data-deleted", "files in %s were deleted while the node was running, so it saves its state again from memory; find the cause, check its backups, and reload the node to recreate its socket and local tokens", m.Config.DataDir)
+	}
 }
 
 // recoverAdvice is the remedy for a node that cannot run Raft and knows no other node.

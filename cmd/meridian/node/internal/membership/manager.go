@@ -96,6 +96,7 @@ type Manager struct {
 	joining           atomic.Bool                     // the node is joining with its token
 	rejoinReason      chan string                     // carries the reason for a rejoin
 	diverged          atomic.Bool                     // the state has diverged, so the rejoin must discard it
+	deleted           atomic.Bool                     // files were deleted from the data directory
 	recoveredPeer     atomic.Pointer[string]          // address of a node whose cluster was recovered without this one
 	removed           chan struct{}                   // closed when the node is removed from the cluster
 	withdrawOnce      sync.Once

@@ -96,6 +96,8 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 		a.RaiseWarning("raft-snapshot-unsaved", "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", svc.Config.DataDir)
 	}
 
+	svc.Members.AddDeletionAlarm(&a)
+
 	stalls := svc.Stalls()
 	stalls.Add(&a)
 	alarms.AddCrashLoop(&a, svc.Crashes)
