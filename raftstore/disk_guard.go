@@ -22,7 +22,8 @@ import (
 // would wait forever. It can handle an error, so it gets one.
 type diskGuard struct {
 	disk
-	present func() error // returns an error if the file is no longer in its directory
+	present  func() error            // returns an error if the file is no longer in its directory
+	checkCut func(from uint64) error // returns an error if the log must keep the entries from an index on; may be nil
 
 	failed chan struct{} // closed when poisoned
 	once   sync.Once
@@ -189,7 +190,20 @@ func (g *diskGuard) StoreLogs(logs []*raft.Log) error {
 }
 
 func (g *diskGuard) DeleteRange(from, to uint64) error {
-	return g.do("DeleteRange", nil, func() error { return g.disk.DeleteRange(from, to) })
+	return g.do("DeleteRange", nil, func() error {
+		first, err := g.disk.FirstIndex()
+		if err != nil {
+			return err
+		}
+
+		if isCut := first > 0 && from > first; isCut && g.checkCut != nil { // compaction begins at the first entry
+			if err := g.checkCut(from); err != nil {
+				g.poison(err)
+				return err
+			}
+		}
+		return g.disk.DeleteRange(from, to)
+	})
 }
 
 func (g *diskGuard) Set(key, value []byte) error {

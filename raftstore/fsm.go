@@ -18,8 +18,9 @@ import (
 // the longer-lived stateHolder.
 type fsm struct {
 	holder       *stateHolder
-	state        *policy.State // used only on Raft's goroutine
-	delivered    uint64        // index of the last entry that Raft delivered
+	state        *policy.State                // used only on Raft's goroutine
+	delivered    uint64                       // index of the last entry that Raft delivered
+	last         atomic.Pointer[appliedEntry] // the last change in state; never nil
 	stopped      atomic.Pointer[apierr.Error]
 	applying     atomic.Pointer[time.Time] // when the entry that is being applied began, or nil
 	appliedBytes atomic.Int64              // weight of the entries applied since the last raft snapshot
@@ -30,10 +31,13 @@ type fsm struct {
 // newFSM returns a Raft state machine that starts from h's state if that has applied no entries, else from an empty
 // one.
 func newFSM(h *stateHolder) *fsm {
-	if s := h.state.Load(); s.Index == 0 {
-		return &fsm{holder: h, state: s}
+	f := &fsm{holder: h, state: h.state.Load()}
+	if f.state.Index > 0 {
+		f.state = policy.NewState()
 	}
-	return &fsm{holder: h, state: policy.NewState()}
+
+	f.last.Store(new(appliedEntry))
+	return f
 }
 
 // Apply applies one entry and returns its policy.Outcome. If this version cannot apply it, Apply returns an error for
@@ -55,21 +59,10 @@ func (f *fsm) Apply(l *raft.Log) any {
 
 	prev := f.state
 	f.state = c.State
+	f.last.Store(&appliedEntry{l.Index, checksum(l)})
 	f.appliedBytes.Add(c.weight())
 	f.holder.advance(prev, c)
 	return c.Outcome
-}
-
-// Snapshot captures the state. It fails if applying has stopped, because the log must keep the entry for a later
-// version (I-12). It also fails while the state is ahead of Raft, which would reapply entries to the snapshot.
-func (f *fsm) Snapshot() (raft.FSMSnapshot, error) {
-	if err := f.stopped.Load(); err != nil {
-		return nil, err
-	}
-	if f.delivered < f.state.Index {
-		return nil, fmt.Errorf("cannot take a raft snapshot yet: Raft is still replaying its log, and has reached only entry %[2]d of %[1]d", f.state.Index, f.delivered)
-	}
-	return fsmSnapshot{f.state, &f.appliedBytes, f.appliedBytes.Load()}, nil
 }
 
 // Restore replaces the state with a raft snapshot's, unless that is no newer.
@@ -92,6 +85,7 @@ func (f *fsm) Restore(r io.ReadCloser) (err error) {
 	}
 
 	f.state, f.delivered = s, s.Index
+	f.last.Store(&appliedEntry{index: s.Index})
 	f.stopped.Store(nil) // the state is now past the entry that could not be applied
 	f.holder.restore(s)
 	return nil

@@ -38,6 +38,10 @@ func (s *Store) runInstance(ctx context.Context, inst *instance) error {
 	inst.group.Go(func() { s.measureLinks(work, inst) })
 	inst.group.Go(func() { s.runStepAside(work, inst) })
 	inst.group.Go(func() { s.watchLogFile(work, inst) })
+	inst.group.Go(func() { s.watchDivergence(work, inst) })
+	if t, ok := inst.trans.(*screenedTransport); ok {
+		inst.group.Go(func() { t.run(work) })
+	}
 
 	var why error
 	select {

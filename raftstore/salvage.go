@@ -104,3 +104,36 @@ func CreateLog(dir string) error {
 	}
 	return d.Close()
 }
+
+// CopyVotes creates a Raft directory with an empty log, and with the term and the last vote of the one at from. Its
+// server may keep its ID, because it cannot vote twice in a term. Raft must not be open.
+func CopyVotes(from, to string) error {
+	if err := os.MkdirAll(to, 0o700); err != nil {
+		return err
+	}
+
+	return catchPanic(func() (err error) {
+		old, err := openDisk(from)
+		if err != nil {
+			return err
+		}
+		defer func() { _ = old.Close() }()
+
+		empty, err := openDisk(to)
+		if err != nil {
+			return err
+		}
+		defer func() { err = errors.Join(err, empty.Close()) }()
+
+		for _, key := range []string{"CurrentTerm", "LastVoteTerm", "LastVoteCand"} { // as the library stores them
+			value, err := old.Get([]byte(key))
+			if err == nil {
+				err = empty.Set([]byte(key), value)
+			}
+			if err != nil && !isKeyNotFound(err) {
+				return err
+			}
+		}
+		return nil
+	})
+}

@@ -66,7 +66,7 @@ func Open(cfg Config) (*Store, error) {
 
 // Run keeps Raft running until ctx is done. Whenever the disk fails or hangs, it reopens Raft with a backoff of up to
 // 10 s; Status reports the error meanwhile, and State stays available. Run fails only if another process has the
-// directory open, or if a hanging disk keeps it from stopping within 5 s.
+// directory open, if a hanging disk keeps it from stopping within 5 s, or with [ErrDiverged].
 func (s *Store) Run(ctx context.Context) error {
 	s.raftLogger.stop.run.Store(&ctx)
 	s.cfg.Calls.Handle(callPropose, s.handlePropose)
@@ -75,8 +75,9 @@ func (s *Store) Run(ctx context.Context) error {
 	s.cfg.Calls.Handle(callStatus, s.handleStatus)
 	s.cfg.Calls.Handle(callLinks, s.handleLinks)
 	s.cfg.Calls.Handle(callStepDown, s.handleStepDown)
+	s.cfg.Calls.Handle(callLog, s.handleLog)
 	defer func() {
-		for _, name := range []string{callPropose, callRelay, callMember, callStatus, callLinks, callStepDown} {
+		for _, name := range []string{callPropose, callRelay, callMember, callStatus, callLinks, callStepDown, callLog} {
 			s.cfg.Calls.Handle(name, nil)
 		}
 	}()
@@ -94,6 +95,10 @@ func (s *Store) Run(ctx context.Context) error {
 			if ctx.Err() != nil && !errors.Is(err, errDiskHung) {
 				return nil
 			}
+			return err
+		}
+
+		if errors.Is(err, ErrDiverged) {
 			return err
 		}
 
@@ -138,6 +143,7 @@ type instance struct {
 	lastIndexAtOpen uint64 // the log's last index when it was opened
 	trans           raft.Transport
 	campaign        campaign
+	screen          screen
 	ended           chan struct{} // closed when the instance stops, to release waiting calls
 	barrierWanted   chan struct{} // requests a barrier after commits
 	inFlight        atomic.Int64
@@ -156,6 +162,7 @@ func (s *Store) openInstance(ctx context.Context, repair bool) (*instance, error
 	opened, abandoned := make(chan result), make(chan struct{})
 	go func() {
 		inst := &instance{ended: make(chan struct{}), barrierWanted: make(chan struct{}, 1)}
+		inst.screen.waiting = make(chan leadership, 1)
 		r := result{err: errors.New("starting Raft was aborted before it returned a result or an error")}
 		defer func() { // runs on Goexit too
 			if p := recover(); p != nil {
@@ -270,7 +277,10 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 	inst.fsm.validated = cmp.Or(s.cfg.Validated, new(change.ValidationCache))
 	if existing && !s.cfg.Joined { // State came from this log, so any difference is damage to the log
 		inst.fsm.state = s.State()
+		inst.fsm.last.Store(findApplied(d, files, inst.fsm.state))
 	}
+
+	inst.guard.checkCut = func(from uint64) error { return s.checkCut(inst, from) }
 	if s.cfg.Streams != nil {
 		s.cfg.Streams.Mend()
 	}
@@ -315,7 +325,7 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 		return s.cfg.hooks.transport()
 	}
 
-	return &transport{
+	t := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
 			Stream:  newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr),
 			MaxPool: poolSize,
@@ -327,6 +337,7 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 		resolve: s.cfg.Where, ended: inst.ended, replicatesTo: func(id raft.ServerID) bool { return s.running.Load() == inst && inst.replicatesTo(id) },
 		heartbeats: map[raft.ServerID]*signal{}, campaign: &inst.campaign,
 	}
+	return &screenedTransport{t, func(rpc raft.RPC) bool { return s.admits(inst, rpc) }, make(chan raft.RPC)}
 }
 
 // replicatesTo reports whether this node is the leader and id is in its configuration.

@@ -306,7 +306,7 @@ func TestVotesOverDeadConnections(t *testing.T) {
 		port = must(peer.New(peer.Config{Listener: l, Identity: nd.id, Logger: nd.cfg.Logger}))
 		s := &Store{cfg: nd.cfg, raftLogger: newRaftLogger(nd.cfg.Logger)}
 		s.cfg.Streams = port.Streams()
-		trans = s.newTransport(new(instance)).(*transport)
+		trans = s.newTransport(new(instance)).(*screenedTransport).transport
 		ctx, cancel := context.WithCancel(context.Background())
 		var group sync.WaitGroup
 		group.Go(func() { _ = port.Run(ctx) })

@@ -1,6 +1,8 @@
 package node
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -66,5 +68,54 @@ func TestDivergedNodeRejoins(t *testing.T) {
 	stop()
 	if _, s, err := journal.Open(n2.dir.Path(datadir.JournalDir), nodetest.DiscardLog()); err != nil || s == nil || s.Index < at || s.Secrets.Has("wrong") {
 		t.Errorf("its journal still has what was wrong, or nothing: %v", err)
+	}
+}
+
+// A node that is ahead of a restored majority takes over their state without a restart, and says what it has lost.
+func TestNodeAheadStartsOver(t *testing.T) {
+	nodes, cfgs, stops := startThreeNodes(t)
+	hash := sha256.Sum256([]byte("leaked"))
+	leaked := policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "leaked", Hash: hash[:], Role: policy.RoleViewer}
+	commit := func(b change.Body) {
+		nodetest.Eventually(t, "a change is committed", func() bool {
+			_, err := nodes[0].Propose(t.Context(), change.Change{Request: change.KindOf(b), Actor: "test", Body: b})
+			return err == nil
+		})
+	}
+	commit(change.PutToken{Token: leaked})
+
+	snapshots := t.TempDir()
+	for i := 1; i < 3; i++ {
+		stops[i]()
+		_ = os.Remove(nodes[i].dir.Path(policy.SocketName)) // which cannot be copied
+		nodetest.Must(t, os.CopyFS(filepath.Join(snapshots, cfgs[i].Node), os.DirFS(cfgs[i].DataDir)))
+		nodes[i], stops[i] = restartNode(t, cfgs[i])
+	}
+
+	commit(change.DeleteToken{ID: leaked.ID})
+	for _, stop := range stops {
+		stop()
+	}
+
+	for i := 1; i < 3; i++ {
+		nodetest.Must(t, os.RemoveAll(cfgs[i].DataDir))
+		nodetest.Must(t, os.Rename(filepath.Join(snapshots, cfgs[i].Node), cfgs[i].DataDir))
+		nodes[i], _ = restartNode(t, cfgs[i])
+	}
+	nodetest.Eventually(t, "the restored nodes have a leader", func() bool { return nodes[1].leaders.LeaderID() != "" })
+
+	restartNode(t, cfgs[0])
+	nodetest.Eventually(t, "it has the others' state, and names the loss", func() bool {
+		c := nodes[1].Cluster(t.Context())
+		differs := slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.Hash != c.Members[0].Hash || m.Published.Index != m.Applied })
+		return !differs && strings.Contains(strings.Join(c.Critical, "\n"), "the revocation of token "+leaked.ID)
+	})
+
+	kept, _ := filepath.Glob(filepath.Join(cfgs[0].DataDir, datadir.KeptPrefix+"*", "journal.before"))
+	if len(kept) != 1 {
+		t.Fatalf("got the kept journals %q, want one", kept)
+	}
+	if _, s, err := journal.Open(kept[0], nodetest.DiscardLog()); err != nil || s == nil || s.Tokens.Has(leaked.ID) {
+		t.Errorf("the kept journal lacks the revocation; error %v", err)
 	}
 }

@@ -27,6 +27,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/losses"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
@@ -116,6 +117,7 @@ type Node struct {
 	members      *membership.Manager
 	leaders      *membership.LeaderTracker
 	freshness    *freshness.Tracker
+	losses       *losses.Watcher
 	upgradeTimer leader.UpgradeTimer
 	validated    change.ValidationCache // shared by the log, dry runs and canaries
 

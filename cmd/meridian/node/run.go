@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -113,6 +114,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
 	work.Go(func() error { return n.members.NewWakeGuard(n.publisher.ServedIndex, n.dns.SetWithheld).Run(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
+	work.Go(func() error { return n.losses.Run(workCtx) })
 	work.Go(func() error { return n.awaitRestart(workCtx) })
 
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
@@ -136,7 +138,10 @@ func (n *Node) Run(ctx context.Context) error {
 		err = e
 	}
 	if replaced {
-		return restart.LameDuck(ctx, n.newProcess, stopDNS, n.runAgain, n.log)
+		return restart.LameDuck(ctx, n.newProcess, stopDNS, n.runAgain(), n.log)
+	}
+	if errors.Is(err, membership.ErrStartOver) {
+		return restart.InProcess(ctx, stopDNS, n.runAgain(), n.log)
 	}
 	return err
 }
@@ -282,17 +287,21 @@ func (n *Node) awaitRestart(ctx context.Context) error {
 	return nil
 }
 
-// runAgain runs a new Node in this process, which takes over through before as a new process would.
-func (n *Node) runAgain(ctx context.Context, before io.ReadWriteCloser) (err error) {
-	opts := n.opts
-	opts.Before = before
-	if opts.Sockets, err = n.sockets.Files(); err != nil {
-		return err
-	}
+// runAgain returns a function that runs a new Node in this process, which takes over through before as a new process
+// would. The function does not refer to n, so that its state can be freed.
+func (n *Node) runAgain() func(ctx context.Context, before io.ReadWriteCloser) error {
+	cfg, opts, sockets := n.cfg, n.opts, n.sockets
 
-	next, err := open(n.cfg, opts, false) // a broken file must not keep the node from coming back
-	if err != nil {
-		return err
+	return func(ctx context.Context, before io.ReadWriteCloser) (err error) {
+		opts.Before = before
+		if opts.Sockets, err = sockets.Files(); err != nil {
+			return err
+		}
+
+		next, err := open(cfg, opts, false) // a broken file must not keep the node from coming back
+		if err != nil {
+			return err
+		}
+		return next.Run(ctx)
 	}
-	return next.Run(ctx)
 }

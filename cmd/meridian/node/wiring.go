@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/losses"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
@@ -77,6 +78,9 @@ func (n *Node) connectCluster() {
 	})
 
 	n.connectIsland()
+	n.losses = &losses.Watcher{
+		Dir: n.dir, State: n.State, Log: n.log, Current: func() bool { return n.freshness.Lag().For == 0 },
+	}
 	n.confirmer = &publish.Confirmer{
 		State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp,
 	}
@@ -197,7 +201,7 @@ func (n *Node) connectStatus() {
 		State: n.State, Logs: n.requests.Logs, Journal: n.journal, Backups: n.backups, Files: n.files, ACME: n.acme,
 		Port: n.port, Peers: n.peers, Members: n.members, Leaders: n.leaders, Freshness: n.freshness,
 		Upgrade: &n.upgradeTimer, DNS: n.dns, DNSReach: n.dnsReach, Publisher: n.publisher, Outgoing: n.outgoing,
-		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes,
+		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses,
 		Wall: func() time.Time { return n.wall() },
 	}
 }

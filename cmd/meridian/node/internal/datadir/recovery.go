@@ -8,10 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 )
 
-// A recovery writes to RecoveringDir, and renames it to RecoveredDir when it is complete.
+// A recovery writes to RecoveringDir, and renames it to RecoveredDir when it is complete. Once applied, that holds the
+// old data, and its name is KeptPrefix and the time.
 const (
 	RecoveredDir  = "recovered"
 	RecoveringDir = "recovered.new"
+	KeptPrefix    = "before-recovery-"
 )
 
 // ApplyRecovery swaps in the data that a recovery has written, if any, and keeps the old data aside. If it is
@@ -37,5 +39,5 @@ func (d *Dir) ApplyRecovery() error {
 	if err := errors.Join(atomicfile.SyncDir(recovered.rootPath), atomicfile.SyncDir(d.rootPath)); err != nil {
 		return err
 	}
-	return os.Rename(recovered.rootPath, d.Path("before-recovery-"+time.Now().UTC().Format("20060102T150405.000")))
+	return os.Rename(recovered.rootPath, d.Path(KeptPrefix+time.Now().UTC().Format("20060102T150405.000")))
 }

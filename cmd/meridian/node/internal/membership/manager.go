@@ -168,7 +168,7 @@ func (m *Manager) AwaitStore(ctx context.Context) *raftstore.Store {
 }
 
 // Run makes this node a member of its cluster and runs Raft, rejoining when necessary, until ctx is done or the
-// node is removed.
+// node is removed. It returns [ErrStartOver] if the node has diverged.
 func (m *Manager) Run(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -189,6 +189,9 @@ func (m *Manager) Run(ctx context.Context) error {
 	if m.IsRemoved() {
 		m.OnRemoved()
 		return nil
+	}
+	if errors.Is(err, raftstore.ErrDiverged) {
+		return m.startOver(ctx, err)
 	}
 	return err
 }

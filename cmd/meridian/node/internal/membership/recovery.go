@@ -255,7 +255,7 @@ func (r *Recovery) Close() {
 
 // Run writes the data of the new cluster beside the node's existing data, which it leaves untouched. The node's next
 // start swaps them.
-func (r *Recovery) Run() (err error) {
+func (r *Recovery) Run() error {
 	s := r.remains.State
 	member := MemberRecord(r.cfg, r.id)
 	member.Voter = true
@@ -275,7 +275,24 @@ func (r *Recovery) Run() (err error) {
 		return err
 	}
 
-	staging := datadir.New(r.dir.Path(datadir.RecoveringDir))
+	return stageRecovery(r.dir, r.id, func(staging *datadir.Dir) error {
+		if err := staging.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
+			return err
+		}
+		if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
+			return err
+		}
+		if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {
+			return err
+		}
+		return journal.CopyFallback(r.dir.Path(datadir.JournalDir), staging.Path(datadir.JournalDir))
+	})
+}
+
+// stageRecovery prepares the data that the next start swaps in, for a node that will then have the given ID. fill
+// writes the journal and Raft's log. An error leaves nothing behind.
+func stageRecovery(dir *datadir.Dir, id string, fill func(staging *datadir.Dir) error) (err error) {
+	staging := datadir.New(dir.Path(datadir.RecoveringDir))
 	if err := os.RemoveAll(staging.Root()); err != nil { // left by an interrupted run
 		return err
 	}
@@ -285,35 +302,26 @@ func (r *Recovery) Run() (err error) {
 		}
 	}()
 
-	if err := staging.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
+	if err := fill(staging); err != nil {
 		return err
 	}
-	if err := staging.Write(datadir.ServerIDFile, []byte(r.id)); err != nil {
+	if err := staging.Write(datadir.ServerIDFile, []byte(id)); err != nil {
 		return err
 	}
-	if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {
+	if err := raftstore.CopyClockOffset(dir.Path(datadir.RaftDir), staging.Path(datadir.RaftDir)); err != nil {
 		return err
 	}
-	if err := raftstore.CopyClockOffset(r.dir.Path(datadir.RaftDir), staging.Path(datadir.RaftDir)); err != nil {
-		return err
-	}
-	if err := journal.Write(staging.Path(datadir.JournalDir), next, r.log); err != nil {
-		return err
-	}
-	if err := journal.CopyFallback(r.dir.Path(datadir.JournalDir), staging.Path(datadir.JournalDir)); err != nil {
-		return err
-	}
-	if err := chownLike(staging.Root(), r.cfg.DataDir); err != nil {
+	if err := chownLike(staging.Root(), dir.Root()); err != nil {
 		return err
 	}
 	if err := atomicfile.SyncDir(staging.Root()); err != nil {
 		return err
 	}
-	if err := os.Rename(staging.Root(), r.dir.Path(datadir.RecoveredDir)); err != nil {
+	if err := os.Rename(staging.Root(), dir.Path(datadir.RecoveredDir)); err != nil {
 		return err
 	}
 
-	return atomicfile.SyncDir(r.cfg.DataDir)
+	return atomicfile.SyncDir(dir.Root())
 }
 
 // chownLike gives everything in dir the owner of from. Recovery may run as root, while the node runs as its own user.

@@ -27,12 +27,17 @@ func (m *Manager) Rejoin(why string) {
 	}
 }
 
-// abandonID moves the old ID's Raft data aside, and discards the state if it has diverged. Raft must have stopped.
-func (m *Manager) abandonID(ctx context.Context, why string) error {
+// leaveRaft withdraws what the node offers only while Raft runs.
+func (m *Manager) leaveRaft() {
 	m.Port.ServeJoin(nil, nil)
 	m.Port.ServeRejoin(nil)
 	m.store.Store(nil)
 	m.Leaders.forget()
+}
+
+// abandonID moves the old ID's Raft data aside, and discards the state if it has diverged. Raft must have stopped.
+func (m *Manager) abandonID(ctx context.Context, why string) error {
+	m.leaveRaft()
 
 	if m.diverged.Swap(false) {
 		m.Publisher.MarkCorrupt()

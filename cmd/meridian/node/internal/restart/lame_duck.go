@@ -24,8 +24,18 @@ func LameDuck(
 		return nil
 	}
 
-	for ctx.Err() == nil {
+	if ctx.Err() == nil {
 		log.Error("the new process exited before it was ready; restarting the node in this process, which keeps serving its last state")
+	}
+	return InProcess(ctx, stopDNS, runNode, log)
+}
+
+// InProcess restarts the node within this process, which serves only DNS until the new node does. It returns when that
+// node stops. runNode is as for [LameDuck].
+func InProcess(
+	ctx context.Context, stopDNS func(), runNode func(ctx context.Context, before io.ReadWriteCloser) error, log *slog.Logger,
+) error {
+	for ctx.Err() == nil {
 		conn, ended := startInProcess(ctx, runNode)
 		answered := HandOver(ctx, conn, stopDNS)
 		err := <-ended

@@ -97,6 +97,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	}
 
 	svc.Members.AddDeletionAlarm(&a)
+	svc.Losses.AddAlarms(&a)
 
 	stalls := svc.Stalls()
 	stalls.Add(&a)

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/losses"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
@@ -49,6 +50,7 @@ type Service struct {
 	Members   *membership.Manager
 	Leaders   *membership.LeaderTracker
 	Freshness *freshness.Tracker
+	Losses    *losses.Watcher
 	Upgrade   *leader.UpgradeTimer
 
 	// Serving and probing.

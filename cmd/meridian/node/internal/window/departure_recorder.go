@@ -29,6 +29,9 @@ func (r *Recorder) RecordSwap(l publish.Swap) {
 			served = nil // the journal's state did not compile, so assume that it served everything
 		}
 		r.Store.accountForRestart(r.Initial, served)
+		if r.Initial == nil {
+			r.Store.accountForLostState(l.Next)
+		}
 	}
 
 	gone := r.Tracker.Record(l)

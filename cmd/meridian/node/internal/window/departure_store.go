@@ -150,6 +150,18 @@ func (st *Store) accountForRestart(journalled *policy.State, now *snapshot.Snaps
 	}
 }
 
+// accountForLostState accounts for a node that has served before, but started without a state. Nothing tells what it
+// served, so that may have been any endpoint of its first snapshot.
+func (st *Store) accountForLostState(first *snapshot.Snapshot) {
+	if st.reached.Index == 0 {
+		return
+	}
+
+	st.tracker.mu.Lock()
+	defer st.tracker.mu.Unlock()
+	st.tracker.assumeAllServed(first.State, first)
+}
+
 // Run saves the file whenever the tracker changes, and once more when ctx is done.
 func (st *Store) Run(ctx context.Context) error {
 	pace := time.NewTicker(minSaveInterval)

@@ -128,6 +128,21 @@ func TestWindowsOutliveTheProcess(t *testing.T) {
 		})
 	}
 
+	t.Run("a node that has given up its state may have served anything", func(t *testing.T) {
+		_, _, served := start(t)
+		first, err := snapshot.Compile(nil, gone, snapshot.Local{})
+		nodetest.Must(t, err)
+
+		for dir, want := range map[string]time.Duration{served: 30 * time.Second, t.TempDir(): 0} {
+			r := newTrackerFixture(t)
+			r.newStore(dir, "boot-1").accountForLostState(first)
+			r.publish(gone)
+			if left := max(0, r.timeLeft(epA)); left != want {
+				t.Errorf("the window is open for %v, want %v", left, want)
+			}
+		}
+	})
+
 	t.Run("a state that cannot be compiled", func(t *testing.T) {
 		r := newTrackerFixture(t)
 		r.newStore(t.TempDir(), "boot-1").accountForRestart(up, nil)
