@@ -120,6 +120,9 @@ type Verdict struct {
 	PenaltyAt int64          `json:"penaltyAt,omitempty"` // state clock when Penalty was last set
 	// Ramp is the percentage of its clients that the endpoint has regained. It is 100 once recovery is complete.
 	Ramp int `json:"ramp"`
+	// RampsInPool is true during a ramp if the rest of the pool had the endpoint's clients until it recovered. From
+	// feature.PoolRamps.
+	RampsInPool bool `json:"rampsInPool,omitempty"`
 	// Waits is why the verdict stays down although the vantages agree that the target is up.
 	Waits string `json:"waits,omitempty"`
 	// Resumed is true if an operator has allowed it to come up again.
@@ -173,6 +176,7 @@ type Health struct {
 	Rated  bool     // some check has a verdict on its failure rate
 	Flaky  bool     // down only by checks that are flaky; see FailureVerdict
 
+	RampsInPool bool               // as in the verdict of some check
 	FailedOnce  bool               // some check is down, or has been before
 	Provisional bool               // unknown, but it would be up if its provisional verdicts were
 	Standing    *ReplicationStatus // as from [State.ReplicationStatusOf]
@@ -253,6 +257,7 @@ func (s *State) combineVerdicts(checks []string, need int, down map[string]bool)
 		case v.Status == Up:
 			up++
 			ramps = append(ramps, v.Ramp)
+			h.RampsInPool = h.RampsInPool || v.RampsInPool
 		case v.Provisional:
 			provisional++
 			unknown++

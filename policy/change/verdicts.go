@@ -15,6 +15,7 @@ type RecordVerdicts struct {
 func (b RecordVerdicts) apply(tx *txn) error {
 	live, seenPools := map[string]bool{}, map[string]bool{} // only for the affected pools
 	drained := map[string]bool{}
+	ramps := newRampJudge(tx.base)
 	var pools []string
 	for _, e := range b.Edges {
 		if pool, _, _ := strings.Cut(e.Check, "/"); !seenPools[pool] {
@@ -41,6 +42,7 @@ func (b RecordVerdicts) apply(tx *txn) error {
 
 		fails := e.Status == policy.Down && current.Status != policy.Down
 		e.DownWhileDrained = e.Status != policy.Up && (current.DownWhileDrained || (fails && drained[e.Check]))
+		e.RampsInPool = ramps.inPool(&current, &e.Verdict)
 
 		e.PassedIPv4, e.PassedIPv6 = current.PassedIPv4, current.PassedIPv6
 		tx.Verdicts.Set(e.Check, e.Verdict)

@@ -93,7 +93,8 @@ const (
 	HostnameDrains  = 16 // a control can target a server by its hostname
 
 	// Level 17 has a name for each of its subjects.
-	Renames = 17 // drains and holds follow the servers that a change renames
+	PoolRamps = 17 // a ramp keeps clients in a pool that stayed available
+	Renames   = 17 // drains and holds follow the servers that a change renames
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -18,7 +18,7 @@ func (t *Tree) MoveReasons(bands []Band) (list []string) {
 			continue
 		}
 
-		for _, e := range effectsOn(p, bands) {
+		for _, e := range t.effectsOn(p, bands) {
 			if members[e] == nil {
 				effects = append(effects, e)
 			}
@@ -45,15 +45,18 @@ type moveEffect struct {
 }
 
 // effectsOn returns the effects of the control and the ramp on a picked member, as far as it has them.
-func effectsOn(p Pick, bands []Band) []moveEffect {
+func (t *Tree) effectsOn(p Pick, bands []Band) []moveEffect {
 	m := &p.Pool.Members[p.Member]
 	on := m.percentages()
 	limit, ramp := moveEffect{controlID: m.Shared, percent: on.kept}, moveEffect{percent: min(on.recovery, on.regained)}
+	pool := slices.Index(t.Pools, p.Pool)
 	for _, b := range bands {
 		if b.out.controls.has(m.control()) {
 			limit.moved += b.To - b.From
 		}
-		if b.out.rampsOut(m) || on.regained <= b.out.ramps {
+
+		isOut := b.Tree.Pools[pool].Members[p.Member].Remarks != m.Remarks // not if its pool needs it
+		if isOut && (b.out.rampsOut(m) || on.regained <= b.out.ramps) {
 			ramp.moved += b.To - b.From
 		}
 	}

@@ -212,10 +212,15 @@ func (t *Tree) treeWithout(out selection) *Tree {
 
 // without returns the pool in which the members of the selected moves are out. That is p itself if it has none.
 func (p *Pool) without(out selection) *Pool {
-	next := p
+	remarks := make([]*Remarks, len(p.Members))
 	for i := range p.Members {
-		remarks := p.Members[i].remarksWithout(out)
-		if remarks == nil {
+		remarks[i] = p.Members[i].remarksWithout(out)
+	}
+	p.keepNeeded(remarks)
+
+	next := p
+	for i, r := range remarks {
+		if r == nil {
 			continue
 		}
 
@@ -223,7 +228,7 @@ func (p *Pool) without(out selection) *Pool {
 			next = new(*p)
 			next.Members = slices.Clone(p.Members)
 		}
-		next.Members[i].Remarks = remarks
+		next.Members[i].Remarks = r
 	}
 
 	if next != p {

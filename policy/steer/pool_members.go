@@ -45,6 +45,7 @@ type Member struct {
 	Provisional bool // it is pending, but has replaced a working address; see policy.Verdict
 	flaky       bool // it is down only by chance; see policy.FailureVerdict
 	recovered   bool // it is up, and has been down before
+	rampsInPool bool // see policy.Verdict
 	takesOver   bool // it is up in place of another, as a primary or under an exclusive monitor, so a ramp would delay a failover
 	hasHold     bool // it is flaky, but its monitor has holdDown or resume: manual
 }
@@ -138,6 +139,7 @@ type Pool struct {
 	recovers             bool // it is in panic mode, but would meet the threshold with the members that wait for a penalty
 	legacyRates          bool // the state is below feature.ServerRates
 	legacyMoves          bool // the state is below feature.GradualMoves
+	legacyRamps          bool // the state is below feature.PoolRamps
 	legacyHints          bool // the state is below feature.LiveHints
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
@@ -223,6 +225,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	*p = Pool{Name: spec.Name, Min: spec.MinAvailable.Of(len(spec.Endpoints)), Threshold: spec.PanicThreshold, Answers: answers, Members: p.Members[:0]}
 	p.legacyRates = s.Feature < feature.ServerRates
 	p.legacyMoves = s.Feature < feature.GradualMoves
+	p.legacyRamps = s.Feature < feature.PoolRamps
 	p.legacyHints = s.Feature < feature.LiveHints
 
 	var center centroid
@@ -243,7 +246,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			ID: policy.EndpointID(spec.Name, e.Name), Region: region, Has: answers[i].kinds(),
 			Weight: e.WeightOr1(), Measured: h.Status, Status: h.Status, Ramp: h.Ramp, Since: h.Since,
 			Pending: len(h.Checks) > 0 && h.Status == policy.Unknown, Alias: answers[i].CNAME != "", Provisional: h.Provisional,
-			flaky: h.Flaky, recovered: h.FailedOnce && h.Status == policy.Up,
+			flaky: h.Flaky, recovered: h.FailedOnce && h.Status == policy.Up, rampsInPool: h.RampsInPool,
 		}
 
 		names, need := spec.MonitorsOf(e).Names()
@@ -374,7 +377,7 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 func (p *Pool) Equal(q *Pool) bool {
 	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
 		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
-		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyHints == q.legacyHints &&
+		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyRamps == q.legacyRamps && p.legacyHints == q.legacyHints &&
 		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
