@@ -23,6 +23,9 @@ type Sample struct {
 	Exact bool `json:"exact,omitempty"`
 }
 
+// InBaseline reports whether the sample counts towards the usual rate of a drain that begins at start.
+func (s Sample) InBaseline(start int64) bool { return s.From < start && s.To > start-baselinePeriod }
+
 // rate returns the sample's average traffic per second.
 func (s Sample) rate() float64 { return s.Total / float64(s.To-s.From) }
 

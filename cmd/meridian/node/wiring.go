@@ -125,7 +125,8 @@ func (n *Node) connectReporting() {
 		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.freshness.StateAge, Started: n.started,
 		ClockAhead: n.members.ClockAhead,
 	}
-	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started, Clock: n.clock}
+	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started, Clock: n.clock, Log: n.log}
+	n.residual.BaselinePath = n.dir.Path(datadir.BaselineFile)
 
 	n.traffic = traffic.NewQueries(traffic.QueryDeps{
 		Node: n.cfg.Node, ID: n.id.Get, State: n.State, Peers: n.peers, DNS: n.dns, Snapshot: served,

@@ -28,10 +28,11 @@ const (
 	LocalTokenFile = localadmin.TokenFile
 	PassphraseFile = "backup.passphrase" // generated for a node whose backups name it
 
-	RemovedFile          = "removed-id"   // exists if this node was removed from its cluster; holds its ID
-	HistoryDir           = "history"      // the health history
-	WindowFile           = "windows.json" // departures whose TTL windows must survive a restart
-	AuditFile            = "audit.jsonl"  // the node's own audit log
+	RemovedFile          = "removed-id"     // exists if this node was removed from its cluster; holds its ID
+	HistoryDir           = "history"        // the health history
+	WindowFile           = "windows.json"   // departures whose TTL windows must survive a restart
+	BaselineFile         = "baselines.json" // the usual rates of drained servers
+	AuditFile            = "audit.jsonl"    // the node's own audit log
 	BreakGlassTokenFile  = "breakglass.token"
 	BreakGlassDrainsFile = "breakglass.json"    // local drains in force
 	SuspendedDrainsFile  = "suspended.json"     // the cluster's drains that do not apply on this node

@@ -19,11 +19,15 @@ const (
 	observationPruneInterval = time.Minute
 )
 
-// Run records the history of the reported loads, and the names of new logs, until ctx is done.
+// Run records the history of the reported loads, the names of new logs and the usual rates of drained servers, until ctx is
+// done.
 func (svc *Residual) Run(ctx context.Context) error {
 	var remembering sync.WaitGroup
 	defer remembering.Wait()
 	remembering.Go(func() { svc.rememberLogs(ctx) })
+	if svc.BaselinePath != "" {
+		remembering.Go(func() { svc.keepBaselines(ctx) })
+	}
 
 	pruned := time.Now()
 	return timing.Every(ctx, loadInterval, func() {
@@ -53,7 +57,7 @@ func (svc *Residual) localSeries(q seriesQuery) []tail.Series {
 // Tails asks every node for its traffic data, and returns a curve for each query, or nil if no source has reported.
 // Queries, curves and loads are dated by the cluster's clock, and logs by the wall clock.
 func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*tail.Curve) {
-	lag := int64(svc.Clock.Lag().Round(time.Second) / time.Second)
+	lag := svc.lagSeconds()
 	q := seriesFor(list)
 	q.Since += min(0, lag)
 
@@ -68,6 +72,11 @@ func (svc *Residual) Tails(ctx context.Context, list []tail.Query) (curves []*ta
 		curves = append(curves, c)
 	}
 	return curves
+}
+
+// lagSeconds returns how far the cluster's clock is behind the wall clock.
+func (svc *Residual) lagSeconds() int64 {
+	return int64(svc.Clock.Lag().Round(time.Second) / time.Second)
 }
 
 // backdateLogs moves the series of logs back by some seconds.

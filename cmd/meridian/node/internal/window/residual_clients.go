@@ -3,6 +3,7 @@ package window
 import (
 	"context"
 	"encoding/json"
+	"log/slog"
 	"maps"
 	"slices"
 	"time"
@@ -25,6 +26,9 @@ type Residual struct {
 	Started  time.Time                 // when this node began to record loads
 	Commit   func(context.Context, change.Body) error
 	Clock    timing.ClusterClock
+	Log      *slog.Logger
+
+	BaselinePath string // of the file with the usual rates of drained servers; "" for none
 
 	observed observationStore
 	rates    rateStore
