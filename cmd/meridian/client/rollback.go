@@ -46,7 +46,8 @@ including other people's, so preview it with --dry-run. To revert a single revis
 meridian undo.
 
 A rollback creates a new revision and passes the same checks as any change. It asks before
-deleting objects. Controls, tokens, secrets and members are not affected.`,
+deleting objects. Tokens, secrets and members are not affected. Nor are controls, except
+that a drain stays with its servers.`,
 		Example: "  meridian rollback 16 --dry-run\n  meridian rollback 16 --reason \"the new weights overload Frankfurt\"",
 	})
 }
@@ -166,6 +167,8 @@ func (a *revertAction) run(cmd *cobra.Command, g *cli.GlobalFlags, arg string) e
 		return nil
 	}
 
+	cli.PrintEffectsOf(out, plan)
+	fmt.Fprintln(out)
 	cli.PrintChangesInFull(out, plan.Changes)
 	if plan.More > 0 {
 		fmt.Fprintf(out, "and %s\n", cli.CountText(plan.More, "more change"))

@@ -103,6 +103,11 @@ func PrintEffectsAndChanges(w io.Writer, plan api.ConfigResult) {
 	fmt.Fprintln(w)
 }
 
+// PrintEffectsOf prints only what a plan does to the answers.
+func PrintEffectsOf(w io.Writer, plan api.ConfigResult) {
+	PrintWarningsAndEffects(w, nil, plan.Effects, otherEffectsOf(plan))
+}
+
 // UnplannedWarnings returns those warnings of a write that its plan did not have.
 func UnplannedWarnings(warnings []string, plan api.ConfigResult) []string {
 	planned := map[string]bool{}
