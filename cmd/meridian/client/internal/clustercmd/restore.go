@@ -2,6 +2,7 @@ package clustercmd
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -156,10 +157,29 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.
 		p.Transferred.Store(0)
 		return io.NopCloser(io.TeeReader(io.NewSectionReader(r.file, 0, r.size), p)), nil
 	}
-	return cli.Decode[api.ConfigResult](cli.ReadResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
+	result, response, err := cli.Decode[api.ConfigResult](cli.ReadResponse(conn.RestoreWithBody(cmd.Context(), params, "application/octet-stream", nil, func(_ context.Context, req *http.Request) error {
 		req.GetBody, req.ContentLength = body, r.size // GetBody allows a retry at another node
 		return nil
 	})))
+
+	hideNewControlIDs(result.Changes)
+	return result, response, err
+}
+
+// hideNewControlIDs removes from a preview the IDs of the controls that come back. They depend on the log index of the
+// restore itself, whose warnings give them.
+func hideNewControlIDs(edits []api.Edit) {
+	for i := range edits {
+		e := &edits[i]
+		var fields map[string]json.RawMessage
+		if !strings.HasPrefix(e.Object, "control/") || e.Op != "add" || json.Unmarshal([]byte(e.New), &fields) != nil {
+			continue
+		}
+
+		delete(fields, "id")
+		value, _ := json.Marshal(fields) // they have just been decoded
+		e.Object, e.New = "control/(new)", string(value)
+	}
 }
 
 // restore confirms and applies a planned restore, and prints the result. It fails if the cluster is no longer at
