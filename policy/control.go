@@ -85,7 +85,20 @@ type Control struct {
 	// Outage is set on the force-down of a simulated outage. It is never modified, only replaced, and needs
 	// feature.Outages.
 	Outage *SimulatedOutage `json:"outage,omitempty"`
+
+	// Also holds further targets, sorted, if a rename has spread the control's servers over several. Formerly holds the
+	// targets that it has lost to renames, and Escaped the sorted addresses and hostnames that changes have taken out of
+	// it. They are never modified, only replaced, and need feature.Renames.
+	Also     []string `json:"also,omitempty"`
+	Formerly []string `json:"formerly,omitempty"`
+	Escaped  []string `json:"escaped,omitempty"`
+	// AwaitsDestination is true while a drain that started by itself gives way, because some of its clients have nowhere
+	// else to go. It needs feature.Destinations.
+	AwaitsDestination bool `json:"awaitsDestination,omitempty"`
 }
+
+// GivesWay reports whether the control lets its working endpoints serve clients for whom nothing else works.
+func (c *Control) GivesWay() bool { return c.GiveWay || c.AwaitsDestination }
 
 // Active reports whether the control currently has an effect.
 func (c *Control) Active() bool {
@@ -162,6 +175,8 @@ type Target struct {
 	Kind string // "region", "provider", "az", "pool", "endpoint", "service", "label" or "address"
 	Name string // the region, provider, pool, service, label's key, address or hostname; for az and endpoint the part before the last slash
 	Sub  string // the az or endpoint, or the label's value
+
+	also *[]string // see Control.Selection
 }
 
 // TargetForms lists the syntax of targets, for messages.
@@ -240,6 +255,10 @@ func CanonicalTarget(id string) string {
 // Covers reports whether the target includes an endpoint. region is the endpoint's region, or nil. It is always false
 // for a service target; use [State.CoveredEndpoints] for those.
 func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
+	if t.alsoCovers(region, pool, e) {
+		return true
+	}
+
 	switch t.Kind {
 	case "region":
 		return region != nil && region.Name == t.Name
@@ -268,7 +287,7 @@ func (t Target) Covers(region *Region, pool *Pool, e *Endpoint) bool {
 // service uses.
 func (s *State) CoveredEndpoints(t Target) iter.Seq2[*Pool, *Endpoint] {
 	return func(yield func(*Pool, *Endpoint) bool) {
-		if t.Kind == "pool" || t.Kind == "endpoint" {
+		if (t.Kind == "pool" || t.Kind == "endpoint") && t.also == nil {
 			if o, ok := s.Pools.Get(t.Name); ok {
 				s.yieldCovered(t, &o.Spec, nil, yield)
 			}

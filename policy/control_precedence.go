@@ -12,7 +12,7 @@ type ControlEffect struct {
 	Share             int    // percentage of its usual clients that it keeps; 100 by default
 	Shared            string // ID of the control that sets Share
 	Near              bool   // a control on it is about to start, or is ramping
-	GivesWay          bool   // it is drained, and all of its drains have GiveWay
+	GivesWay          bool   // it is drained, and all of its drains give way
 }
 
 // IDs returns the IDs of the controls in effect, without duplicates.
@@ -49,7 +49,7 @@ func (s *State) ActiveControls(service string) ActiveControls {
 		if !c.Active() && c.Phase != Imminent {
 			continue
 		}
-		if t, err := ParseTarget(c.Target); err == nil && (t.Kind != "service" || t.Name == service) {
+		if t := c.Selection(); t.Kind != "service" || t.Name == service {
 			f.list = append(f.list, targetedControl{c, t})
 		}
 	}
@@ -128,7 +128,7 @@ func (f ActiveControls) combine(pool *Pool, e *Endpoint, visit func(c *Control, 
 				r.Down, r.DownSince = c.ID, c.Since()
 			}
 		case kept == 0:
-			r.GivesWay = c.GiveWay && (r.Drained == "" || r.GivesWay)
+			r.GivesWay = c.GivesWay() && (r.Drained == "" || r.GivesWay)
 			r.Drained = cmp.Or(r.Drained, c.ID)
 			if c.Action == Share {
 				share = c.ID
@@ -179,10 +179,7 @@ func (s *State) ControlOverlaps() map[string]ControlOverlap {
 	own := map[string]bool{} // services that a control targets directly
 	for id, c := range s.Controls.All {
 		found[id] = &ControlOverlap{}
-		t, err := ParseTarget(c.Target)
-		if err != nil {
-			continue
-		}
+		t := c.Selection()
 		if t.Kind == "service" {
 			own[t.Name] = true
 		}

@@ -19,7 +19,7 @@ func EndedDrains(before, after *cowtree.Tree[Control]) (targets []string) {
 	drains := func(c *Control) bool { return c != nil && c.Active() && c.KeptPercent() == 0 }
 	for id, c := range before.Refs {
 		if drains(c) && !drains(after.Ref(id)) {
-			targets = append(targets, c.Target)
+			targets = append(targets, c.Targets()...)
 		}
 	}
 	return targets

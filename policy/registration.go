@@ -21,6 +21,9 @@ type EmptiedDrain struct {
 	Target    string   `json:"target"`
 	Index     uint64   `json:"index"`     // log index of the deletion
 	Endpoints []string `json:"endpoints"` // IDs of the deleted endpoints
+	// Ended is the drain once the leader has ended it, so that undoing the deletion can bring it back. It is nil if
+	// somebody has lifted it, and below feature.Renames.
+	Ended *Control `json:"ended,omitempty"`
 }
 
 // TargetsServer reports whether the control's target is one endpoint or address.

@@ -55,7 +55,15 @@ func (s *State) HostsOf(endpoints []string) map[string][]string {
 
 // TwinsOf returns the twins of the endpoints with the given IDs. byName is the result of [State.EndpointsByHost].
 func (s *State) TwinsOf(endpoints []string, byName map[string][]string) Twins {
+	return s.TwinsWith(endpoints, nil, byName)
+}
+
+// TwinsWith is like TwinsOf, but also returns the other endpoints that have one of some further addresses or hostnames.
+func (s *State) TwinsWith(endpoints, further []string, byName map[string][]string) Twins {
 	names := map[string]bool{}
+	for _, name := range further {
+		names[name] = true
+	}
 	for _, hosts := range s.HostsOf(endpoints) {
 		for _, name := range hosts {
 			names[name] = true

@@ -32,7 +32,8 @@ type WindowQuery struct {
 	Endpoints   []string  `json:"endpoints"`       // "endpoint/web/a"
 	Hosts       []string  `json:"hosts,omitempty"` // addresses and host names, besides those that the endpoints have now
 	Services    []string  `json:"services,omitempty"`
-	By          []string  `json:"by,omitempty"` // controls ("control/c17"); endpoints that they removed count too, even if no longer covered
+	By          []string  `json:"by,omitempty"`      // controls ("control/c17"); endpoints that they removed count too, even if no longer covered
+	Renamed     []string  `json:"renamed,omitempty"` // except those with these IDs, which may now stand for other servers
 	DecidedAt   time.Time `json:"decidedAt,omitzero"`
 	CommittedAt time.Time `json:"committedAt,omitzero"` // if already known; otherwise the nodes are asked
 }
@@ -221,8 +222,8 @@ func (c *Control) Removes() bool {
 // in force.
 func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	q := WindowQuery{Index: index, DecidedAt: time.Unix(0, max(c.CreatedAt, c.StartsAt)).UTC(), Endpoints: []string{}}
-	t, err := ParseTarget(c.Target)
-	if err != nil || !c.Removes() {
+	t := c.Selection()
+	if t.Kind == "" || !c.Removes() {
 		return q
 	}
 
@@ -235,6 +236,7 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	}
 
 	q.Endpoints = append(q.Endpoints, s.EndpointsOf(t)...)
+	q.Hosts, q.Renamed = append(q.Hosts, c.Escaped...), c.Formerly
 	return q
 }
 

@@ -49,8 +49,8 @@ func (s *State) TailQuery(endpoints []string, start, end int64) tail.Query {
 // TailOf returns the query for the traffic at an active control's target. It returns false unless the control is meant
 // to remove all of that traffic. If earlier controls had taken out the whole target, the query starts with them.
 func (s *State) TailOf(c Control) (tail.Query, bool) {
-	t, err := ParseTarget(c.Target)
-	if err != nil || !c.empties() {
+	t := c.Selection()
+	if t.Kind == "" || !c.empties() {
 		return tail.Query{}, false
 	}
 	if t.Kind == "service" { // the endpoints' logs include other services
@@ -87,14 +87,12 @@ type controlStart struct {
 // the drains whose targets may have had their clients back since.
 func (s *State) controlsBefore(end int64) (history controlHistory) {
 	for _, c := range s.Controls.Refs {
-		out := c.empties() && !c.GiveWay && c.Phase != Returning
+		out := c.empties() && !c.GivesWay() && c.Phase != Returning
 		up := c.Action == ForceUp && c.Active()
 		if c.Since() >= end || (!out && !up) {
 			continue
 		}
-		if t, err := ParseTarget(c.Target); err == nil {
-			history = append(history, controlStart{t, c.Since(), up})
-		}
+		history = append(history, controlStart{c.Selection(), c.Since(), up})
 	}
 
 	slices.SortFunc(history, func(a, b controlStart) int { return cmp.Compare(a.at, b.at) })

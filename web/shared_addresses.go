@@ -15,8 +15,8 @@ func sharedAddresses(s *policy.State, controls ...policy.Control) map[string][]s
 	drained := map[netip.Addr][]string{} // IDs of the controls that drain each address
 	shared := map[string][]string{}
 	for _, c := range controls {
-		t, err := policy.ParseTarget(c.Target)
-		if err != nil || t.Kind == "service" || !c.Active() || c.KeptPercent() > 0 {
+		t := c.Selection()
+		if t.Kind == "service" || !c.Active() || c.KeptPercent() > 0 {
 			continue
 		}
 		if _, unlisted := affectedTransferZones(s, c); len(unlisted) > 0 {

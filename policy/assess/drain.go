@@ -230,8 +230,8 @@ func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
 // Endpoints returns the IDs of the endpoints whose clients a control sends elsewhere. A control on a service has none,
 // because its clients have no other pool to go to.
 func Endpoints(s *policy.State, c *policy.Control) (ids []string) {
-	target, err := policy.ParseTarget(c.Target)
-	if err != nil || target.Kind == "service" || c.Action == policy.ForceUp {
+	target := c.Selection()
+	if target.Kind == "service" || c.Action == policy.ForceUp {
 		return nil
 	}
 	return s.EndpointsOf(target)

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // scopeRule returns the IDs of the objects that a change of one kind modifies, given the states before and after it.
@@ -53,7 +54,7 @@ var scopeRules = map[string]scopeRule{
 		if !ok { // nothing changes
 			return nil
 		}
-		return s.ObjectsInTarget(c.Target)
+		return s.ObjectsInControl(&c)
 	}),
 	"verdict.resume": typedScopeRule(func(_ *policy.State, b *ResumeEndpoint) []string { return []string{b.Endpoint} }),
 	"latency.put": typedScopeRule(func(_ *policy.State, b *PutLatency) (list []string) {
@@ -150,7 +151,7 @@ func typedScopeRule[T any](rule func(*policy.State, *T) []string) scopeRule {
 // applyScoped applies a body, and rejects it if it changes objects outside the caller's scopes.
 func (tx *txn) applyScoped(b Body) error {
 	scopes := tx.change.Scopes
-	if len(scopes) == 0 || tx.liftsOwnEmptyControl(b) {
+	if len(scopes) == 0 || tx.liftsOwnControl(b) {
 		return tx.applyBody(b)
 	}
 
@@ -180,6 +181,26 @@ func (tx *txn) applyScoped(b Body) error {
 
 	return apierr.Errorf(apierr.Forbidden, "this would change %s, but %s may change only %s; ask an admin for more scopes, or have someone else make the change",
 		strings.Join(outOfScope, ", "), tx.change.Actor, strings.Join(scopes, ", "))
+}
+
+// liftsOwnControl reports whether b lifts a control of the caller's that others' changes have taken beyond the caller's
+// scopes: it covers nothing, it has followed a rename, or another pool has been given its server.
+func (tx *txn) liftsOwnControl(b Body) bool {
+	lift, ok := bodyValue(b).(DeleteControl)
+	if !ok || tx.Feature < feature.Endpoints {
+		return false
+	}
+
+	c := tx.Controls.Ref(lift.ID)
+	switch {
+	case c == nil || c.Actor != tx.change.Actor:
+		return false
+	case coversNothing(tx.State, c):
+		return true
+	}
+
+	allowed := func(object string) bool { return tx.change.Scopes.Allow(tx.State, object) }
+	return tx.Feature >= feature.OwnLifts && slices.ContainsFunc(append(tx.ObjectsInControl(c), c.Formerly...), allowed)
 }
 
 // changedObjects returns the IDs of the configuration objects that differ between two states. A service counts as each

@@ -186,7 +186,10 @@ func (tx *txn) applyChecked(b Body) error {
 		return err
 	}
 
+	tx.followControls(before)
 	tx.resetNewAddresses(before)
+	tx.markNewPools(before)
+	tx.followVerdicts(before)
 	tx.keepDeadAddresses(before)
 	tx.dropFormerAddresses(before)
 	tx.dropOrphanRegistrants(before)

@@ -86,6 +86,7 @@ func (b Batch) apply(tx *txn) error {
 	}
 
 	tx.inBatch = false
+	tx.followControls(before)
 	if err := tx.checkSafety(before); err != nil {
 		return partError(drained, len(b.Parts), b.Parts[drained].Body, err)
 	}

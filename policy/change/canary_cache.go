@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
 // ApplyDraft returns the state that publishing an open draft would produce. The cache may be nil.
@@ -30,6 +31,8 @@ type CanaryCache struct {
 	err   error
 	ds    []dnszone.Name // the result of changedDS
 	stale *error         // the result of checkDraftConflicts; nil until it is needed
+
+	transition *impact.Transition
 }
 
 // canaryCacheKey identifies everything that the result in a CanaryCache depends on.
@@ -53,6 +56,7 @@ func (t *CanaryCache) refresh(s *policy.State, v policy.Draft) {
 	*t = CanaryCache{Validated: t.Validated, key: key}
 	if t.after, t.err = t.Validated.ApplyDraft(s, v); t.err == nil {
 		t.ds = changedDS(s, t.after)
+		t.transition = impact.TransitionOf(s, t.after)
 	}
 }
 
@@ -109,6 +113,8 @@ func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 	}
 
 	if t.after.ConfigRevision != s.ConfigRevision {
+		tx.transition = t.transition
+		tx.followVerdicts(s)
 		tx.dropOrphanVerdicts()
 		tx.dropOrphanMeasured(s)
 		tx.dropOrphanNotified()

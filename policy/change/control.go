@@ -202,7 +202,7 @@ func (tx *txn) repeatedDrain(c policy.Control) (policy.Control, bool) {
 
 	for id, old := range tx.Controls.All {
 		same := old.Action == c.Action && old.Target == c.Target && old.GiveWay == c.GiveWay && old.Actor == c.Actor && old.Reason == c.Reason
-		plain := old.Source == policy.ByOperator && old.Phase == policy.InForce && old.Ramp == nil
+		plain := old.Source == policy.ByOperator && old.Phase == policy.InForce && old.Ramp == nil && !old.AwaitsDestination
 		if same && plain && len(tx.ControlOverlaps()[id].OverriddenBy) == 0 {
 			return old, true
 		}
@@ -210,9 +210,11 @@ func (tx *txn) repeatedDrain(c policy.Control) (policy.Control, bool) {
 	return policy.Control{}, false
 }
 
-// continueDrain returns a drain with the threshold of its repetition, and the later of their ends.
+// continueDrain returns a drain with the threshold of its repetition, and the later of their ends. The repetition is about
+// the target as it is now, and not about the servers that have left it.
 func continueDrain(c, repeat policy.Control) policy.Control {
 	c.UntilBelow, c.Floor = repeat.UntilBelow, repeat.Floor
+	c.Escaped = nil
 	if c.ExpiresAt != 0 && (repeat.ExpiresAt == 0 || repeat.ExpiresAt > c.ExpiresAt) {
 		c.ExpiresAt = repeat.ExpiresAt
 	}
@@ -377,26 +379,6 @@ func (tx *txn) labelTargets() (list []string) {
 	return slices.Compact(list)
 }
 
-// warnOverlappingControls warns of controls with another action that the new control overrides, or that override it.
-func (tx *txn) warnOverlappingControls(c policy.Control) {
-	if tx.Controls.Len() == 1 {
-		return
-	}
-
-	r := tx.ControlOverlaps()[c.ID]
-	name := func(id string) string {
-		other, _ := tx.Controls.Get(id)
-		return fmt.Sprintf("%s (%s of %s)", id, other.Action, other.Target)
-	}
-	for _, id := range r.OverriddenBy {
-		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s is overridden by %s where both cover an endpoint: lift that first", c.ID, name(id)))
-	}
-
-	for _, id := range r.Overrides {
-		tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s overrides %s where both cover an endpoint", c.ID, name(id)))
-	}
-}
-
 // DeleteControl lifts a control, at once or gradually.
 type DeleteControl struct {
 	ID   string         `json:"id"`
@@ -410,6 +392,7 @@ func (b DeleteControl) apply(tx *txn) error {
 
 	c, ok := tx.Controls.Get(b.ID)
 	if d, ended := tx.EmptiedDrains.Get(b.ID); !ok && ended {
+		tx.forgetEnded(b.ID)
 		tx.outcome.Revision = tx.Revision
 		tx.warnf("the drain of %s had already ended, after its last server was deleted", d.Target)
 		return nil

@@ -30,6 +30,11 @@ func (b EndDrains) apply(tx *txn) error {
 
 	for id, index := range b.Drains {
 		if d, ok := tx.EmptiedDrains.Get(id); ok && d.Index == index && tx.Controls.Has(id) {
+			if tx.Feature >= feature.Renames {
+				d.Ended = new(tx.Controls.Ref(id).Decision())
+				tx.EmptiedDrains.Set(id, d)
+			}
+
 			tx.Controls.Delete(id)
 			tx.bumpRevision()
 		}
@@ -49,7 +54,7 @@ func (tx *txn) followServerControls(before *policy.State) {
 	for id, c := range tx.Controls.Refs {
 		had, has := was[c.Target], is[c.Target]
 		for _, endpoint := range has {
-			if !slices.Contains(had, endpoint) && before.Controls.Has(id) {
+			if old := before.Controls.Ref(id); old != nil && old.Target == c.Target && !slices.Contains(had, endpoint) {
 				tx.EmptiedDrains.Delete(id)
 				tx.warnOfDrain(endpoint, c)
 			}
@@ -57,10 +62,6 @@ func (tx *txn) followServerControls(before *policy.State) {
 
 		if len(had) == 0 || len(has) > 0 || !coversNothing(tx.State, c) {
 			continue
-		}
-
-		if tx.Feature >= feature.RenamedDrains {
-			tx.warnOfRenamed(before, c, was, is)
 		}
 
 		moved := slices.ContainsFunc(had, func(endpoint string) bool { return is[endpoint] != nil })
@@ -97,8 +98,7 @@ func serverTargets(s *policy.State, pools []string) map[string][]string {
 
 // coversNothing reports whether a control's target has no endpoint.
 func coversNothing(s *policy.State, c *policy.Control) bool {
-	t, _ := policy.ParseTarget(c.Target)
-	for range s.CoveredEndpoints(t) {
+	for range s.CoveredEndpoints(c.Selection()) {
 		return false
 	}
 	return true
@@ -109,27 +109,6 @@ func (tx *txn) warnOfDrain(endpoint string, c *policy.Control) {
 	if c.Active() && c.Removes() && c.TargetsServer() {
 		tx.warnCoded(message.EndpointDrained, "%s gets no clients, because of the %s of %s by %s (%q); if that is over, run meridian lift %s",
 			endpoint, c.Action, c.Target, wording.Actor(tx.State, c.Actor), c.Reason, c.ID)
-	}
-}
-
-// warnOfRenamed warns if a new endpoint has an address of the deleted one that a drain covered, and is not drained itself.
-// was and is are results of serverTargets.
-func (tx *txn) warnOfRenamed(before *policy.State, c *policy.Control, was, is map[string][]string) {
-	if !c.Active() || !c.Removes() {
-		return
-	}
-
-	effects := tx.ActiveControls("")
-	for _, address := range before.HostsOf([]string{c.Target})[c.Target] {
-		for _, id := range is["address/"+address] {
-			for pool, e := range tx.EndpointsNamed(id) {
-				if was[id] == nil && effects.EffectOn(pool, e).Drained == "" {
-					tx.warnf("%s has the address of %s, but its %s does not cover the new name; to keep clients away, run meridian drain %s",
-						id, c.Target, c.Action, address)
-					return
-				}
-			}
-		}
 	}
 }
 
@@ -156,14 +135,46 @@ func (tx *txn) forgetEndedDrains() {
 	}
 }
 
-// liftsOwnEmptyControl reports whether b lifts a control that the caller created and that covers nothing. No scope
-// includes such a control.
-func (tx *txn) liftsOwnEmptyControl(b Body) bool {
-	lift, ok := bodyValue(b).(DeleteControl)
-	if !ok || tx.Feature < feature.Endpoints {
-		return false
+// restoreEndedDrains brings back the emptied drains whose deleted endpoints an undo or a rollback brings back. If an
+// endpoint returns in another way, it is a new server, and the drain is over for good.
+func (tx *txn) restoreEndedDrains(before *policy.State) {
+	if tx.EmptiedDrains.Len() == 0 || before.Pools.Sum() == tx.Pools.Sum() {
+		return
 	}
 
-	c := tx.Controls.Ref(lift.ID)
-	return c != nil && c.Actor == tx.change.Actor && coversNothing(tx.State, c)
+	reverts := tx.change.Undoes != 0 || KindOf(*tx.effectiveBody) == KindOf(Rollback{})
+	isBack := func(id string) bool { return endpointExists(tx.State, id) && !endpointExists(before, id) }
+	for id, d := range before.EmptiedDrains.All {
+		if d.Ended == nil || !slices.ContainsFunc(d.Endpoints, isBack) {
+			continue
+		}
+
+		c := *d.Ended
+		if _, over := c.NextPhase(tx.Clock, 0); over || !reverts {
+			tx.forgetEnded(id)
+			continue
+		}
+
+		c.Moved = tx.Index
+		tx.Controls.Set(id, c)
+		tx.EmptiedDrains.Delete(id)
+		tx.warnCoded(message.ControlBack, "the drain %s of %s by %s (%q) comes back with its server; if that is over, run meridian undrain %s",
+			id, c.Target, wording.Actor(tx.State, c.Actor), c.Reason, id)
+	}
+}
+
+// forgetEnded keeps an emptied drain that has ended from coming back.
+func (tx *txn) forgetEnded(id string) {
+	if d, _ := tx.EmptiedDrains.Get(id); d.Ended != nil {
+		d.Ended = nil
+		tx.EmptiedDrains.Set(id, d)
+	}
+}
+
+// endpointExists reports whether s has the endpoint with an ID.
+func endpointExists(s *policy.State, id string) bool {
+	for range s.EndpointsNamed(id) {
+		return true
+	}
+	return false
 }

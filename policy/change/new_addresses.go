@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/impact"
 )
 
 // resetNewAddresses keeps the new addresses of existing pools from inheriting the health of the old ones. If they
@@ -24,7 +25,7 @@ func (tx *txn) resetNewAddresses(before *policy.State) {
 
 		replaces := losesWorkingAddress(before, &was.Spec, &is.Spec)
 		if replaces && used == nil {
-			used = poolsInUse(before)
+			used = impact.PoolsInUse(before)
 		}
 
 		rate := tx.inheritedRate(before, &was.Spec)
@@ -128,17 +129,6 @@ func endpointsByName(pool *policy.Pool) map[string]*policy.Endpoint {
 		byName[pool.Endpoints[i].Name] = &pool.Endpoints[i]
 	}
 	return byName
-}
-
-// poolsInUse returns the names of the pools that some service uses.
-func poolsInUse(s *policy.State) map[string]bool {
-	used := map[string]bool{}
-	for _, o := range s.Services.Refs {
-		for pool := range s.PoolsOf(&o.Spec) {
-			used[pool] = true
-		}
-	}
-	return used
 }
 
 // probesAt reports whether an existing check probes a host.

@@ -29,5 +29,5 @@ func (cache *ValidationCache) Preview(s *policy.State, c Change) (*policy.State,
 
 // newTrial returns a txn that tries a change as the next entry of the log.
 func (cache *ValidationCache) newTrial(s *policy.State, c Change) *txn {
-	return &txn{State: stamp(s, s.Index+1, c.Clock), base: s, change: &c, outcome: new(policy.Outcome), effectiveBody: new(c.Body), usedOverrides: map[string]bool{}, validated: cache}
+	return &txn{State: stamp(s, s.Index+1, c.Clock), base: s, change: &c, outcome: new(policy.Outcome), effectiveBody: new(c.Body), usedOverrides: map[string]bool{}, validated: cache, isTrial: true}
 }

@@ -98,6 +98,9 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 			was.DrainedBy(&o.Spec, primary.Endpoint) != "" || now.DrainedBy(&o.Spec, primary.Endpoint) == "" {
 			continue
 		}
+		if id := now.DrainedBy(&o.Spec, primary.Endpoint); hasFollowed(before.Controls.Ref(id), tx.Controls.Ref(id)) {
+			continue
+		}
 
 		if o.Spec.OnDrain == policy.DrainRefuse {
 			p.Add("", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, name)

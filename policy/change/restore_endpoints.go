@@ -182,8 +182,7 @@ func dropOrphanControls(original, from *policy.State) {
 		}
 
 		covered, remains := false, false
-		target, _ := policy.ParseTarget(c.Target)
-		for pool, was := range original.CoveredEndpoints(target) {
+		for pool, was := range original.CoveredEndpoints(c.Selection()) {
 			is := findEndpoint(&from.Pools.Ref(pool.Name).Spec, was.Name)
 			covered = true
 			remains = remains || (is != nil && is.Hostname == was.Hostname && slices.Equal(is.Addrs(), was.Addrs()))

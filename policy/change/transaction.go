@@ -4,6 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
@@ -38,6 +39,8 @@ type txn struct {
 	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See
 	// emptyCheckKey.
 	emptyChecked [2][9]uint64
+	transition   *impact.Transition // set by followControls
+	isTrial      bool               // the result is only a preview
 	forecasts    safety.ForecastCache
 	validated    *ValidationCache // may be nil
 }

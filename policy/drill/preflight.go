@@ -186,11 +186,9 @@ func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
 			continue
 		}
 
-		if t, err := policy.ParseTarget(c.Target); err == nil {
-			for pool, e := range s.CoveredEndpoints(t) { // for a service, the endpoints that it uses
-				if affected[policy.EndpointID(pool.Name, e.Name)] {
-					return message.Coded(CodeControl, "%s already has a manual override on %s that affects the same endpoints as the drill (action %s, ID %s)", c.Actor, c.Target, c.Action, c.ID)
-				}
+		for pool, e := range s.CoveredEndpoints(c.Selection()) { // for a service, the endpoints that it uses
+			if affected[policy.EndpointID(pool.Name, e.Name)] {
+				return message.Coded(CodeControl, "%s already has a manual override on %s that affects the same endpoints as the drill (action %s, ID %s)", c.Actor, c.Target, c.Action, c.ID)
 			}
 		}
 	}

@@ -93,8 +93,11 @@ const (
 	HostnameDrains  = 16 // a control can target a server by its hostname
 
 	// Level 17 has a name for each of its subjects.
-	PoolRamps = 17 // a ramp keeps clients in a pool that stayed available
-	Renames   = 17 // drains and holds follow the servers that a change renames
+	PoolRamps    = 17 // a ramp keeps clients in a pool that stayed available
+	Destinations = 17 // steps and scheduled drains wait until their clients have a working destination
+	DeadIPv6     = 17 // a service's last IPv6 server can be drained while it is down
+	OwnLifts     = 17 // another team's use of a server does not keep a scoped token from lifting its own drain
+	Renames      = 17 // drains and holds follow the servers that a change renames
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

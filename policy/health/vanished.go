@@ -28,7 +28,7 @@ func Vanished(s *policy.State, pool *policy.Pool) map[string]bool {
 			continue
 		}
 
-		t, _ := policy.ParseTarget(c.Target)
+		t := c.Selection()
 		wholePool := t.Kind == "service" && usesPool(s, t.Name, pool.Name)
 		for i := range pool.Endpoints {
 			e := &pool.Endpoints[i]

@@ -21,6 +21,9 @@ const (
 
 	EndpointDrained = "endpoint-drained" // a control on its name or address keeps clients from an endpoint that was written
 	ControlStays    = "control-stays"    // a control has lost its last endpoint, and does not end by itself
+	ControlFollows  = "control-follows"  // a control has another target, because its servers were renamed
+	ControlEscaped  = "control-escaped"  // a server gets clients outside the control that covered it
+	NoDestination   = "no-destination"   // on a control: it waits, because some of its clients have nothing else that works
 
 	ServiceEmpty  = "service-empty"  // a service has no endpoint for some or all of its clients
 	SignedImport  = "signed-import"  // a zone's own signatures are not served

@@ -52,19 +52,13 @@ func (ck checker) takesFrom() func(*policy.Service) bool {
 
 // tightenedTargets returns the targets that may keep fewer clients after the change, because a control starts or ends.
 func (ck checker) tightenedTargets() (list []policy.Target) {
-	add := func(c *policy.Control) {
-		if t, err := policy.ParseTarget(c.Target); err == nil {
-			list = append(list, t)
-		}
-	}
-
 	for _, id := range editedKeys(ck.before.Controls, ck.after.Controls) {
 		was, is := ck.before.Controls.Ref(id), ck.after.Controls.Ref(id)
 		if is != nil && removesTraffic(*is) && is.Phase != policy.Returning {
-			add(is)
+			list = append(list, is.Selection())
 		}
 		if was != nil && (was.Action == policy.ForceUp || was.Action == policy.Share) {
-			add(was) // it may have overridden others
+			list = append(list, was.Selection()) // it may have overridden others
 		}
 	}
 	return list

@@ -24,7 +24,7 @@ func (ck checker) legacyEmptiedServices() (list []message.Text) {
 
 		was := steer.CountUndrained(ck.before.State, &ck.before.Services.Ref(former).Spec)
 		remedy := sync.OnceValue(func() message.Text {
-			return ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, &o.Spec, nil) })
+			return ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Selection(), &o.Spec, nil) })
 		})
 		list = append(list, emptiedTree(id, &was, &is, remedy)...)
 		if was.Inside != nil && is.Inside != nil {

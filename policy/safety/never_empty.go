@@ -78,7 +78,7 @@ func (ck checker) describeEmptied(svc *policy.Service, g clientGroup) message.Te
 		id += " (inside)"
 	}
 
-	remedy := ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, svc, nil) })
+	remedy := ck.liftAdvice(", or", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Selection(), svc, nil) })
 	if g.fence != "" {
 		return message.Sprintf(`service %s would have no undrained %s endpoint left in %s, and "fence: true" stops those clients from failing over elsewhere, so they would go to drained endpoints; add another region to that branch%s`, id, g.kind, g.fence, remedy)
 	}

@@ -77,7 +77,7 @@ func (o *Outage) String() string {
 		return o.Summary()
 	}
 	if o.GaveWay {
-		i := slices.IndexFunc(o.Holding, func(c *policy.Control) bool { return c.GiveWay })
+		i := slices.IndexFunc(o.Holding, (*policy.Control).GivesWay)
 		return fmt.Sprintf("%s, so the drain of %s gives way and it still gets clients", o.Summary(), o.Holding[i].Target)
 	}
 	return o.Summary() + "; " + Remedy(o.Holding[0])

@@ -78,7 +78,7 @@ func (s stateView) sickness() func(*policy.Service) bool {
 // describeDeadAnswer says that a group of a service's clients would get endpoints that do not work.
 func (ck checker) describeDeadAnswer(svc *policy.Service, g clientGroup) message.Text {
 	subject := sideName(svc.ID(), g.inside)
-	remedy := ck.liftAdvice(":", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, svc, nil) })
+	remedy := ck.liftAdvice(":", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Selection(), svc, nil) })
 	if g.fence != "" {
 		return message.Sprintf("requires healthy endpoints for %s; the %s clients that are fenced in %s would be sent to ones that are not, or to none%s", subject, g.kind, g.fence, remedy)
 	}

@@ -59,7 +59,7 @@ func (ck checker) limitBreaches(rule *policy.SafetyRule) (texts []message.Text) 
 			texts = append(texts, message.Sprintf("would also be broken by this change for %d more services, which are not listed here", len(worse)-i))
 			break
 		}
-		remedy := ck.liftAdvice(":", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Target, m.service, nil) })
+		remedy := ck.liftAdvice(":", func(c policy.Control) bool { return targetOverlaps(ck.after.State, c.Selection(), m.service, nil) })
 		texts = append(texts, message.Sprintf("%s%s", m.text, remedy))
 	}
 	return texts

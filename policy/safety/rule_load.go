@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"hash/fnv"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
@@ -34,7 +35,7 @@ func resultKey(rule string, before, after *policy.State) string {
 		var controls []string
 		for _, c := range s.Controls.Refs {
 			if c.Active() {
-				controls = append(controls, fmt.Sprintln(c.Target, c.Action, c.KeptPercent(), c.GiveWay))
+				controls = append(controls, fmt.Sprintln(strings.Join(c.Targets(), " "), c.Action, c.KeptPercent(), c.GivesWay()))
 			}
 		}
 

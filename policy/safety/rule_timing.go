@@ -28,8 +28,13 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 	}
 	for id, c := range after.Controls.All {
 		old, was := in(before, id)
-		switch {
+		if before.Feature >= feature.Renames { // following a rename is a part of the change to the configuration
+			old.Target, old.Also, old.Formerly, old.Escaped = c.Target, c.Also, c.Formerly, c.Escaped
+		}
+
+		switch ended, _ := before.EmptiedDrains.Get(id); {
 		case !c.Active():
+		case ended.Ended != nil: // it comes back with its server
 		case !was || old.Target != c.Target || old.Action != c.Action:
 			m.put = append(m.put, c)
 		case c.Phase == policy.Returning && old.Phase != policy.Returning && c.Problem == "": // a gradual lift counts now, and not again when it ends
@@ -155,7 +160,7 @@ func (ck checker) coveredControls(rule *policy.SafetyRule, s *policy.State, list
 	}
 
 	for _, c := range list {
-		if rule.AppliesToActor(actorKind(c)) && targetOverlaps(s, c.Target, svc, rule.Targets) {
+		if rule.AppliesToActor(actorKind(c)) && targetOverlaps(s, c.Selection(), svc, rule.Targets) {
 			found = append(found, c)
 		}
 	}
@@ -164,14 +169,9 @@ func (ck checker) coveredControls(rule *policy.SafetyRule, s *policy.State, list
 
 // targetOverlaps reports whether a target covers an endpoint that belongs to svc and lies in one of the other targets.
 // A nil svc or empty others matches any endpoint.
-func targetOverlaps(s *policy.State, target string, svc *policy.Service, others []string) bool {
+func targetOverlaps(s *policy.State, t policy.Target, svc *policy.Service, others []string) bool {
 	if svc == nil && len(others) == 0 {
 		return true
-	}
-
-	t, err := policy.ParseTarget(target)
-	if err != nil {
-		return false
 	}
 
 	if t.Kind == "service" { // covers no other service's endpoints

@@ -284,17 +284,19 @@ func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32
 	}
 
 	for _, c := range s.Controls.Refs {
-		switch t, _ := policy.ParseTarget(c.Target); t.Kind {
-		case "service":
-			services = append(services, t.Name)
-		case "pool", "endpoint":
-			pools[poolHash(t.Name)] = true
-		case "address":
-			if s.Feature < feature.Endpoints { // earlier releases overlook these, and every node must decide alike
-				continue
-			}
-			for pool := range s.CoveredEndpoints(t) {
-				pools[poolHash(pool.Name)] = true
+		for _, target := range c.Targets() {
+			switch t, _ := policy.ParseTarget(target); t.Kind {
+			case "service":
+				services = append(services, t.Name)
+			case "pool", "endpoint":
+				pools[poolHash(t.Name)] = true
+			case "address":
+				if s.Feature < feature.Endpoints { // earlier releases overlook these, and every node must decide alike
+					continue
+				}
+				for pool := range s.CoveredEndpoints(t) {
+					pools[poolHash(pool.Name)] = true
+				}
 			}
 		}
 	}

@@ -51,19 +51,20 @@ func (l *Local) withEasedDrains(s *policy.State) *policy.State {
 	next := *s
 	next.Controls = s.Controls.Copy()
 	for _, id := range slices.Concat(l.Overdue, l.Suspended) {
-		drain, _ := s.Controls.Get(id)
-		target, err := policy.ParseTarget(drain.Target)
-		if err != nil { // it has been lifted
+		drain, ok := s.Controls.Get(id)
+		if !ok { // it has been lifted
 			continue
 		}
 
+		target := drain.Selection()
 		writable := writableEndpoints(s, target)
 		if len(writable) > 0 && target.Kind == "service" {
 			continue
 		}
 		for i, endpoint := range writable {
 			part := drain
-			part.ID, part.Target = fmt.Sprintf("%s.%d", id, i+1), endpoint
+			part.ID = fmt.Sprintf("%s.%d", id, i+1)
+			part.Target, part.Also = endpoint, nil
 			next.Controls.Set(part.ID, part)
 		}
 

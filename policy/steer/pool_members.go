@@ -140,6 +140,7 @@ type Pool struct {
 	legacyRates          bool // the state is below feature.ServerRates
 	legacyMoves          bool // the state is below feature.GradualMoves
 	legacyRamps          bool // the state is below feature.PoolRamps
+	legacyIPv6           bool // the state is below feature.DeadIPv6
 	legacyHints          bool // the state is below feature.LiveHints
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
@@ -226,6 +227,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	p.legacyRates = s.Feature < feature.ServerRates
 	p.legacyMoves = s.Feature < feature.GradualMoves
 	p.legacyRamps = s.Feature < feature.PoolRamps
+	p.legacyIPv6 = s.Feature < feature.DeadIPv6
 	p.legacyHints = s.Feature < feature.LiveHints
 
 	var center centroid
@@ -311,7 +313,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		m.applyControls(&remarks, forces.EffectOn(spec, e))
 		if remarks.Shared != "" {
 			c := s.Controls.Ref(remarks.Shared)
-			remarks.sharedByDrain, remarks.shareGivesWay = c.Action == policy.Drain, c.GiveWay
+			remarks.sharedByDrain, remarks.shareGivesWay = c.Action == policy.Drain, c.GivesWay()
 		}
 
 		m.Remarks = remarks.intern()
@@ -377,7 +379,8 @@ func (m *Member) applyControls(r *Remarks, f policy.ControlEffect) {
 func (p *Pool) Equal(q *Pool) bool {
 	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
 		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
-		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyRamps == q.legacyRamps && p.legacyHints == q.legacyHints &&
+		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyRamps == q.legacyRamps &&
+		p.legacyIPv6 == q.legacyIPv6 && p.legacyHints == q.legacyHints &&
 		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }

@@ -25,8 +25,8 @@ func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cau
 	}
 
 	covers := func(c policy.Control) bool {
-		t, err := policy.ParseTarget(c.Target)
-		return err == nil && (t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service))
+		t := c.Selection()
+		return t.Covers(is.Region(e.RegionOr(&o.Spec)), &o.Spec, e) || (t.Kind == "service" && t.Name == service)
 	}
 
 	var newest policy.Control
@@ -106,5 +106,5 @@ func tookEffect(before, c *policy.Control) bool {
 	if c.Outage != nil {
 		return c.Moved != 0 && (before == nil || before.Moved != c.Moved)
 	}
-	return before == nil || !before.Active() || before.KeptPercent() != c.KeptPercent()
+	return before == nil || !before.Active() || before.KeptPercent() != c.KeptPercent() || (before.AwaitsDestination && !c.AwaitsDestination)
 }

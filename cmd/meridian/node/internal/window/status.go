@@ -108,7 +108,7 @@ func (svc *Service) Windows(ctx context.Context, list []policy.WindowQuery, wait
 func (svc *Service) mayServeAgain(q policy.WindowQuery) bool {
 	return svc.Leaderless() > rpc.SilentAfter || slices.ContainsFunc(q.By, func(id string) bool {
 		c, _ := svc.State().Controls.Get(strings.TrimPrefix(id, "control/"))
-		return c.GiveWay
+		return c.GivesWay()
 	})
 }
 
@@ -184,7 +184,8 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		return t
 	}
 
-	q.Endpoints = slices.Concat(q.Endpoints, svc.Recorder.Tracker.removedBy(q.By))
+	removed := slices.DeleteFunc(svc.Recorder.Tracker.removedBy(q.By), func(id string) bool { return slices.Contains(q.Renamed, id) })
+	q.Endpoints = slices.Concat(q.Endpoints, removed)
 	endpoints := setOf(q.Endpoints)
 
 	in, view := serviceFilter(q.Services), svc.DNS.View() // the current view may be newer than the tracker

@@ -1,0 +1,93 @@
+package change
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/message"
+)
+
+// maxEscapeWarnings is how many of a change's escapes get a warning of their own.
+const maxEscapeWarnings = 10
+
+// followControls keeps the controls on the servers that a change renames, and warns of the servers that escape them. It must
+// run when the configuration is complete, and before the safety check. Later calls do nothing.
+func (tx *txn) followControls(before *policy.State) {
+	if tx.transition != nil || tx.Feature < feature.Codes || !changesEndpoints(before, tx.State) { // below that level, warnings are hashed
+		return
+	}
+
+	tx.restoreEndedDrains(before)
+	tx.transition = impact.TransitionOf(before, tx.State)
+	for _, c := range tx.transition.FollowedControls() {
+		was := tx.Controls.Ref(c.ID).Targets()
+		tx.Controls.Set(c.ID, c)
+		if gained := slices.DeleteFunc(c.Targets(), func(t string) bool { return slices.Contains(was, t) }); len(gained) > 0 {
+			tx.warnCoded(message.ControlFollows, "the %s %s of %s follows its servers, and now covers %s", c.Action, c.ID, was[0], firstTargets(gained))
+		}
+	}
+
+	escapes := tx.transition.Escapes()
+	for _, e := range escapes[:min(len(escapes), maxEscapeWarnings)] {
+		tx.outcome.Warn(message.Coded(message.ControlEscaped, "%s", e.String()))
+	}
+	if more := len(escapes) - maxEscapeWarnings; more > 0 {
+		tx.outcome.Warn(message.Coded(message.ControlEscaped, "%d more endpoints escape a drain or another control; see meridian get drains", more))
+	}
+	tx.recordEscapes(before, escapes)
+}
+
+// changesEndpoints reports whether two states differ in their endpoints, or in the targets or services that have them.
+func changesEndpoints(before, after *policy.State) bool {
+	sums := func(s *policy.State) [4]uint64 {
+		return [4]uint64{s.Pools.Sum(), s.Regions.Sum(), s.Services.Sum(), s.Templates.Sum()}
+	}
+	return sums(before) != sums(after)
+}
+
+// firstTargets joins the first few of some targets.
+func firstTargets(targets []string) string {
+	const most = 4
+	if len(targets) > most {
+		targets = append(targets[:most:most], "…")
+	}
+	return strings.Join(targets, ", ")
+}
+
+// recordEscapes notes in each drain the servers that have escaped it, so that no wait for it succeeds while they are served.
+// If a drain's whole target is deleted, it notes those servers too, because a later change may add them under new names.
+func (tx *txn) recordEscapes(before *policy.State, escapes []impact.Escape) {
+	if tx.Feature < feature.Renames {
+		return
+	}
+
+	hosts := map[string][]string{} // by control
+	for _, e := range escapes {
+		if !e.Replaced && e.Control.Removes() {
+			hosts[e.Control.ID] = append(hosts[e.Control.ID], e.Hosts...)
+		}
+	}
+
+	for id, c := range tx.Controls.Refs {
+		was := before.Controls.Ref(id)
+		if was != nil && c.Removes() && !c.TargetsServer() && coversNothing(tx.State, c) {
+			for _, deleted := range before.HostsOf(before.EndpointsOf(was.Selection())) {
+				hosts[id] = append(hosts[id], deleted...)
+			}
+		}
+	}
+
+	for id, escaped := range hosts {
+		c, _ := tx.Controls.Get(id)
+		c.Escaped = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Escaped, escaped))))
+		tx.Controls.Set(id, c)
+	}
+}
+
+// hasFollowed reports whether a control that was active has new targets. was may be nil.
+func hasFollowed(was, is *policy.Control) bool {
+	return was != nil && was.Active() && !slices.Equal(was.Targets(), is.Targets())
+}
