@@ -13,35 +13,42 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// drainCheck finds the endpoints that a change takes out of a drain. A drain names a target, such as a region or a
-// label, so an endpoint escapes it by moving or by being renamed, although the drain itself stays.
+// drainCheck finds the endpoints that a change takes out of a drain. The cluster's previews find them too, but a write has no
+// preview if some value is not known yet, or is a name that the plan has yet to create.
 type drainCheck struct {
-	load   sync.Once
-	err    error
-	drains []api.Control
-	state  *policy.State // the configuration; nil if there are no drains
+	load  sync.Once
+	err   error
+	state *policy.State // the configuration and the drains; nil if there are no drains
 }
 
-// fetch reads the active drains and the configuration, once for the whole plan.
+// fetch reads the drains and the configuration, once for the whole plan.
 func (d *drainCheck) fetch(ctx context.Context, s *session) error {
 	d.load.Do(func() {
 		var list api.ControlList
 		res, err := s.ListControls(ctx)
 		d.err = decode(res, err, &list)
 
-		d.drains = slices.DeleteFunc(list.Items, func(c api.Control) bool {
-			return c.Action != string(policy.Drain) || slices.Contains([]policy.Phase{policy.Planned, policy.Imminent, policy.Refused}, policy.Phase(c.Phase))
-		})
-		if len(d.drains) == 0 {
+		drains := slices.DeleteFunc(list.Items, func(c api.Control) bool { return c.Action != string(policy.Drain) })
+		if len(drains) == 0 {
 			return
 		}
 
 		var config policy.Config
-		_, d.err = s.get(ctx, &config, "config")
+		var cluster api.ClusterStatus
+		if _, d.err = s.get(ctx, &config, "config"); d.err == nil {
+			_, d.err = s.get(ctx, &cluster, "cluster")
+		}
+
 		d.state = policy.NewState()
+		d.state.Feature = cmp.Or(cluster.Feature, &api.FeatureStatus{}).Level
+		for _, c := range drains {
+			d.state.Controls.Set(c.Id, drainOf(c))
+		}
 		for _, kind := range policy.ObjectKinds {
 			for name, object := range kind.In(&config) {
 				kind.Set(d.state, name, object, 1)
@@ -49,6 +56,15 @@ func (d *drainCheck) fetch(ctx context.Context, s *session) error {
 		}
 	})
 	return d.err
+}
+
+// drainOf returns what the check needs of a drain.
+func drainOf(c api.Control) policy.Control {
+	drain := policy.Control{ID: c.Id, Action: policy.Drain, Target: c.Target, Also: c.Also, Reason: c.Reason}
+	if c.Phase != api.ControlPhaseInForce {
+		drain.Phase = policy.Phase(c.Phase)
+	}
+	return drain
 }
 
 // after returns the configuration that a write leads to, or nil if that is not known.
@@ -100,74 +116,24 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 	return next
 }
 
-// drainedEndpoint is an endpoint that a drain covers.
-type drainedEndpoint struct {
-	drain    *api.Control
-	endpoint *policy.Endpoint
+// escapeText describes an endpoint that escapes a drain.
+func escapeText(e impact.Escape) string {
+	endpoint, from := strings.TrimPrefix(e.Endpoint, "endpoint/"), strings.TrimPrefix(e.From, "endpoint/")
+	drain := fmt.Sprintf("the drain %s of %s (%q)", e.Control.ID, e.Control.Target, e.Control.Reason)
+	if endpoint == from {
+		return fmt.Sprintf("Endpoint %s leaves %s.", endpoint, drain)
+	}
+	return fmt.Sprintf("Endpoint %s gets the address of %s, and is outside %s.", endpoint, from, drain)
 }
 
-// drained returns the endpoints in a configuration that the drains cover, by POOL/NAME.
-func (d *drainCheck) drained(state *policy.State) map[string]drainedEndpoint {
-	found := map[string]drainedEndpoint{}
-	for i, c := range d.drains {
-		target, err := policy.ParseTarget(c.Target)
-		if err != nil {
-			continue
-		}
-		for pool, e := range state.CoveredEndpoints(target) {
-			found[pool.Name+"/"+e.Name] = drainedEndpoint{&d.drains[i], e}
+// deletionText describes the drains that lose a pool that is replaced, in a cluster whose drains do not follow renames.
+func (d *drainCheck) deletionText(pool string) (lines []string) {
+	for _, c := range d.state.Controls.Refs {
+		if slices.Contains(c.Targets(), "pool/"+pool) || strings.HasPrefix(c.Target, "endpoint/"+pool+"/") {
+			lines = append(lines, fmt.Sprintf("The servers of pool %s leave the drain %s of %s (%q).", pool, c.ID, c.Target, c.Reason))
 		}
 	}
-
-	return found
-}
-
-// escapes describes each endpoint that is drained now, and that is no longer drained in next or whose address is served
-// there under another name.
-func (d *drainCheck) escapes(next *policy.State) (lines []string) {
-	before, after := d.drained(d.state), d.drained(next)
-	was, will := undrainedAddresses(d.state, before), undrainedAddresses(next, after)
-	for _, id := range slices.Sorted(maps.Keys(before)) {
-		e := before[id]
-		drain := fmt.Sprintf("the drain %s of %s (%q)", e.drain.Id, e.drain.Target, e.drain.Reason)
-		if _, stays := after[id]; !stays {
-			lines = append(lines, fmt.Sprintf("Endpoint %s leaves %s.", id, drain))
-		}
-
-		for _, address := range addressesOf(e.endpoint) {
-			if to := will[address]; to != "" && to != id && was[address] == "" {
-				lines = append(lines, fmt.Sprintf("Endpoint %s gets %s, the address of %s, and is outside %s.", to, address, id, drain))
-			}
-		}
-	}
-
 	return lines
-}
-
-// undrainedAddresses returns, for each address and host name, an endpoint that has it and is not drained.
-func undrainedAddresses(state *policy.State, drained map[string]drainedEndpoint) map[string]string {
-	found := map[string]string{}
-	for name, pool := range state.Pools.All {
-		for i, e := range pool.Spec.Endpoints {
-			if id := name + "/" + e.Name; drained[id].drain == nil {
-				for _, address := range addressesOf(&pool.Spec.Endpoints[i]) {
-					found[address] = id
-				}
-			}
-		}
-	}
-
-	return found
-}
-
-func addressesOf(e *policy.Endpoint) (list []string) {
-	for _, a := range e.Addrs() {
-		list = append(list, a.String())
-	}
-	if e.Hostname != "" {
-		list = append(list, e.Hostname.String())
-	}
-	return list
 }
 
 // warnOfDrains warns if a write takes an endpoint out of an active drain.
@@ -191,7 +157,14 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 		return
 	}
 
-	lines := d.escapes(next)
+	var lines []string
+	for _, e := range impact.EscapesOf(d.state, next) {
+		lines = append(lines, escapeText(e))
+		r.session.warned.Store(e.String(), true) // the preview would repeat it
+	}
+	if w.replaces && r.Name == "pool" && d.state.Feature < feature.Renames {
+		lines = d.deletionText(w.id)
+	}
 	if len(lines) == 0 {
 		return
 	}

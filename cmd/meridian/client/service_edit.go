@@ -160,8 +160,8 @@ func (e *serviceEdit) isEmpty() bool { return string(e.Fields["changes"]) == "[]
 // describe prints the notes of the edit, and then its plan with the warnings of both.
 func (e *serviceEdit) describe(w io.Writer) {
 	plan := e.Plan
-	owners := cli.WarningsWithCode(message.OwnedChanged, plan) // the edit has named them
-	planned := slices.DeleteFunc(slices.Clone(plan.Warnings), func(w string) bool { return slices.Contains(owners, w) })
+	said := slices.Concat(e.shown.Warnings, cli.WarningsWithCode(message.OwnedChanged, plan)) // the edit has named the owners
+	planned := slices.DeleteFunc(slices.Clone(plan.Warnings), func(w string) bool { return slices.Contains(said, w) })
 	plan.Warnings = slices.Concat(e.shown.Warnings, planned)
 
 	plan.Changes = slices.Clone(plan.Changes)

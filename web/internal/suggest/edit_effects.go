@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -60,27 +61,27 @@ func (ed *editor) warnOfSharing(affected []string) {
 // warnOfControls warns of the drains and other controls that a server escapes, comes under or leaves behind.
 func (ed *editor) warnOfControls() {
 	var list []string
+	for _, e := range impact.EscapesOf(ed.State, ed.next) {
+		list = append(list, e.String())
+	}
+
 	moves := ed.moves()
 	for _, c := range ed.State.Controls.Refs {
-		if t, err := policy.ParseTarget(c.Target); err == nil && c.Phase != policy.Refused {
-			list = append(list, ed.controlWarnings(c, t, moves)...)
+		if c.Phase != policy.Refused {
+			list = append(list, ed.controlWarnings(c, moves)...)
 		}
 	}
 	ed.out.Warnings = append(ed.out.Warnings, shorten(list, "%d more drains are affected; see meridian get drains")...)
 }
 
-// controlWarnings is like warnOfControls for one control, whose target is t.
-func (ed *editor) controlWarnings(c *policy.Control, t policy.Target, moves []move) (list []string) {
+// controlWarnings warns of the servers that come under a control, and if it is left without any.
+func (ed *editor) controlWarnings(c *policy.Control, moves []move) (list []string) {
+	t := c.Selection()
 	covers := func(pool *policy.Pool, e *policy.Endpoint) bool {
 		if e != nil && t.Kind == "service" {
 			return slices.Contains(ed.users[pool.Name], t.Name)
 		}
 		return e != nil && t.Covers(ed.next.Region(e.RegionOr(pool)), pool, e)
-	}
-
-	hosts := map[string]bool{} // that it covers afterwards
-	for _, e := range ed.next.CoveredEndpoints(t) {
-		mark(hosts, snapshot.EndpointAddresses(e))
 	}
 
 	control := fmt.Sprintf("%s %s of %s", c.Action, c.ID, c.Target)
@@ -89,24 +90,21 @@ func (ed *editor) controlWarnings(c *policy.Control, t policy.Target, moves []mo
 	}
 
 	applyWarns := c.TargetsServer() && ed.State.Feature >= feature.Endpoints // when it gains an endpoint, or loses its last
-	isCovered := func(host string) bool { return hosts[host] && t.Kind != "service" }
 	shrinks := t.Kind == "service" && ed.isNamed(t.Name)
 	for _, m := range moves {
 		was, is := covers(m.pool, m.was), covers(m.pool, m.is)
 		shrinks = shrinks || was
 
 		switch {
-		case m.is == nil || (m.was != nil && addressOf(m.was) == addressOf(m.is)):
-		case is && !was && applyWarns && c.Active() && c.Removes():
-		case is:
+		case !is || (m.was != nil && addressOf(m.was) == addressOf(m.is)):
+		case !was && applyWarns && c.Active() && c.Removes():
+		default:
 			list = append(list, fmt.Sprintf("the %s covers %s too, until you run meridian lift %s", control, addressOf(m.is), c.ID))
-		case was || slices.ContainsFunc(snapshot.EndpointAddresses(m.is), isCovered):
-			list = append(list, fmt.Sprintf("%s escapes the %s, and gets clients whenever it is healthy", addressOf(m.is), control))
 		}
 	}
 
 	list = distinct(list)
-	if shrinks && len(hosts) == 0 && !applyWarns {
+	if shrinks && !applyWarns && len(ed.next.EndpointsOf(t)) == 0 {
 		list = append(list, fmt.Sprintf("the %s then covers no server; to end it, run meridian lift %s", control, c.ID))
 	}
 	return list
@@ -141,11 +139,14 @@ func (ed *editor) describeDeparture(affected []string) (others []string, keepFor
 		return others, 0
 	}
 
-	switch {
+	switch expired := window.State == policy.WindowDrained && !slices.ContainsFunc(affected, ed.isTransferred); {
+	case expired && !slices.ContainsFunc(ed.moves(), ed.mayGetClients) && slices.ContainsFunc(ed.moves(), ed.mayWork):
+		ed.note("The server %s is drained, and the cached answers with it have expired. Open connections may last longer.", hosts)
+		return others, 0
 	case slices.ContainsFunc(ed.moves(), ed.mayWork), len(window.StillServed) > 0: // a last resort may work despite its probes
 		ed.note("Keep %s working for at least %d s after the change, until cached answers expire. Open connections may last longer.",
 			hosts, ttl/time.Second)
-	case window.State == policy.WindowDrained && !slices.ContainsFunc(affected, ed.isTransferred):
+	case expired:
 		ed.note("The server %s is down, and the cached answers with it have expired.", hosts)
 		return others, 0
 	default:
@@ -166,6 +167,16 @@ func (ed *editor) mayWork(m move) bool {
 
 	verdict, _ := ed.State.DecisiveVerdict(m.pool, m.was, nil)
 	return verdict.Status != policy.Down
+}
+
+// mayGetClients reports whether a move is of an existing endpoint that no drain keeps out for certain.
+func (ed *editor) mayGetClients(m move) bool {
+	if m.was == nil {
+		return false
+	}
+
+	effect := ed.State.ActiveControls("").EffectOn(m.pool, m.was)
+	return effect.Drained == "" || effect.GivesWay
 }
 
 // isTransferred reports whether secondaries have a copy of a service's answers.

@@ -7,7 +7,7 @@ var commandImports = importRules{
 	"cmd/meridian/accesslog":           {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
 	"cmd/meridian/migrate":             {"policy", "policy/document", "policy/zonefile", "policy/geo"},
-	"cmd/terraform-provider-meridian":  {"cmd/meridian/tfconfig", "web/api", "policy", "policy/zonefile"},
+	"cmd/terraform-provider-meridian":  {"cmd/meridian/tfconfig", "web/api", "policy", "policy/impact", "policy/zonefile"},
 	"cmd/meridian/tfconfig":            {"web/api", "policy", "policy/document", "policy/zonefile"},
 	"cmd/meridian/zonecompare":         {"policy", "policy/geo", "policy/zonefile"},
 	"cmd/meridian/internal/atomicfile": {},
