@@ -18,6 +18,7 @@ func (ck checker) emptiedServices() (list []message.Text) {
 
 	before := newRating(ck.before.State, whatif.ControlsOnly, rateDrains)
 	after := newRating(ck.after.State, whatif.ControlsOnly, rateDrains)
+	asIs := newRating(ck.after.State, nil, rateIPv6)
 	takesFrom := ck.takesFrom()
 	for _, o := range ck.after.services(indexOf(ck.after.State).possiblyEmpty(ck.after.State)) {
 		if !takesFrom(&o.Spec) {
@@ -25,6 +26,10 @@ func (ck checker) emptiedServices() (list []message.Text) {
 		}
 
 		groups := ck.worseOff(&o.Spec, before, after)
+		if ck.after.Feature >= feature.DeadIPv6 {
+			groups = slices.DeleteFunc(groups, func(g clientGroup) bool { return g.kind == policy.IPv6 && asIs.isHarmless(&o.Spec, g) })
+		}
+
 		for _, g := range groups {
 			whole := g
 			whole.fence = ""
@@ -48,6 +53,15 @@ func rateDrains(a *whatif.Answer) (harm, bool) {
 	case !a.Has(whatif.Drained):
 		return harm{}, true
 	case hasMember(a.Branch, undrained): // a hostname, to which the steering prefers a drained IPv6 address
+		return harm{}, true
+	}
+	return harm{unfit: 1}, true
+}
+
+// rateIPv6 finds no harm in an answer that keeps its clients on IPv4, as happens if their IPv6 endpoints are drained and
+// down. A drain of those takes nothing away.
+func rateIPv6(a *whatif.Answer) (harm, bool) {
+	if a.IPv4Only {
 		return harm{}, true
 	}
 	return harm{unfit: 1}, true

@@ -66,6 +66,11 @@ func (r rating) of(svc *policy.Service) []ratedAnswer {
 	return list
 }
 
+// isHarmless reports whether none of a group of a service's clients come to harm.
+func (r rating) isHarmless(svc *policy.Service, g clientGroup) bool {
+	return !slices.ContainsFunc(r.of(svc), func(a ratedAnswer) bool { return a.clientGroup == g && a.harm != harm{} })
+}
+
 // worseOff returns the groups of a service's clients that come to more harm after the change than before it. A service or
 // group that is new has nothing to lose.
 func (ck checker) worseOff(svc *policy.Service, before, after rating) (list []clientGroup) {

@@ -7,7 +7,8 @@ import (
 )
 
 // evaluateFamily is like evaluate, but gives a client no IPv6 address while its IPv4 answer works and the alternative
-// would be a last resort, or a region that it was not steered to. Clients prefer IPv6, so all that have it would go there.
+// would be a last resort, a server that is drained and down, or a region that it was not steered to. Clients prefer IPv6,
+// so all that have it would go there.
 func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, together bool, trace *[]Step) Result {
 	if k != policy.IPv6 {
 		return t.evaluate(k, f, class, together, trace)
@@ -19,7 +20,8 @@ func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, to
 	}
 
 	resort := r.Tier >= LastResort && hasResort(r.Shares)
-	if !resort && (f != onlyAddresses || !r.Together) {
+	switchedOff := r.Tier == DrainedDown && !t.Pools[0].legacyIPv6
+	if !resort && !switchedOff && (f != onlyAddresses || !r.Together) {
 		return r
 	}
 
@@ -28,7 +30,7 @@ func (t *Tree) evaluateFamily(k policy.AnswerKind, f answerForm, class Class, to
 	switch {
 	case v4.lacksIPv6:
 		return empty
-	case !resort || v4.Tier >= LastResort:
+	case (!resort && !switchedOff) || v4.Tier >= LastResort:
 		return r
 	}
 

@@ -19,6 +19,9 @@ var corrections = []correction{
 	{"No last resort for IPv6 alone", "28b444f2", func(d difference) bool {
 		return d.is == replies{d.was.a, "-", d.was.txt} && d.works(d.is.a) && d.hasResort(d.was.aaaa)
 	}},
+	{"No IPv6 address that is drained and down", "f28da286", func(d difference) bool {
+		return d.is == replies{d.was.a, "-", d.was.txt} && d.switchedOff(d.was.aaaa)
+	}},
 	{"One choice between a hostname and addresses", "2cb4030", func(d difference) bool {
 		return strings.Contains(d.was.a+d.was.aaaa+d.is.a+d.is.aaaa, "@") || (d.aliased && d.together())
 	}},
@@ -39,13 +42,23 @@ func (d difference) works(answer string) bool {
 	endpoints := endpointName.FindAllString(answer, -1)
 	return len(endpoints) > 0 && !slices.ContainsFunc(endpoints, func(e string) bool {
 		down := d.Verdicts[e+"@m"] == policy.Down && d.pool(e).PanicThreshold == 0
-		return down || slices.Contains(d.Drains, "endpoint/"+e) || slices.Contains(d.Drains, "pool/"+d.pool(e).Name)
+		return down || d.drained(e)
 	})
 }
 
 // failing reports whether an answer has an endpoint that is down or drained.
 func (d difference) failing(answer string) bool {
 	return !d.works(answer) || slices.ContainsFunc(endpointName.FindAllString(answer, -1), func(e string) bool { return d.Verdicts[e+"@m"] == policy.Down })
+}
+
+// switchedOff reports whether an answer has endpoints, and all of them are drained and down.
+func (d difference) switchedOff(answer string) bool {
+	endpoints := endpointName.FindAllString(answer, -1)
+	return len(endpoints) > 0 && !slices.ContainsFunc(endpoints, func(e string) bool { return d.Verdicts[e+"@m"] != policy.Down || !d.drained(e) })
+}
+
+func (d difference) drained(endpoint string) bool {
+	return slices.Contains(d.Drains, "endpoint/"+endpoint) || slices.Contains(d.Drains, "pool/"+d.pool(endpoint).Name)
 }
 
 // pool returns the pool of an endpoint.
