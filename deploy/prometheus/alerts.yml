@@ -124,6 +124,16 @@ groups:
           description: "Stop the planned work, because the servers still have clients. Then run `meridian status`."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolrefused
 
+      # A scheduled drain [gives way](/docs/operate/troubleshooting#a-scheduled-drain-gives-way), because some of its clients have no other working server.
+      - alert: MeridianDrainWithoutDestination
+        expr: max by (job) (meridian_findings{code="no-destination", severity="critical", planned="false"}) > 0
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: "A scheduled drain has not moved all its clients"
+          description: "Stop the planned work, because the servers still have clients. Then run `meridian status`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrainwithoutdestination
+
       # Clients are still sent to an unreliable pool.
       - alert: MeridianUnreliablePoolInUse
         expr: max by (job) (meridian_findings{code="unreliable", severity="critical", planned="false"}) > 0

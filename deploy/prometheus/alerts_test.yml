@@ -177,6 +177,23 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancontrolrefused
       - {alertname: MeridianControlRefused, eval_time: 130m}
 
+  - name: MeridianDrainWithoutDestination
+    interval: 1m
+    input_series:
+      - series: meridian_findings{job="meridian", instance="ns1", code="no-destination", severity="critical", planned="false"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianDrainWithoutDestination, eval_time: 45m}
+      - alertname: MeridianDrainWithoutDestination
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "A scheduled drain has not moved all its clients"
+              description: "Stop the planned work, because the servers still have clients. Then run `meridian status`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrainwithoutdestination
+      - {alertname: MeridianDrainWithoutDestination, eval_time: 130m}
+
   - name: MeridianUnreliablePoolInUse
     interval: 1m
     input_series:

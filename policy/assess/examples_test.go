@@ -73,6 +73,9 @@ var examples = []example{
 	{ControlRefused, "control/c1", func(d *deployment) {
 		d.state.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/us", Action: policy.Drain, Phase: policy.Refused})
 	}},
+	{NoDestination, "control/c1", func(d *deployment) {
+		d.state.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/eu", Action: policy.Drain, AwaitsDestination: true})
+	}},
 	{RoleAssumed, "pool/us", func(d *deployment) { d.state.Primaries.Set("us", policy.Primary{Endpoint: "a", Assumed: true}) }},
 	{AddressDown, "endpoint/eu/a", func(d *deployment) { d.setVerdicts(policy.Down, d.addAddress()) }},
 	{AddressUnverified, "endpoint/eu/a", func(d *deployment) { d.frozen = map[string]bool{d.addAddress(): true} }},

@@ -51,6 +51,9 @@ const (
 
 	// ControlRefused means that a scheduled drain or other control was refused when it was due.
 	ControlRefused Code = "control-refused"
+	// NoDestination means that a scheduled or restored drain gives way, because some of its clients have no other working
+	// server.
+	NoDestination Code = "no-destination"
 
 	// RoleAssumed means that a MySQL or MariaDB server passes as a primary although it may be a replica, because the probe
 	// may not read its replication status.
@@ -206,7 +209,7 @@ var kinds = []Kind{
 		NoticeKey: "overload", Delay: 30 * time.Second,
 		Singular: "is overloaded", Plural: "are overloaded",
 		Cause:      "its load is above its capacity",
-		Next:       "Add capacity, or end a drain. To see the loads",
+		Next:       "Add capacity. To see the loads",
 		Command:    "meridian capacity",
 		Manual:     "/docs/operate/troubleshooting#a-pool-or-region-is-overloaded",
 		Past:       "became overloaded",
@@ -247,6 +250,15 @@ var kinds = []Kind{
 		Command:   "meridian lift {name}",
 		Manual:    "/docs/operate/troubleshooting#a-scheduled-drain-was-refused",
 		findRisks: findRefusedControls,
+	},
+	{
+		Code: NoDestination, Severity: policy.SeverityCritical, State: StateUp,
+		NoticeKey: "destination", Delay: 5 * time.Second,
+		Singular: "has not moved all its clients", Plural: "have not moved all their clients",
+		Next:      "Keep its servers running, and repair the others; it then goes on by itself. To give it up",
+		Command:   "meridian undrain {name}",
+		Manual:    "/docs/operate/troubleshooting#a-scheduled-drain-gives-way",
+		findRisks: findWaitingDrains,
 	},
 	{
 		Code: RoleAssumed, Severity: policy.SeverityNote, State: StateUp,

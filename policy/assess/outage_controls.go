@@ -52,7 +52,7 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 	inResort := configured && (o.Code == OnLastResort || o.Code == OnDrained)
 	intended := len(o.Detail.Holding) > 0 || (maintenance && served) || inResort
 	o.Planned = switchedOff || (intended && !failure)
-	o.Detail.GaveWay = o.Detail.GaveWay && slices.ContainsFunc(o.Detail.Holding, func(c *policy.Control) bool { return c.GiveWay })
+	o.Detail.GaveWay = o.Detail.GaveWay && slices.ContainsFunc(o.Detail.Holding, (*policy.Control).GivesWay)
 }
 
 // membersWith returns the members of some pool branches that match.

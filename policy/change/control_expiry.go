@@ -33,6 +33,7 @@ func (tx *txn) liftGradually(c policy.Control, over units.Duration) error {
 	c.Phase = policy.Returning
 	c.Problem = ""
 	c.Why = nil
+	c.AwaitsDestination = false
 	c.Ramp = &r
 	next, gone := tx.StepRamp(c, tx.Clock)
 	tx.bumpRevision()
@@ -89,9 +90,13 @@ func (ExpireControls) apply(tx *txn) error {
 				c.Phase = policy.Refused
 				c.Problem, c.Why = tx.Explain(message.Coded("start-refused", "%s", err))
 				tx.Controls.Set(c.ID, c)
+			} else {
+				tx.awaitDestination(c.ID)
 			}
 		case c.HasStepsLeft():
 			tx.advanceRamp(c)
+		case hasFoundDestination(tx.State, c):
+			tx.stopGivingWay(c)
 		}
 	}
 
@@ -100,7 +105,7 @@ func (ExpireControls) apply(tx *txn) error {
 
 // advanceRamp takes the ramp step that is due. If the step would be unsafe, the ramp waits and records why.
 func (tx *txn) advanceRamp(c policy.Control) {
-	next, gone := tx.StepRamp(c, tx.Clock)
+	next, gone := nextStep(tx.State, c, tx.Clock)
 	if next.SameStep(c) && !gone {
 		return
 	}
@@ -154,11 +159,11 @@ func ControlsDue(s *policy.State, now int64) bool {
 	return len(oldUndrains(s, now)) > 0
 }
 
-// RampStepsDue reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock.
-// It evaluates conditions, so it is slower than [ControlsDue].
+// RampStepsDue reports whether ExpireControls would advance, reverse or pause a ramp at the time now on the state's clock,
+// or have a drain stop giving way. It evaluates conditions, so it is slower than [ControlsDue].
 func RampStepsDue(s *policy.State, now int64) bool {
 	for _, c := range s.Controls.All {
-		if next, gone := s.StepRamp(c, now); gone || !next.SameStep(c) {
+		if next, gone := nextStep(s, c, now); gone || !next.SameStep(c) || hasFoundDestination(s, c) {
 			return true
 		}
 	}

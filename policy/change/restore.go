@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -121,6 +122,7 @@ func (b Restore) apply(tx *txn) error {
 
 	tx.restoreFormerAddresses(from)
 	tx.mergeSerials(from, from.Cluster.ID != tx.Cluster.ID)
+	tx.followControls(before)
 	if err := tx.checkSafety(before); err != nil {
 		return err
 	}
@@ -269,11 +271,28 @@ func (tx *txn) restoreControls(from *policy.State, fresh bool) {
 
 		if err := safety.Evaluate(before, tx.State, safety.Options{Actor: c.Actor, Alone: true}).Err(safety.Options{Override: c.Override, Spent: stringSet(c.Override)}); err != nil && !fresh {
 			tx.Controls = before.Controls
-			tx.warnf("%s is not restored from the backup: %v", what, err)
+			tx.warnf("%s is not restored from the backup: %v", what, tx.oneLine(err))
 			continue
 		}
-		tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back, as control/%s: lift it if it is over", what, c.ID))
+
+		if tx.isTrial { // the ID depends on the log index, and so is not known yet
+			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back: lift it if it is over", what))
+		} else {
+			tx.outcome.Warn(message.Coded(message.ControlBack, "the backup contained a traffic override, which you may no longer need; %s comes back, as control/%s: lift it if it is over", what, c.ID))
+		}
+
+		if tx.awaitDestination(c.ID) {
+			tx.outcome.Warn(message.Coded(message.ControlBack, "%s: %s", what, tx.Controls.Ref(c.ID).Problem))
+		}
 	}
+}
+
+// oneLine returns an error's text on one line, for a warning. Below feature.Codes warnings are hashed, so it returns err.
+func (tx *txn) oneLine(err error) any {
+	if tx.Feature < feature.Codes {
+		return err
+	}
+	return message.Of(err).OneLine()
 }
 
 // stringSet returns the strings as a set.
@@ -305,7 +324,8 @@ func restoredControl(c policy.Control, now int64) (_ policy.Control, ok bool) {
 // hasEquivalentControl reports whether the control already exists, under any ID.
 func (tx *txn) hasEquivalentControl(c policy.Control) bool {
 	for _, o := range tx.Controls.All {
-		if o.Target == c.Target && o.Action == c.Action && o.Actor == c.Actor && o.CreatedAt == c.CreatedAt {
+		sameTarget := o.Target == c.Target || slices.Contains(o.Formerly, c.Target)
+		if sameTarget && o.Action == c.Action && o.Actor == c.Actor && o.CreatedAt == c.CreatedAt {
 			return true
 		}
 	}

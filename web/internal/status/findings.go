@@ -28,8 +28,8 @@ func (v *survey) findingProblems() (list []problem) {
 		case k.IsOutage(), slices.Contains(groupedElsewhere, f.Code):
 		case f.Code == assess.Depleted:
 			list = append(list, v.describeDepleted(f))
-		case f.Code == assess.ControlRefused:
-			list = append(list, v.describeRefused(f))
+		case f.Code == assess.ControlRefused, f.Code == assess.NoDestination:
+			list = append(list, v.describeScheduled(f))
 		case k.State == assess.StateDegraded:
 			list = append(list, v.describeFindings(f))
 		default:
@@ -144,12 +144,17 @@ func (v *survey) describeDepleted(f assess.Finding) problem {
 	return p
 }
 
-// describeRefused returns the line of a control that was refused when it was due.
-func (v *survey) describeRefused(f assess.Finding) problem {
+// describeScheduled returns the line of a control that has not had its effect when it was due.
+func (v *survey) describeScheduled(f assess.Finding) problem {
 	c, _ := v.snap.State.Controls.Get(strings.TrimPrefix(f.Target, "control/"))
 	p := v.newProblem(f)
 	p.Control, p.Target = c.ID, c.Target
-	p.Summary = fmt.Sprintf("The scheduled %s %s", wording.ControlName(v.snap.State, &c), f.Code.Kind().Singular)
+
+	subject := wording.ControlName(v.snap.State, &c)
+	if c.StartsAt != 0 {
+		subject = "scheduled " + subject
+	}
+	p.Summary = fmt.Sprintf("The %s %s", subject, f.Code.Kind().Singular)
 	return p
 }
 

@@ -78,9 +78,11 @@ func (ev *evaluation) addNames(outages []*assess.Outage) {
 func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
 	for _, control := range o.Holding {
 		upText := fmt.Sprintf("the %s no longer covers the last working servers of a service", wording.ControlName(ev.state, control))
-		if o.GaveWay {
+		switch {
+		case o.GaveWay && control.AwaitsDestination: // it pages as assess.NoDestination
+		case o.GaveWay:
 			ev.addShared("gave-way/"+control.ID, service, notification.Warning, ev.servers.InText(o.String()), upText)
-		} else {
+		default:
 			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+ev.servers.InText(safety.Remedy(control)), upText)
 		}
 	}
