@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/safety"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
@@ -72,6 +73,15 @@ func (s *server) outageWarnings(state *policy.State, id string) (warnings []stri
 	return describeOutages(state, s.outagesWith(state, id, true), id, (*safety.Outage).String)
 }
 
+// waitingNote says that a scheduled or gradual drain will wait instead of causing some outages, if there are any.
+func waitingNote(state *policy.State, id string, outages []string) []string {
+	c := state.Controls.Ref(id)
+	if len(outages) == 0 || c == nil || c.Action != policy.Drain || c.Phase == policy.InForce || state.Feature < feature.Destinations {
+		return nil
+	}
+	return []string{"this drain will leave those clients on its working servers until they have others"}
+}
+
 // predictOutages is like outageWarnings for the dry run of a control, which nobody can lift.
 func (s *server) predictOutages(state *policy.State, id string) []string {
 	warnings, _ := describeOutages(state, s.outagesWith(state, id, true), id, func(o *safety.Outage) string {
@@ -126,7 +136,7 @@ func describeOutages(state *policy.State, all []safety.Outage, id string, descri
 	more := 0
 	for i := range all {
 		o := &all[i]
-		holds := slices.ContainsFunc(o.Holding, func(c *policy.Control) bool { return c.ID == id && c.GiveWay })
+		holds := slices.ContainsFunc(o.Holding, func(c *policy.Control) bool { return c.ID == id && c.GivesWay() })
 		if o.GaveWay && !holds {
 			continue
 		}

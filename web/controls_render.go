@@ -6,12 +6,13 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/status"
 )
 
 // renderControl converts a control and its TTL window to their API form.
 func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	a := api.Control{
-		Id: v.ID, Target: v.Target, Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
+		Id: v.ID, Target: v.Target, Also: v.Also, Formerly: v.Formerly, Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
 		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
 	}
 	if v.Local() { // a break-glass drain is served before its creation returns
@@ -48,6 +49,13 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 		a.ExpiresAt = time.Unix(0, v.ExpiresAt).UTC()
 	}
 	return a
+}
+
+// addEffect says in a if a share or a step does not have its effect on this node's answers.
+func (s *server) addEffect(a *api.Control, v *policy.Control) {
+	snap, _ := s.cfg.Node.Snapshot() // nil if the node serves nothing
+	text, movesSome := status.Ineffective(snap, v)
+	a.Ineffective, a.PartlyEffective = text, text != "" && movesSome
 }
 
 // addOverlap adds to a the endpoints that it covers, and the controls that it overrides or is overridden by.

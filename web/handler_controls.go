@@ -135,7 +135,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	leftovers := s.leftoverWarnings(state, control.ID)
 
 	wg.Wait()
-	out.Warnings = slices.Concat(outages, pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, s.writerWarnings(state, control.ID))
+	out.Warnings = slices.Concat(outages, waitingNote(state, control.ID, outages), pages, leftovers, overloads, out.Warnings, unreliable, <-recordWarnings, s.writerWarnings(state, control.ID))
 	r := s.newWriteResult(c, out, nodes)
 	v := s.renderControl(control, w)
 	addOverlap(&v, state, <-overlap)
@@ -171,13 +171,16 @@ func (s *server) ListControls(c *gin.Context) {
 	windows := s.controlWindows(c.Request.Context(), state, controls)
 	shared := sharedAddresses(state, controls...)
 	traffic := s.measureTraffic(c.Request.Context(), state, controls...)
+	off := switchedOffBy(state, controls, windows, traffic)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
+		a.SwitchedOff = off.renderOf(state, v.ID)
+		s.addEffect(&a, &v)
 		a.Handovers = s.controlHandovers(state, v.ID)
 		addOverlap(&a, state, overlaps[v.ID])
 		a.Covers.SharedWith = shared[v.ID]
 		s.addOutages(&a, state)
-		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, state.LimitOf(v))
+		s.addTraffic(c.Request.Context(), &a, state, v, windows[i], traffic, off, state.LimitOf(v))
 		list.Items = append(list.Items, a)
 	}
 
@@ -232,7 +235,10 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	addOverlap(&a, state, s.controlOverlaps(state)[id])
 	a.Covers.SharedWith = sharedAddresses(state, v)[id]
 	s.addOutages(&a, state)
-	s.addTraffic(c.Request.Context(), &a, state, v, w, s.measureTraffic(c.Request.Context(), state, v), state.LimitOf(v))
+	s.addEffect(&a, &v)
+
+	ctx := c.Request.Context()
+	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, id), state.LimitOf(v))
 	s.writeJSON(c, http.StatusOK, a)
 }
 

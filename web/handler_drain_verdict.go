@@ -52,7 +52,7 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 	a := api.Control{Id: id, Handovers: s.controlHandovers(state, id), Covers: &api.Coverage{SharedWith: sharedAddresses(state, v)[id]}}
 	w := s.controlWindow(ctx, state, v)
 	s.addOutages(&a, state)
-	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), limit)
+	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, id), limit)
 	if a.Verdict == nil {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s has no verdict, because it is not a drain that is in effect", id))
 		return
@@ -62,14 +62,24 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 
 // addTraffic adds to a the traffic at a control's target and, for a drain, the verdict on it. a must already have its
 // outages, handovers and shared addresses.
-func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.State, v policy.Control, w policy.Window, all map[string]measuredTraffic, limit tail.Limit) {
+func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.State, v policy.Control, w policy.Window, all map[string]measuredTraffic, off switchedOff, limit tail.Limit) {
+	twins := s.twinsOf(state, v)
+	escaped := s.escapedTwins(state, v, twins)
+	a.Escaped = wording.ServersOf(state).Names(escaped[:min(len(escaped), maxVerdictRows)]...)
+
 	traffic, ok := all[v.ID]
-	a.Tail = renderTail(traffic.curve)
 	if !ok || v.Action == policy.ForceDown {
+		a.Tail = renderTail(traffic.curve)
 		return
 	}
 
-	facts, twins := w.Facts(), s.twinsOf(state, v)
+	traffic, skipped := s.skipSwitchedOff(ctx, traffic, off, v.ID, limit)
+	a.Tail = renderTail(traffic.curve)
+
+	facts := w.Facts()
+	if v.AwaitsDestination {
+		facts.Obstacles = append(facts.Obstacles, s.display(v.Problem))
+	}
 	if len(a.Outages) > 0 && s.couldEndOutage(state, v.ID) {
 		facts.Obstacles = append(facts.Obstacles, a.Outages...)
 	} else { // a broken server can always be rebooted
@@ -87,7 +97,9 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	if traffic.curve != nil {
 		*evidence = *traffic.curve
 	}
-	evidence.AddRows(s.twinEvidence(ctx, state, twins, &facts))
+	evidence.AddRows(slices.DeleteFunc(s.twinEvidence(ctx, state, twins, &facts), func(r tail.Row) bool {
+		return off.byOther(r.Endpoint, v.ID) != "" && r.State(limit) != tail.Flowing
+	}))
 
 	switch {
 	case len(twins.InUse) > 0:
@@ -107,7 +119,7 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	}
 
 	if w.State == policy.WindowDrained {
-		s.addDestinations(&facts, assess.Endpoints(state, &v), a.Tail != nil)
+		s.addDestinations(&facts, assess.Endpoints(state, &v), a.Tail != nil || traffic.query.SkipsAll())
 		if a.Tail != nil && len(a.Outages) == 0 {
 			qualifyTail(a.Tail, traffic.query, evidence, facts)
 		}
@@ -115,8 +127,9 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 
 	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
+	a.Verdict.Skipped = off.render(state, skipped[:min(len(skipped), maxVerdictRows)], v.ID)
 
-	answering := s.stillAnswering(state, v, twins.InUse)
+	answering := s.stillAnswering(state, v, twins.InUse, escaped)
 	a.Verdict.StillAnswering = answering[:min(len(answering), maxVerdictRows)]
 }
 
@@ -155,13 +168,28 @@ func qualifyTail(t *api.Tail, q tail.Query, evidence *tail.Curve, facts tail.Fac
 	}
 }
 
-// twinsOf returns the twins of a drain's endpoints. A drain for one service has none, because it leaves the servers in use.
+// twinsOf returns the twins of a drain's endpoints, with the servers that have escaped it. A drain for one service has none,
+// because it leaves the servers in use.
 func (s *server) twinsOf(state *policy.State, v policy.Control) policy.Twins {
-	t, err := policy.ParseTarget(v.Target)
-	if err != nil || t.Kind == "service" {
+	t := v.Selection()
+	if t.Kind == "service" || !v.Removes() {
 		return policy.Twins{}
 	}
-	return state.TwinsOf(state.EndpointsOf(t), s.endpointsByHost(state))
+	return state.TwinsWith(state.EndpointsOf(t), v.Escaped, s.endpointsByHost(state))
+}
+
+// escapedTwins returns the sorted IDs of the twins in use whose servers have escaped a drain.
+func (s *server) escapedTwins(state *policy.State, v policy.Control, twins policy.Twins) (ids []string) {
+	for _, host := range v.Escaped {
+		for _, id := range s.endpointsByHost(state)[host] {
+			if _, inUse := slices.BinarySearch(twins.InUse, id); inUse {
+				ids = append(ids, id)
+			}
+		}
+	}
+
+	slices.Sort(ids)
+	return slices.Compact(ids)
 }
 
 // twinEvidence adds to facts what the drains of twins leave open, and returns the rows of the twins' own sources. Their
@@ -186,6 +214,8 @@ func (s *server) twinEvidence(ctx context.Context, state *policy.State, twins po
 		}
 		if v.GiveWay {
 			facts.AddLasting(v.ID + ", which drains the same address, gives way when nothing else works")
+		} else if v.AwaitsDestination {
+			facts.Obstacles = append(facts.Obstacles, v.ID+", which drains the same address, gives way until its clients have another working server")
 		}
 
 		if v.ExpiresAt != 0 {
@@ -205,8 +235,8 @@ func (s *server) twinEvidence(ctx context.Context, state *policy.State, twins po
 }
 
 // stillAnswering returns the sorted IDs of the services that use a pool with an endpoint that v drains, and answer with
-// one of its twins.
-func (s *server) stillAnswering(state *policy.State, v policy.Control, twins []string) (services []string) {
+// one of its twins; and of those that answer with a twin that has escaped it.
+func (s *server) stillAnswering(state *policy.State, v policy.Control, twins, escaped []string) (services []string) {
 	if len(twins) == 0 {
 		return nil
 	}
@@ -216,9 +246,8 @@ func (s *server) stillAnswering(state *policy.State, v policy.Control, twins []s
 		return nil
 	}
 
-	t, _ := policy.ParseTarget(v.Target) // only a valid target has twins
 	drainedPools := map[string]bool{}
-	for pool := range state.CoveredEndpoints(t) {
+	for pool := range state.CoveredEndpoints(v.Selection()) {
 		drainedPools[pool.Name] = true
 	}
 
@@ -234,8 +263,8 @@ func (s *server) stillAnswering(state *policy.State, v policy.Control, twins []s
 		endpoints[id] = true
 	}
 
-	snap.EachServing(endpoints, func(_ int32, service, _ string, _ uint32) {
-		if affected[service] {
+	snap.EachServing(endpoints, func(_ int32, service, endpoint string, _ uint32) {
+		if _, hasEscaped := slices.BinarySearch(escaped, endpoint); affected[service] || hasEscaped {
 			services = append(services, service)
 		}
 	})

@@ -83,7 +83,7 @@ func (s *server) previewControl(c *gin.Context, ch change.Change, in controlRequ
 	leftovers := s.leftoverWarnings(next, out.Made)
 	forecast := comparison.Forecast(s.stateClock())
 	assess.MarkOverloaded(forecast)
-	out.Warnings = slices.Concat(outages, pages, leftovers, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
+	out.Warnings = slices.Concat(outages, waitingNote(next, out.Made, outages), pages, leftovers, loadWarnings(next, forecast), s.unreliableWarnings(next, out.Made), secondaryWarnings(next, out.Made), out.Warnings)
 
 	effects, more := comparison.Effects()
 	s.writeJSON(c, http.StatusOK, controlPreview{

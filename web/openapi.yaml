@@ -6715,7 +6715,9 @@ components:
       required: [id, target, action, reason, actor, createdAt, phase, window]
       properties:
         id: {type: string, examples: [c17], description: The control ID.}
-        target: {type: string, description: The target of the control.}
+        target: {type: string, description: 'The target of the control. From feature level 17, it follows a change that renames or replaces it.'}
+        also: {type: array, items: {type: string}, description: 'Further targets, if such a change has spread its servers over several.'}
+        formerly: {type: array, items: {type: string}, description: The targets that it had before such changes.}
         action: {type: string, description: 'drain, force-up, force-down or share.'}
         share: {type: integer, x-go-type: '*int', description: 'For the share action: the final percentage of its usual clients that the target keeps.'}
         kept: {type: integer, x-go-type: '*int', description: The percentage of its usual clients that the target keeps now. For active drains and shares only.}
@@ -6742,13 +6744,17 @@ components:
             ramping: being applied in steps.
             paused: held until the cause in `problem` clears.
             returning: being lifted in steps.
-        problem: {type: string, description: 'Why the control was rejected, paused or reversed, or why it is still active after expiring.'}
-        code: {type: string, description: 'A stable code for `problem`. Absent if that was stored below feature level 12.', examples: [step-refused]}
+        problem: {type: string, description: 'Why the control was rejected, paused or reversed, why it gives way although it was not asked to, or why it is still active after expiring.'}
+        code: {type: string, description: 'A stable code for `problem`. It is `no-destination` while a step or a scheduled drain waits for its clients to have a working server elsewhere. Absent if `problem` was stored below feature level 12.', examples: [step-refused]}
         override: {type: array, items: {type: string}, description: The safety rules that were overridden., examples: [[keep-two]]}
         local: {type: boolean, description: 'This is a break-glass drain, active only on this node.', x-default: false}
         giveWay: {type: boolean, description: The drain gives way when nothing else works.}
         outages: {type: array, items: {type: string}, description: 'Services that use the target and have no working, undrained endpoint, a sentence for each of the first 10. While there are any, it is not safe to power off.'}
         gaveWay: {type: boolean, description: 'The drain has given way, so the target gets clients.'}
+        ineffective: {type: string, description: 'Why a share or the current step leaves the target more clients than `kept` says. Absent if it has its effect. Only in GET responses.'}
+        partlyEffective: {type: boolean, description: 'It is `ineffective`, but moves some clients.'}
+        escaped: {type: array, items: {type: string}, description: 'Up to 200 servers that a change has put in service outside the drain, and that no other drain covers. While there are any, it is not safe to power off. Needs feature level 17. Only in GET responses.'}
+        switchedOff: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'The endpoints that are down and show no traffic, if this is a full drain that does not give way and whose TTL window has closed. No wait for another control waits for them. Only in the list of controls.'}
         tail: {$ref: '#/components/schemas/Tail', x-go-type: '*Tail'}
         verdict: {$ref: '#/components/schemas/DrainVerdict', x-go-type: '*DrainVerdict'}
         window: {$ref: '#/components/schemas/Window'}
@@ -6793,6 +6799,15 @@ components:
         pauseWhen: {type: array, items: {type: string}, description: The conditions that pause the ramp.}
         backWhen: {type: array, items: {type: string}, description: The conditions that reverse the ramp.}
       examples: [{"steps": [75, 50, 25, 0], "every": "2m", "done": 2, "nextAt": "2026-01-02T03:04:05Z"}]
+    SwitchedOff:
+      type: object
+      description: An endpoint that is down, shows no traffic, and is kept out by a drain, as during a repair.
+      required: [endpoint, server, control]
+      properties:
+        endpoint: {type: string, description: The endpoint ID.}
+        server: {type: string, description: 'The server''s name for people, usually its address.'}
+        control: {type: string, description: The ID of the drain.}
+      examples: [{"endpoint": "endpoint/web-us-east/a", "server": "192.0.2.10", "control": "c17"}]
     Coverage:
       type: object
       description: The endpoints that the control covers.
@@ -6943,6 +6958,7 @@ components:
         rows: {type: array, items: {$ref: '#/components/schemas/TrafficRow'}, description: 'Up to 200 rows, those that stand in the way first.'}
         more: {type: integer, description: The number of rows not listed.}
         servedThrough: {type: array, items: {type: string}, description: Up to 200 undrained endpoints that services use and that have a drained address or host name.}
+        skipped: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain.'}
         stillAnswering: {type: array, items: {type: string}, description: Up to 200 services that use the target and now answer with one of `servedThrough`.}
       examples: [{"result": "unknown", "text": "traffic not measured", "below": 0.01, "rows": [{"endpoint": "endpoint/web/a", "state": "unknown", "complete": false}]}]
     TrafficRow:
@@ -8306,6 +8322,7 @@ components:
         reachFellAt: {type: integer, format: int64, description: 'The state clock when `reach` last fell below 2.'}
         passedIPv4: {type: boolean, description: One of the endpoint's IPv4 addresses has passed this check. Only where each address is probed.}
         passedIPv6: {type: boolean, description: The same for IPv6.}
+        rampsInPool: {type: boolean, description: 'The rest of its pool had its clients until it recovered, so its ramp sends none to another pool.'}
         downWhileDrained: {type: boolean, description: 'It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.'}
         rivals: {type: array, description: Other endpoints in the pool that also pass the exclusive monitor., items: {type: string}}
       examples: [{"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}]

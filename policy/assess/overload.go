@@ -67,6 +67,30 @@ func (a *Assessment) OverloadedTargets() (list []string) {
 	return list
 }
 
+// HeldBackBy returns what keeps the clients of some services from endpoints that work: Controlled for a drain or a share, or
+// else Recovering for a ramp, or else "".
+func (a *Assessment) HeldBackBy(services []string) (code Code) {
+	for _, id := range services {
+		at, ok := a.snap.ServiceIndex(id)
+		if !ok {
+			continue
+		}
+
+		for _, p := range a.snap.Services.At(at).Pools() {
+			for i := range p.Members {
+				switch m := &p.Members[i]; {
+				case m.Measured == policy.Down:
+				case m.Drained != "" || m.Shared != "":
+					return Controlled
+				case m.Ramp < 100:
+					code = Recovering
+				}
+			}
+		}
+	}
+	return code
+}
+
 // MarkOverloaded marks a forecast as overloaded if a place that keeps clients would be, even if it gains none. f may be nil.
 func MarkOverloaded(f *capacity.Forecast) {
 	if f != nil && slices.ContainsFunc(f.Targets, func(t capacity.TargetLoad) bool { return t.Result == capacity.Overloaded }) {

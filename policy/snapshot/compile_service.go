@@ -183,7 +183,7 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 	w := evalScratchPool.Get().(*evalScratch)
 	clear(w.known)
 	b := outcomeBuilder{svc: svc, known: w.known}
-	svc.Sets = append(w.sets[:0], earlier...)
+	svc.Sets, svc.shares = append(w.sets[:0], earlier...), nil
 	w.classes = s.appendWeightedClasses(w.classes[:0], svc, svc.tree)
 
 	// Each band sheds as it would if it had all clients.
@@ -200,6 +200,10 @@ func (s *Snapshot) evaluate(svc *Service, earlier ...AnswerSet) {
 			}
 
 			w.bands = svc.tree.AppendBands(w.bands[:0], k, w.classes[i].Class, svc.familiesTogether())
+			if s.State.Controls.Len() > 0 && s.State.Feature >= feature.GradualMoves {
+				svc.shares = steer.AddShareEffects(svc.shares, w.bands)
+			}
+
 			list = append(list, b.classOutcome(w.bands, k, func(tree *steer.Tree) []steer.Overflow {
 				if !shed {
 					return nil

@@ -130,10 +130,11 @@ type compiled struct {
 
 	spec        *policy.Object[policy.Service]
 	tree        *steer.Tree // bare (see steer.Tree.Bare), except during evaluation
-	ready       bool        // Sets and outcomes have been evaluated
-	usesLatency bool        // the tree has a latency branch
-	isInside    bool        // this is the inside of a service
-	aliases     bool        // some endpoint is answered as a CNAME
+	shares      []steer.ShareEffect
+	ready       bool // Sets and outcomes have been evaluated
+	usesLatency bool // the tree has a latency branch
+	isInside    bool // this is the inside of a service
+	aliases     bool // some endpoint is answered as a CNAME
 }
 
 // Kind returns the kind of answer that the service uses for queries of an RR type. That is the type's own kind if any

@@ -80,3 +80,35 @@ func (e moveEffect) describe(members []string) string {
 	}
 	return fmt.Sprintf("%s, so %d%% of these clients are steered without it", cause, e.moved)
 }
+
+// A ShareEffect says what a share, or the current step of a gradual drain, does to the clients of its members.
+type ShareEffect struct {
+	Control string // its ID
+	Moves   bool   // some clients leave as it says
+	Stays   bool   // some stay beyond its percentage, because they would be worse off elsewhere
+}
+
+// AddShareEffects adds to a list what the controls do to the bands of one class.
+func AddShareEffects(list []ShareEffect, bands []Band) []ShareEffect {
+	last := &bands[len(bands)-1] // every control is meant to apply to it
+	for _, b := range []*Band{&bands[0], last} {
+		for _, p := range b.Picks {
+			id := p.Pool.Members[p.Member].Shared
+			if id == "" {
+				continue
+			}
+
+			i := slices.IndexFunc(list, func(e ShareEffect) bool { return e.Control == id })
+			if i < 0 {
+				i, list = len(list), append(list, ShareEffect{Control: id})
+			}
+
+			if slices.ContainsFunc(last.Picks, func(other Pick) bool { return other.Pool == p.Pool && other.Member == p.Member }) {
+				list[i].Stays = true
+			} else {
+				list[i].Moves = true
+			}
+		}
+	}
+	return list
+}

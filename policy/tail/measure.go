@@ -30,7 +30,11 @@ type Query struct {
 	Start     int64      `json:"start"`         // when traffic began to move
 	End       int64      `json:"end,omitempty"` // when the endpoints came back; 0 if they have not
 	Endpoints []Endpoint `json:"endpoints"`
+	Skipped   int        `json:"-"` // how many more are left out, because they are known to be switched off
 }
+
+// SkipsAll reports whether all the endpoints are known to be switched off, so that there is nothing to measure.
+func (q Query) SkipsAll() bool { return q.Skipped > 0 && len(q.Endpoints) == 0 }
 
 // Endpoint says which series measure one drained endpoint.
 type Endpoint struct {

@@ -90,8 +90,13 @@ func Judge(q Query, c *Curve, l Limit, facts Facts) Verdict {
 		reasons = append(reasons, flowing[0].describe()+andMore(flowing))
 	}
 
+	proof := "its servers are down, and other drains have kept their clients away"
+	if len(gone) > 0 {
+		proof = gone[0].describe()
+	}
+
 	switch {
-	case len(rows) == 0:
+	case len(rows) == 0 && !q.SkipsAll():
 		reasons = append(reasons, "traffic not measured")
 	case len(unknown) > 0:
 		reasons = append(reasons, "traffic unknown: "+unknown[0].Problem+andMore(unknown))
@@ -103,10 +108,10 @@ func Judge(q Query, c *Curve, l Limit, facts Facts) Verdict {
 	case len(reasons) > 0:
 	case len(facts.Caveats) > 0:
 		v.Result, v.Lasting = Quiet, facts.Lasting
-		reasons = []string{gone[0].describe()}
+		reasons = []string{proof}
 	default:
 		v.Result = Safe
-		reasons = []string{gone[0].describe()}
+		reasons = []string{proof}
 	}
 
 	v.Text = strings.Join(slices.Concat(reasons, facts.Caveats, facts.Notes), "; ")

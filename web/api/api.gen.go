@@ -1733,7 +1733,10 @@ type Control struct {
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
 
-	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	// Also Further targets, if such a change has spread its servers over several.
+	Also []string `json:"also,omitempty,omitzero"`
+
+	// Code A stable code for `problem`. It is `no-destination` while a step or a scheduled drain waits for its clients to have a working server elsewhere. Absent if `problem` was stored below feature level 12.
 	//
 	// Examples: step-refused
 	Code string `json:"code,omitempty,omitzero"`
@@ -1749,8 +1752,14 @@ type Control struct {
 	// Drill The ID of the drill that created the control.
 	Drill string `json:"drill,omitempty,omitzero"`
 
+	// Escaped Up to 200 servers that a change has put in service outside the drain, and that no other drain covers. While there are any, it is not safe to power off. Needs feature level 17. Only in GET responses.
+	Escaped []string `json:"escaped,omitempty,omitzero"`
+
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
+
+	// Formerly The targets that it had before such changes.
+	Formerly []string `json:"formerly,omitempty,omitzero"`
 
 	// GaveWay The drain has given way, so the target gets clients.
 	GaveWay bool `json:"gaveWay,omitempty,omitzero"`
@@ -1765,6 +1774,9 @@ type Control struct {
 	//
 	// Examples: c17
 	Id string `json:"id"`
+
+	// Ineffective Why a share or the current step leaves the target more clients than `kept` says. Absent if it has its effect. Only in GET responses.
+	Ineffective string `json:"ineffective,omitempty,omitzero"`
 
 	// Kept The percentage of its usual clients that the target keeps now. For active drains and shares only.
 	Kept *int `json:"kept,omitempty,omitzero"`
@@ -1786,10 +1798,13 @@ type Control struct {
 	// Overrides The IDs of controls that this one overrides on shared endpoints.
 	Overrides []string `json:"overrides,omitempty,omitzero"`
 
+	// PartlyEffective It is `ineffective`, but moves some clients.
+	PartlyEffective bool `json:"partlyEffective,omitempty,omitzero"`
+
 	// Phase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
 	Phase ControlPhase `json:"phase"`
 
-	// Problem Why the control was rejected, paused or reversed, or why it is still active after expiring.
+	// Problem Why the control was rejected, paused or reversed, why it gives way although it was not asked to, or why it is still active after expiring.
 	Problem string `json:"problem,omitempty,omitzero"`
 
 	// Ramp The progress of a gradual control.
@@ -1809,12 +1824,15 @@ type Control struct {
 	// StartsAt The scheduled start, by the cluster's clock. Absent if not scheduled.
 	StartsAt time.Time `json:"startsAt,omitempty,omitzero"`
 
+	// SwitchedOff The endpoints that are down and show no traffic, if this is a full drain that does not give way and whose TTL window has closed. No wait for another control waits for them. Only in the list of controls.
+	SwitchedOff []SwitchedOff `json:"switchedOff,omitempty,omitzero"`
+
 	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
 	//
 	// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
 	Tail *Tail `json:"tail,omitempty,omitzero"`
 
-	// Target The target of the control.
+	// Target The target of the control. From feature level 17, it follows a change that renames or replaces it.
 	Target string `json:"target"`
 
 	// Verdict Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
@@ -1847,7 +1865,10 @@ type ControlCreated struct {
 	// Examples: ci
 	ActorName string `json:"actorName,omitempty,omitzero"`
 
-	// Code A stable code for `problem`. Absent if that was stored below feature level 12.
+	// Also Further targets, if such a change has spread its servers over several.
+	Also []string `json:"also,omitempty,omitzero"`
+
+	// Code A stable code for `problem`. It is `no-destination` while a step or a scheduled drain waits for its clients to have a working server elsewhere. Absent if `problem` was stored below feature level 12.
 	//
 	// Examples: step-refused
 	Code string `json:"code,omitempty,omitzero"`
@@ -1863,8 +1884,14 @@ type ControlCreated struct {
 	// Drill The ID of the drill that created the control.
 	Drill string `json:"drill,omitempty,omitzero"`
 
+	// Escaped Up to 200 servers that a change has put in service outside the drain, and that no other drain covers. While there are any, it is not safe to power off. Needs feature level 17. Only in GET responses.
+	Escaped []string `json:"escaped,omitempty,omitzero"`
+
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
+
+	// Formerly The targets that it had before such changes.
+	Formerly []string `json:"formerly,omitempty,omitzero"`
 
 	// GaveWay The drain has given way, so the target gets clients.
 	GaveWay bool `json:"gaveWay,omitempty,omitzero"`
@@ -1882,6 +1909,9 @@ type ControlCreated struct {
 
 	// Index The Raft index of the write.
 	Index uint64 `json:"index"`
+
+	// Ineffective Why a share or the current step leaves the target more clients than `kept` says. Absent if it has its effect. Only in GET responses.
+	Ineffective string `json:"ineffective,omitempty,omitzero"`
 
 	// Kept The percentage of its usual clients that the target keeps now. For active drains and shares only.
 	Kept *int `json:"kept,omitempty,omitzero"`
@@ -1906,10 +1936,13 @@ type ControlCreated struct {
 	// Overrides The IDs of controls that this one overrides on shared endpoints.
 	Overrides []string `json:"overrides,omitempty,omitzero"`
 
+	// PartlyEffective It is `ineffective`, but moves some clients.
+	PartlyEffective bool `json:"partlyEffective,omitempty,omitzero"`
+
 	// Phase planned: not started. near: starts within the maximum TTL of a service with a TTL range, so that service already uses its minimum. in-force: active. refused: at its start time it would have fully drained a service or broken a safety rule (see `problem`). ramping: being applied in steps. paused: held until the cause in `problem` clears. returning: being lifted in steps.
 	Phase ControlCreatedPhase `json:"phase"`
 
-	// Problem Why the control was rejected, paused or reversed, or why it is still active after expiring.
+	// Problem Why the control was rejected, paused or reversed, why it gives way although it was not asked to, or why it is still active after expiring.
 	Problem string `json:"problem,omitempty,omitzero"`
 
 	// Ramp The progress of a gradual control.
@@ -1935,12 +1968,15 @@ type ControlCreated struct {
 	// StartsAt The scheduled start, by the cluster's clock. Absent if not scheduled.
 	StartsAt time.Time `json:"startsAt,omitempty,omitzero"`
 
+	// SwitchedOff The endpoints that are down and show no traffic, if this is a full drain that does not give way and whose TTL window has closed. No wait for another control waits for them. Only in the list of controls.
+	SwitchedOff []SwitchedOff `json:"switchedOff,omitempty,omitzero"`
+
 	// Tail The traffic at a drained target over time, from observations or loads. It is absent if neither covers the target.
 	//
 	// Examples: {"before":200,"gone50":10,"points":[],"rate":10,"share":0.05,"source":"requests","startAt":"2026-01-02T03:04:05Z","state":"flowing","text":"traffic is at 5% of its rate before the drain (10 requests/s, was 200)","throughAt":"2026-01-02T03:04:35Z"}
 	Tail *Tail `json:"tail,omitempty,omitzero"`
 
-	// Target The target of the control.
+	// Target The target of the control. From feature level 17, it follows a change that renames or replaces it.
 	Target string `json:"target"`
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
@@ -2891,6 +2927,9 @@ type DrainVerdict struct {
 
 	// ServedThrough Up to 200 undrained endpoints that services use and that have a drained address or host name.
 	ServedThrough []string `json:"servedThrough,omitempty,omitzero"`
+
+	// Skipped Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain.
+	Skipped []SwitchedOff `json:"skipped,omitempty,omitzero"`
 
 	// StillAnswering Up to 200 services that use the target and now answer with one of `servedThrough`.
 	StillAnswering []string `json:"stillAnswering,omitempty,omitzero"`
@@ -9285,6 +9324,20 @@ type SwitchPut struct {
 	Reason string `json:"reason"`
 }
 
+// SwitchedOff An endpoint that is down, shows no traffic, and is kept out by a drain, as during a repair.
+//
+// Examples: {"control":"c17","endpoint":"endpoint/web-us-east/a","server":"192.0.2.10"}
+type SwitchedOff struct {
+	// Control The ID of the drain.
+	Control string `json:"control"`
+
+	// Endpoint The endpoint ID.
+	Endpoint string `json:"endpoint"`
+
+	// Server The server's name for people, usually its address.
+	Server string `json:"server"`
+}
+
 // Switchover How to promote a new database primary.
 // Set either `patroni` or `webhook`.
 // Meridian asks once, and then learns the result from its probes rather than from the response.
@@ -10203,6 +10256,9 @@ type Verdict struct {
 	// Ramp The percentage of its usual clients that the endpoint has regained.
 	Ramp int `json:"ramp"`
 
+	// RampsInPool The rest of its pool had its clients until it recovered, so its ramp sends none to another pool.
+	RampsInPool bool `json:"rampsInPool,omitempty,omitzero"`
+
 	// Reach How far the probes get while the check is down, for `lastResort: responsive`. 3: too slow, or another response than expected. 2: the same, within two minutes of `reachFellAt`. 1: connected, and then an error. Absent: not connected, or not known.
 	Reach int `json:"reach,omitempty,omitzero"`
 
@@ -10290,6 +10346,9 @@ type VerdictEdge struct {
 
 	// Ramp The percentage of its usual clients that the endpoint has regained.
 	Ramp int `json:"ramp"`
+
+	// RampsInPool The rest of its pool had its clients until it recovered, so its ramp sends none to another pool.
+	RampsInPool bool `json:"rampsInPool,omitempty,omitzero"`
 
 	// Reach How far the probes get while the check is down, for `lastResort: responsive`. 3: too slow, or another response than expected. 2: the same, within two minutes of `reachFellAt`. 1: connected, and then an error. Absent: not connected, or not known.
 	Reach int `json:"reach,omitempty,omitzero"`

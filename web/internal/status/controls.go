@@ -102,3 +102,31 @@ func RequestWarnings(snap *snapshot.Snapshot, c *policy.Control, logs assess.Log
 	}
 	return []string{"clients may move to servers of " + joinNames(pools) + " that fail most of their requests (see meridian status)"}
 }
+
+// Ineffective says why a share or a step does not have its effect, or returns "" if it has. movesSome reports whether it
+// has a part of it. snap may be nil.
+func Ineffective(snap *snapshot.Snapshot, c *policy.Control) (text string, movesSome bool) {
+	if snap == nil {
+		return "", false
+	}
+
+	switch service, movesSome := snap.IneffectiveIn(c); {
+	case service == "":
+		return "", movesSome
+	case movesSome:
+		return "some clients of " + service + " stay, because they have nowhere better to go", true
+	}
+	return "no clients leave, because they have nowhere better to go", false
+}
+
+// overloadAdvice returns the remedy for an overload of some services, if a control or a ramp keeps their clients from servers
+// that work. Otherwise it returns "".
+func (v *survey) overloadAdvice(services []string) string {
+	switch v.assessment.HeldBackBy(services) {
+	case assess.Controlled:
+		return "Add capacity, or end a drain. To see the loads"
+	case assess.Recovering:
+		return "Add capacity, or end the ramp of a server that has recovered, with meridian force up ADDRESS. To see the loads"
+	}
+	return ""
+}

@@ -95,6 +95,7 @@ func (v *survey) describe(f *finding) problem {
 
 	if f.Code == assess.Overloaded {
 		p.addRemedy(v.servers, k, p.Target)
+		p.Next = cmp.Or(v.overloadAdvice(p.Services), p.Next)
 		return p
 	}
 

@@ -156,7 +156,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	}
 	report.MoreProblems = len(problems) - len(report.Problems)
 
-	work := runningWork(from.State, from.Clock, from.Now)
+	work := runningWork(from.State, from.Snapshot, from.Clock, from.Now)
 	report.Work = work[:min(len(work), maxListed)]
 	report.MoreWork = len(work) - len(report.Work)
 	return report

@@ -9,12 +9,13 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// runningWork lists the drills that have not ended, and then the controls, oldest first.
-func runningWork(s *policy.State, now, wall time.Time) []api.StatusWork {
+// runningWork lists the drills that have not ended, and then the controls, oldest first. snap may be nil.
+func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) []api.StatusWork {
 	list := []api.StatusWork{}
 	for _, d := range s.Drills.Refs {
 		if !d.Ended() {
@@ -28,7 +29,7 @@ func runningWork(s *policy.State, now, wall time.Time) []api.StatusWork {
 	drills, overlaps := len(list), shareOverlaps(s)
 	for _, c := range s.Controls.Refs {
 		list = append(list, api.StatusWork{
-			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, c, overlaps[c.ID]), Detail: controlDetail(s, c, now, wall),
+			Kind: string(c.Action), Id: c.ID, Target: c.Target, Summary: workSummary(s, snap, c, overlaps[c.ID]), Detail: controlDetail(s, c, now, wall),
 			Since: clockTime(c.Since()), ExpiresAt: clockTime(c.ExpiresAt), Command: liftCommand(c),
 		})
 	}
@@ -52,8 +53,11 @@ func shareOverlaps(s *policy.State) map[string]policy.ControlOverlap {
 	return s.ControlOverlaps()
 }
 
-// workSummary is like controlSummary, but says so if a share is overridden.
-func workSummary(s *policy.State, c *policy.Control, overlap policy.ControlOverlap) string {
+// workSummary is like controlSummary, but says so if a share or a step does not have its effect.
+func workSummary(s *policy.State, snap *snapshot.Snapshot, c *policy.Control, overlap policy.ControlOverlap) string {
+	if why, _ := Ineffective(snap, c); why != "" {
+		return fmt.Sprintf("%s is meant to keep %d%% of its clients, but %s", targetName(wording.ServersOf(s), c.Target), c.KeptPercent(), why)
+	}
 	if c.Action != policy.Share || len(overlap.OverriddenBy) == 0 {
 		return controlSummary(s, c)
 	}
@@ -69,6 +73,10 @@ func workSummary(s *policy.State, c *policy.Control, overlap policy.ControlOverl
 // controlSummary says what a control does to its target, such as "us-east is drained".
 func controlSummary(s *policy.State, c *policy.Control) string {
 	subject := targetName(wording.ServersOf(s), c.Target)
+	if len(c.Also) > 0 {
+		subject += " (with " + count(len(c.Also), "other target") + ")"
+	}
+
 	switch {
 	case c.Phase == policy.Refused:
 		return fmt.Sprintf("%s had a %s planned, which was refused", subject, c.Action)
@@ -84,6 +92,8 @@ func controlSummary(s *policy.State, c *policy.Control) string {
 		return subject + " has a share of 100%, so it keeps all its clients"
 	case c.KeptPercent() > 0:
 		return fmt.Sprintf("%s is limited to %d%% of its clients", subject, c.KeptPercent())
+	case c.AwaitsDestination:
+		return subject + " is drained, but keeps the clients that have nowhere else to go"
 	case c.Local():
 		return subject + " is drained on this node only"
 	}
@@ -171,7 +181,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 // controlProblems returns a line for each control that cannot end, or whose ramp is held or going back.
 func controlProblems(s *policy.State) (list []problem) {
 	for _, c := range s.Controls.Refs {
-		if c.Problem != "" && c.Phase != policy.Refused { // that is a finding
+		if c.Problem != "" && c.Phase != policy.Refused && !c.AwaitsDestination { // those are findings
 			list = append(list, problem{rank: rankWarning, StatusProblem: api.StatusProblem{
 				Kind: string(assess.Controlled), Tone: toneDegraded, Control: c.ID, Target: c.Target,
 				Summary: fmt.Sprintf("The %s is %s", wording.ControlName(s, c), cmp.Or(c.Phase, "held")), Cause: wording.WithTokenNames(s, c.Problem),

@@ -69,6 +69,12 @@ export function VerdictPanel({ verdict }: { verdict: Schemas['DrainVerdict'] }) 
           Rows not shown: {verdict.more}.
         </Text>
       )}
+      {!!verdict.skipped?.length && (
+        <Text size="xs" c="dimmed" mt="xs">
+          Left out, because they are down and under another drain:{' '}
+          {[...new Set(verdict.skipped.map((s) => s.server))].join(', ')}.
+        </Text>
+      )}
       {verdict.rows.some((r) => r.silent) && (
         <Text size="xs" c="dimmed" mt="xs">
           Restart a silent source. If it is retired, forget it with <span className="mono">meridian source forget</span>

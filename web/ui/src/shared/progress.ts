@@ -41,6 +41,12 @@ export function progress(c: Control, now: number): Progress {
       return { state: 'drained', text: 'Traffic is returning', detail: `It now gets ${keeps(c)}.` }
   }
   if (c.outages?.length) return outage(c, c.outages)
+  if (c.ineffective)
+    return {
+      state: 'degraded',
+      text: c.partlyEffective ? 'Partly without effect' : 'Without effect',
+      detail: `The target should get ${keeps(c)}, but ${c.ineffective}.`,
+    }
   if (drains(c)) return withSharing(c, now)
   if (c.action !== 'share') return { state: 'drained', text: c.action === 'force-up' ? 'Forced up' : 'Forced down' }
   return {
@@ -116,6 +122,7 @@ function blocker(c: Control): string | undefined {
   const { state, nodes, stillServed } = c.window
   if (c.local)
     return 'This emergency (break-glass) drain applies to this node only. Other nodes may still send clients here.'
+  if (c.escaped?.length) return `A change has put ${some(c.escaped)} in service outside this drain.`
   if (c.covers?.count === 0) return 'This drain no longer covers any server.'
   if (c.handovers?.length) {
     const waiting = c.handovers.some((h) => h.phase === 'waiting')

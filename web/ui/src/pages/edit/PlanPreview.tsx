@@ -55,6 +55,16 @@ interface Props {
   advice?: { notes?: string[]; warnings: string[] } // about the objects that the node has suggested
 }
 
+/** The codes of the warnings that are about the change, even if they do not name its objects. */
+const alwaysRelevant = [
+  'names-lost',
+  'names-reduced',
+  'dangling-records',
+  'control-escaped',
+  'control-follows',
+  'control-back',
+]
+
 /** What saving would do: who moves, what is created, and what changes. */
 export function PlanPreview({ result, effects: showEffects, advice, folded }: Props) {
   const { changes = [], effects = [] } = result
@@ -70,12 +80,10 @@ export function PlanPreview({ result, effects: showEffects, advice, folded }: Pr
   const relevant = result.warnings.filter(
     (w) =>
       !result.warningCodes?.some((c) => c.code === 'needs-review' && c.message === w) &&
-      (result.warningCodes?.some(
-        (c) => ['names-lost', 'names-reduced', 'dangling-records'].includes(c.code) && c.message === w,
-      ) ||
+      (result.warningCodes?.some((c) => alwaysRelevant.includes(c.code) && c.message === w) ||
         w.split(/[\s:,;"/]+/).some((word) => names.has(word))),
   )
-  const warnings = [...(advice?.warnings ?? []), ...relevant]
+  const warnings = [...new Set([...(advice?.warnings ?? []), ...relevant])]
   const notes = advice?.notes ?? result.notes ?? []
   const byPlace = created.some((e) => /"(nearest|latency|geo|template)":/.test(e.new ?? ''))
   const changesAnswers = moving.length > 0 || !!result.rechecked || !!result.others?.length

@@ -1,0 +1,140 @@
+package web
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// switchedOff holds the IDs of drains by endpoint, for the endpoints that are away for a repair: they are down and show no
+// traffic, and the drain is full, does not give way, and has a closed TTL window. No wait for another control waits for them.
+type switchedOff map[string][]string
+
+// findSwitchedOff returns the endpoints that are switched off under the drains other than one.
+func (s *server) findSwitchedOff(ctx context.Context, state *policy.State, except string) switchedOff {
+	down := downUnderDrains(state)
+	delete(down, except)
+	if len(down) == 0 {
+		return nil
+	}
+
+	var drains []policy.Control
+	for _, id := range slices.Sorted(maps.Keys(down)) {
+		drains = append(drains, *state.Controls.Ref(id))
+	}
+	return switchedOffBy(state, drains, s.controlWindows(ctx, state, drains), s.measureTraffic(ctx, state, drains...))
+}
+
+// downUnderDrains returns, by ID, the endpoints that are down under each full drain that does not give way.
+func downUnderDrains(state *policy.State) map[string][]string {
+	down := map[string][]string{}
+	controls := state.ActiveControls("")
+	for _, name := range poolsWithFailures(state) {
+		for pool, e := range state.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
+			for _, c := range controls.Removing(pool, e) {
+				if c.Action == policy.Drain && c.Phase == policy.InForce && !c.GivesWay() && state.Health(pool, e, nil).Status == policy.Down {
+					down[c.ID] = append(down[c.ID], policy.EndpointID(pool.Name, e.Name))
+				}
+			}
+		}
+	}
+	return down
+}
+
+// poolsWithFailures returns the pools that have a check that is down, if there are any controls.
+func poolsWithFailures(state *policy.State) (pools []string) {
+	if state.Controls.Len() == 0 {
+		return nil
+	}
+
+	for id, v := range state.Verdicts.Refs {
+		if v.Status == policy.Down {
+			pools = append(pools, (&policy.Check{ID: id}).Pool())
+		}
+	}
+	return slices.Compact(pools)
+}
+
+// switchedOffBy returns the endpoints that are switched off under some controls, given their windows and their traffic.
+func switchedOffBy(state *policy.State, controls []policy.Control, windows []policy.Window, traffic map[string]measuredTraffic) switchedOff {
+	off, down := switchedOff{}, downUnderDrains(state)
+	for i, c := range controls {
+		if windows[i].State != policy.WindowDrained {
+			continue
+		}
+
+		flowing := traffic[c.ID].flowing(state.LimitOf(c))
+		for _, endpoint := range down[c.ID] {
+			if !flowing[endpoint] {
+				off[endpoint] = append(off[endpoint], c.ID)
+			}
+		}
+	}
+	return off
+}
+
+// flowing returns the endpoints whose traffic is known to be above a limit.
+func (t measuredTraffic) flowing(limit tail.Limit) map[string]bool {
+	endpoints := map[string]bool{}
+	for i := 0; t.curve != nil && i < len(t.curve.Rows); i++ {
+		if r := &t.curve.Rows[i]; r.State(limit) == tail.Flowing {
+			endpoints[r.Endpoint] = true
+		}
+	}
+	return endpoints
+}
+
+// byOther returns a drain other than one under which an endpoint is switched off, or "".
+func (off switchedOff) byOther(endpoint, control string) string {
+	if i := slices.IndexFunc(off[endpoint], func(id string) bool { return id != control }); i >= 0 {
+		return off[endpoint][i]
+	}
+	return ""
+}
+
+// skipSwitchedOff returns a control's traffic without the endpoints that are switched off under other drains, and their IDs.
+func (s *server) skipSwitchedOff(ctx context.Context, all measuredTraffic, off switchedOff, control string, limit tail.Limit) (rest measuredTraffic, skipped []string) {
+	flowing := all.flowing(limit)
+	rest.query = all.query
+	rest.query.Endpoints = nil
+	for _, e := range all.query.Endpoints {
+		if off.byOther(e.ID, control) != "" && !flowing[e.ID] {
+			skipped = append(skipped, e.ID)
+		} else {
+			rest.query.Endpoints = append(rest.query.Endpoints, e)
+		}
+	}
+	if skipped == nil {
+		return all, nil
+	}
+
+	rest.query.Skipped = len(skipped)
+	if !rest.query.SkipsAll() {
+		rest.curve = s.cfg.Node.Tails(ctx, []tail.Query{rest.query})[0]
+	}
+	return rest, skipped
+}
+
+// render converts some endpoints that are switched off under drains other than one to their API form.
+func (off switchedOff) render(state *policy.State, endpoints []string, except string) (list []api.SwitchedOff) {
+	for _, id := range endpoints {
+		list = append(list, api.SwitchedOff{Endpoint: id, Server: wording.ServersOf(state).Of(id).Name, Control: off.byOther(id, except)})
+	}
+	return list
+}
+
+// renderOf returns the endpoints that are switched off under one drain, in their API form.
+func (off switchedOff) renderOf(state *policy.State, control string) []api.SwitchedOff {
+	own := switchedOff{}
+	for endpoint, drains := range off {
+		if slices.Contains(drains, control) {
+			own[endpoint] = []string{control}
+		}
+	}
+	return own.render(state, slices.Sorted(maps.Keys(own)), "")
+}
