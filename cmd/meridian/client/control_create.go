@@ -86,7 +86,7 @@ func (f *controlFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, target string
 		err = errors.New("a break-glass drain does not support dry runs; to see its effect, run meridian explain NAME --assume drain:TARGET")
 	}
 	if err == nil && wait != nil && (body.StartsIn != "" || f.breakGlass.Enabled || body.Ramp != nil) {
-		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; watch the drain with meridian get drain ID -w")
+		err = errors.New("--wait cannot be used with --in, --at, --over, --steps or --break-glass; to wait for a scheduled or gradual drain, run meridian drain ID --wait")
 	}
 	if err == nil {
 		body.Target, err = resolveTarget(cmd.Context(), g, target)
@@ -192,7 +192,7 @@ func (f *controlFlags) create(cmd *cobra.Command, g *cli.GlobalFlags, body api.C
 	out := cmd.OutOrStdout()
 	if done, err := g.PrintStructured(out, r.Body); done || err != nil {
 		if err == nil && wait != nil {
-			return awaitWindow(cmd, g, conn, created, wait)
+			return awaitWindow(cmd, g, conn, controlOf(created), wait)
 		}
 		return err
 	}
@@ -202,11 +202,16 @@ func (f *controlFlags) create(cmd *cobra.Command, g *cli.GlobalFlags, body api.C
 		return nil
 	}
 	if wait != nil {
-		return awaitWindow(cmd, g, conn, created, wait)
+		return awaitWindow(cmd, g, conn, controlOf(created), wait)
 	}
 
 	printRemainingWait(out, created)
 	return nil
+}
+
+// controlOf returns as much of a new control as a wait for it needs.
+func controlOf(created api.ControlCreated) api.Control {
+	return api.Control{Id: created.Id, Target: created.Target, Phase: api.ControlPhase(created.Phase), Window: created.Window, Handovers: created.Handovers}
 }
 
 // previewControl shows what call, the request that creates the control, would do.
@@ -363,6 +368,18 @@ func describeControl(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 func printControlDetails(w io.Writer, v api.Control) {
 	if v.Problem != "" {
 		fmt.Fprintf(w, "\nProblem: %s\n", v.Problem)
+	}
+	if v.Ineffective != "" {
+		fmt.Fprintf(w, "\nIt is meant to keep %d %% of its clients, but %s.\n", *v.Kept, v.Ineffective)
+	}
+	if len(v.Also) > 0 {
+		fmt.Fprintln(w, "\nAlso covers", cli.ShortList(v.Also))
+	}
+	if len(v.Formerly) > 0 {
+		fmt.Fprintln(w, "\nFormerly", cli.ShortList(v.Formerly))
+	}
+	if len(v.Escaped) > 0 {
+		fmt.Fprintln(w, "\nIn service again, since a change took them out of it:", cli.ShortList(v.Escaped))
 	}
 	if v.GiveWay {
 		fmt.Fprintln(w, "\nGives way when nothing else works.")

@@ -325,7 +325,7 @@ func (d *objectDescription) loadHealth(
 func (d *objectDescription) loadControls(ctx context.Context, c *cli.Connection, cfg *policy.Config, covered cli.Coverage) error {
 	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(c.ListControls(ctx)))
 	for _, v := range list.Items {
-		on, e := cli.CoverageOf(cfg, v.Target)
+		on, e := cli.CoverageOfControl(cfg, v)
 		if v.Target == d.Object || (e == nil && slices.ContainsFunc(on.Endpoints, covered.Covers)) {
 			d.Controls = append(d.Controls, v)
 		}

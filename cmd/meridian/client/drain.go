@@ -46,6 +46,11 @@ on waiting for the same drain.
 
 Use --require-safe before you power anything off. It waits in the same way, but exits with
 0 only if the result is safe, and not quiet, where the traffic has left but could return.
+No wait is held up by a server that is down, shows no traffic, and is under another drain
+whose TTL window has closed. Every wait fails if a change takes a server out of the drain.
+
+To wait for a drain that exists, give its ID in place of TARGET, and no reason. The command
+then also waits for a scheduled drain to start, and for a gradual one to take its last step.
 
 A drain holds even if everything else is down. On a terminal, the command asks before it
 takes a service's last working servers. With --give-way, TARGET serves clients again
@@ -54,14 +59,21 @@ whenever nothing else works for them; do not power it off then.
 Use --over or --steps to move clients gradually. --pause-when pauses the steps and
 --back-when rolls them back. Both take one of these conditions:
 ` + conditionFormsHelp + `.
+The steps also pause while clients would leave working servers for none that work.
 A paused drain continues one step's interval after the cause has cleared. --back-when
 applies until the last step, even during a pause.`,
 		Example: `  meridian drain us-east --reason "power maintenance" --for 2h
   meridian drain 192.0.2.10 --reason "disk is failing" --require-safe --timeout 30m
   meridian drain provider/aws --in 2h --for 1h --reason "rehearsal"
-  meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"`,
+  meridian drain region/us-east --over 10m --pause-when 'load:region/eu-central>90' --reason "moving out"
+  meridian drain c17 --require-safe --timeout 1h`,
 		Args: cli.ExactlyOneArg("TARGET", targetForms), ValidArgsFunction: cli.CompleteArgs(g, cli.TargetNames),
-		RunE: func(cmd *cobra.Command, args []string) error { return f.run(cmd, g, args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if f.namesDrain(cmd.Context(), g, args[0]) {
+				return f.awaitExisting(cmd, g, args[0])
+			}
+			return f.run(cmd, g, args[0])
+		},
 	}
 
 	f.addFlags(c, g)

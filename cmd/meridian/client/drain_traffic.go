@@ -82,9 +82,9 @@ func verdictText(v api.Control) string {
 func trafficWaitText(v api.Control, live bool) string {
 	switch {
 	case v.Tail == nil:
-		return "waiting: " + notMeasuredText + " (see meridian observe and meridian load pull)"
+		return "waiting: " + notMeasuredText + " (see meridian observe and meridian load pull); " + needsAction + " something reports it"
 	case live:
-		return "waiting: " + verdictText(v)
+		return "waiting: " + verdictText(v) + sourceAdvice(v)
 	case v.Verdict == nil || len(v.Verdict.Rows) == 0:
 		return "waiting: the traffic has not left"
 	}
@@ -95,9 +95,9 @@ func trafficWaitText(v api.Control, live bool) string {
 	case r.Log == tail.Dropped:
 		return "waiting: " + v.Verdict.Rows[0].Problem
 	case r.Silent:
-		return fmt.Sprintf("waiting: %s is silent", r.Source())
+		return fmt.Sprintf("waiting: %s is silent", r.Source()) + sourceAdvice(v)
 	case v.Verdict.Rows[0].State == tail.Unknown:
-		return "waiting: no fresh, complete data for " + r.Endpoint
+		return "waiting: no fresh, complete data for " + r.Endpoint + sourceAdvice(v)
 	case r.Before == nil || *r.Before == 0 || r.Rate == nil:
 		return "waiting: traffic still arrives, and none was measured before the drain"
 	case *r.Rate >= 0.9**r.Before:
@@ -105,6 +105,22 @@ func trafficWaitText(v api.Control, live bool) string {
 	default:
 		return fmt.Sprintf("waiting: less than %d%% of the traffic remains", int(*r.Rate / *r.Before * 10)*10+10)
 	}
+}
+
+// sourceAdvice returns the end of a line about a wait whose first obstacle is a source that is silent or missing, and
+// otherwise "".
+func sourceAdvice(v api.Control) string {
+	if v.Verdict == nil || len(v.Verdict.Rows) == 0 {
+		return ""
+	}
+
+	switch r := v.Verdict.Rows[0]; {
+	case r.Silent:
+		return "; " + needsAction + " it reports again, somebody retires it, or its server is down and has a drain of its own"
+	case r.Kind == "":
+		return "; " + needsAction + " something reports its traffic"
+	}
+	return ""
 }
 
 // rowOf converts a verdict's row from its API form.
@@ -145,6 +161,8 @@ func printTail(w io.Writer, v api.Control) {
 		unsafe := v.Verdict != nil && v.Verdict.Result == tail.Unsafe
 		if closed && unsafe && (len(v.Outages) == 0 || len(v.Verdict.ServedThrough) > 0) { // outages have their own lines
 			fmt.Fprintln(w, "not safe to power off:", v.Verdict.Text)
+		} else if closed && trafficLeft(v, &drainWait{requireSafe: true}) { // all its servers are switched off
+			fmt.Fprintln(w, "safe to power off:", v.Verdict.Text)
 		} else if closed {
 			fmt.Fprintln(w, notMeasuredText)
 		}

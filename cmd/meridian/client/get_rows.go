@@ -267,7 +267,21 @@ func controlRow(v api.Control) []string {
 	if v.Kept != nil && (v.Ramp != nil || v.Action == "share") {
 		state += fmt.Sprintf(", keeps %d %%", *v.Kept)
 	}
-	return []string{v.Id, v.Action, v.Target, state, cmp.Or(v.ActorName, v.Actor), v.CreatedAt.UTC().Format("Jan 2 15:04Z"), until, v.Reason}
+
+	switch {
+	case v.PartlyEffective:
+		state += ", partly without effect"
+	case v.Ineffective != "":
+		state += ", without effect"
+	case len(v.Escaped) > 0:
+		state += ", " + cli.CountText(len(v.Escaped), "server") + " escaped"
+	}
+
+	target := v.Target
+	if len(v.Also) > 0 {
+		target += fmt.Sprintf(" (+%d)", len(v.Also))
+	}
+	return []string{v.Id, v.Action, target, state, cmp.Or(v.ActorName, v.Actor), v.CreatedAt.UTC().Format("Jan 2 15:04Z"), until, v.Reason}
 }
 
 // ruleRequirementsText lists what a safety rule requires.

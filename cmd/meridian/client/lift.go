@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"slices"
 	"strings"
@@ -21,11 +22,18 @@ func undrainCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "undrain TARGET|ID",
 		Short: "Return a drained target to service",
 		Long: `Lift one drain by ID, or all drains on a target. Other drains still apply: undraining
-pool/web does not lift a drain on its region. A script should lift its own drain by ID.
+pool/web does not lift a drain on its region. A target that has been renamed since the drain
+began can be given by either name.
+
+With a target, the command asks on a terminal before it lifts somebody else's drain, or
+cancels a scheduled one beside an active one. It never asks a script, which should therefore
+lift its own drain by ID.
 
 Servers that are down are probed at once. With --wait, the command returns when the
 target is up and eligible on every reachable node, or exits with 1 at --timeout. The drain
-stays lifted in either case. If the monitor has a ramp, traffic may still be returning.
+stays lifted in either case. If the monitor has a ramp, traffic may still be returning. The
+command does not wait for a server that is down and stays under another drain, but at least
+one server must return.
 
 With --over, clients return gradually and the drain is lifted at the end.
 
@@ -43,7 +51,8 @@ func liftCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "lift TARGET|ID",
 		Short: "Lift a drain, share or forced state",
 		Long: `Lift one control by ID, or all controls on a target: drains, shares, force up and force
-down. Other controls that cover the same endpoints still apply.`,
+down. Other controls that cover the same endpoints still apply. With a target, the command
+asks on a terminal as meridian undrain does.`,
 		Example:           "  meridian lift c17\n  meridian lift service/www.example.com\n  meridian lift pool/web --over 10m",
 		Args:              cli.ExactlyOneArg("TARGET or ID", "a drain or other override from meridian get drains"),
 		ValidArgsFunction: cli.CompleteArgs(g, controlNames("")),
@@ -55,6 +64,7 @@ down. Other controls that cover the same endpoints still apply.`,
 func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word string) *cobra.Command {
 	var breakGlass cli.BreakGlassFlags
 	var over string
+	var yes bool
 	var wait liftWait
 	dryRun := cli.AddDryRunFlag(c)
 	c.RunE = func(cmd *cobra.Command, args []string) error {
@@ -87,12 +97,13 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 		var found []api.Control
 		var others []string
 		for _, v := range list.Items {
-			if v.Id == args[0] || (v.Target == target && (action == "" || v.Action == action)) {
+			if v.Id == args[0] || (slices.Contains(namesOf(v), target) && (action == "" || v.Action == action)) {
 				found = append(found, v)
 			} else {
 				others = append(others, fmt.Sprintf("%s (%s)", v.Id, v.Target))
 			}
 		}
+		found = preferCurrentNames(found, target)
 
 		if len(found) == 0 {
 			target = cmp.Or(target, hostnameTarget(cmd.Context(), conn, args[0]))
@@ -123,7 +134,9 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 			}
 		}
 		if found[0].Id != args[0] && !breakGlass.Enabled {
-			warnOfOwners(cmd, conn, found)
+			if err := confirmLift(cmd, conn, found, yes || dryRun.Enabled); err != nil {
+				return err
+			}
 		}
 
 		if err := liftControls(cmd, g, conn, found, params, dryRun); err != nil || dryRun.Enabled {
@@ -141,6 +154,7 @@ func liftControlsCommand(g *cli.GlobalFlags, c *cobra.Command, action, word stri
 
 	c.Flags().StringVar(&over, "over", "", "return clients gradually over this period, such as 10m (default: all at once)")
 	wait.addFlags(c)
+	cli.AddYesFlag(c, &yes)
 	breakGlass.AddFlags(c)
 	cli.AddReasonFlag(c, g)
 	cli.AddOverrideFlag(c, g)
@@ -187,22 +201,17 @@ func findEndedDrain(cmd *cobra.Command, conn *cli.Connection, text string) (api.
 	return api.Control{}, false
 }
 
-// warnOfOwners warns of each control that a drill or somebody other than the caller made.
-func warnOfOwners(cmd *cobra.Command, conn *cli.Connection, controls []api.Control) {
-	caller, _, err := cli.Decode[api.Session](cli.ReadResponse(conn.GetSession(cmd.Context())))
-	if err != nil {
-		return // that must not keep anybody from lifting a drain
-	}
+// namesOf returns the targets that a control has, and those that it had before renames.
+func namesOf(v api.Control) []string { return slices.Concat([]string{v.Target}, v.Also, v.Formerly) }
 
-	for _, v := range controls {
-		owner := cmp.Or(v.ActorName, v.Actor)
-		if v.Drill != "" {
-			owner = "drill " + v.Drill
-		} else if v.Actor == caller.Actor {
-			continue
-		}
-		fmt.Fprintf(cmd.ErrOrStderr(), "warning: this lifts somebody else's %s of %s: %s, by %s, for %q\n", v.Action, v.Target, v.Id, owner, v.Reason)
+// preferCurrentNames drops the controls that only used to have a target, if others have it now. The name may have been given
+// to other servers.
+func preferCurrentNames(found []api.Control, target string) []api.Control {
+	isFormer := func(v api.Control) bool { return slices.Contains(v.Formerly, target) }
+	if current := slices.DeleteFunc(slices.Clone(found), isFormer); len(current) > 0 {
+		return current
 	}
+	return found
 }
 
 // controlTarget returns the target that text names, in full or by its name alone, among the controls that have an
@@ -213,16 +222,21 @@ func controlTarget(text, action string, controls []api.Control) (string, error) 
 		return text, nil
 	}
 
-	var targets []string
+	var targets, former []string
 	for _, v := range controls {
 		if v.Id == text {
 			return "", nil
 		}
-		if (action == "" || v.Action == action) && !slices.Contains(targets, v.Target) {
-			targets = append(targets, v.Target)
+		if action == "" || v.Action == action {
+			targets = append(append(targets, v.Target), v.Also...)
+			former = append(former, v.Formerly...)
 		}
 	}
-	return onlyTargetNamed(text, targets)
+
+	if target, err := onlyTargetNamed(text, sortedDistinct(targets)); target != "" || err != nil {
+		return target, err
+	}
+	return onlyTargetNamed(text, sortedDistinct(former))
 }
 
 // durationUntil formats the time until at as a flag value, in whole seconds and at least 1s.
@@ -287,7 +301,7 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 	if g.Output == "table" {
 		for _, v := range found {
 			if v.Local || !g.BreakGlass { // a suspended drain still exists
-				cli.PrintUndo(out, recreateArgs(v)...)
+				printRecreation(out, v)
 			}
 		}
 		return nil
@@ -295,6 +309,13 @@ func liftControls(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 
 	_, err := g.PrintStructuredValue(out, bodies)
 	return err
+}
+
+// printRecreation prints the commands that bring back a lifted control, one for each of its targets.
+func printRecreation(w io.Writer, v api.Control) {
+	for _, v.Target = range append([]string{v.Target}, v.Also...) {
+		cli.PrintUndo(w, recreateArgs(v)...)
+	}
 }
 
 // recreateArgs returns the command line that brings back a lifted control.

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"os/signal"
 	"slices"
@@ -61,9 +62,13 @@ func (w *liftWait) await(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conne
 	cli.AnnounceWait(cmd, r.target+" to be up and eligible on every reachable node", time.Duration(w.limit))
 
 	out := g.ProgressOutput(cmd)
-	last := "no node has answered"
+	last, named := "no node has answered", skipList{}
 	for ctx.Err() == nil {
 		obstacle, err := r.obstacle(ctx)
+		for _, line := range named.news(r.skipped) {
+			fmt.Fprintln(out, line)
+		}
+
 		switch {
 		case err == nil && obstacle == "":
 			fmt.Fprintln(out, r.summary())
@@ -98,8 +103,10 @@ type readiness struct {
 
 	config      policy.Config
 	covered     map[string]string // the servers, by POOL/ENDPOINT; nil until config has been read
+	controls    []api.Control     // those that remain
 	readyAt     uint64            // the log index since which the responding node has found no obstacle, or 0
-	unfit       []string          // POOL/ENDPOINT
+	skipped     []api.SwitchedOff // the covered endpoints that are not waited for
+	unfit       []string          // POOL/ENDPOINT, apart from those that a control keeps out
 	unmonitored []string
 	unreachable []string
 }
@@ -107,11 +114,9 @@ type readiness struct {
 // obstacle returns why the target is not ready, or "".
 func (r *readiness) obstacle(ctx context.Context) (string, error) {
 	if r.covered == nil {
-		var err error
-		if r.config, err = r.conn.Config(ctx); err != nil {
+		if _, err := r.readCoverage(ctx); err != nil {
 			return "", err
 		}
-		r.covered = r.endpointsOf(r.target)
 	}
 
 	for _, find := range []func(context.Context) (string, error){r.remainingControl, r.unfitEndpoint} {
@@ -120,7 +125,55 @@ func (r *readiness) obstacle(ctx context.Context) (string, error) {
 			return text, err
 		}
 	}
-	return r.laggingNode(ctx)
+	if text, err := r.laggingNode(ctx); text != "" || err != nil {
+		return text, err
+	}
+
+	changed, err := r.readCoverage(ctx) // the endpoints may only seem fine because they have other names now
+	if changed {
+		r.readyAt = 0
+		return "its servers have changed", nil
+	}
+	return "", err
+}
+
+// readCoverage finds the target's endpoints, and reports whether they differ from those that were known. If an endpoint has
+// gone, the new endpoints of its server take its place.
+func (r *readiness) readCoverage(ctx context.Context) (changed bool, err error) {
+	config, err := r.conn.Config(ctx)
+	if err != nil {
+		return false, err
+	}
+
+	covered := map[string]string{}
+	for _, v := range r.lifted {
+		own, _ := cli.CoverageOfControl(&config, v) // a node has accepted the target
+		maps.Copy(covered, own.Servers)
+	}
+
+	if r.covered != nil {
+		maps.Copy(covered, r.successors(&config))
+	}
+
+	changed = !maps.Equal(covered, r.covered)
+	r.config, r.covered = config, covered
+	return changed, nil
+}
+
+// successors returns the endpoints of a later configuration that stand for the covered ones, with their servers.
+func (r *readiness) successors(config *policy.Config) map[string]string {
+	all := func(*policy.Region, *policy.Pool, *policy.Endpoint) bool { return true }
+	was, is := cli.CoverageWhere(&r.config, "", all).Servers, cli.CoverageWhere(config, "", all).Servers
+
+	gone := map[string]bool{}
+	for name, server := range r.covered {
+		gone[server] = gone[server] || is[name] != server
+	}
+
+	maps.DeleteFunc(is, func(name, server string) bool {
+		return r.covered[name] != server && (!gone[server] || was[name] == server)
+	})
+	return is
 }
 
 func (r *readiness) endpointsOf(target string) map[string]string {
@@ -150,12 +203,15 @@ func (r *readiness) overlaps(target string) bool {
 // gradually, and those on a service.
 func (r *readiness) remainingControl(ctx context.Context) (string, error) {
 	list, _, err := cli.Decode[api.ControlList](cli.ReadResponse(r.conn.ListControls(ctx)))
+	r.controls = list.Items
 	for _, c := range list.Items {
-		active := c.Phase != api.ControlPhasePlanned && c.Phase != api.ControlPhaseNear && c.Phase != api.ControlPhaseRefused
 		removes := c.Action == string(policy.Drain) || c.Action == string(policy.ForceDown)
-		lifting := slices.ContainsFunc(r.lifted, func(l api.Control) bool { return l.Id == c.Id })
-		if lifting || (c.Target == r.target && active && removes) {
-			return fmt.Sprintf("the %s of %s (%s) still applies", c.Action, c.Target, c.Id), nil
+		text := fmt.Sprintf("the %s of %s (%s) still applies", c.Action, c.Target, c.Id)
+		switch {
+		case slices.ContainsFunc(r.lifted, func(l api.Control) bool { return l.Id == c.Id }):
+			return text, nil
+		case c.Target == r.target && isActive(c) && removes:
+			return text + r.liftAdvice([]string{c.Id}), nil
 		}
 	}
 	return "", err
@@ -168,20 +224,41 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 		return "", err
 	}
 
-	var problems []string
-	r.unfit, r.unmonitored = nil, nil
+	switchedOff := map[string]api.SwitchedOff{}
+	for _, c := range r.controls {
+		for _, e := range c.SwitchedOff {
+			switchedOff[e.Endpoint] = e
+		}
+	}
+
+	var problems, holding, held []string
+	r.skipped, r.unfit, r.unmonitored = nil, nil, nil
 	for _, h := range list.Items {
-		switch name := strings.TrimPrefix(h.Endpoint, "endpoint/"); {
+		name := strings.TrimPrefix(h.Endpoint, "endpoint/")
+		off, isOff := switchedOff[h.Endpoint]
+		switch {
 		case r.covered[name] == "":
+		case isOff:
+			r.skipped = append(r.skipped, off)
 		case h.State == "unknown" && len(h.Checks) == 0:
 			r.unmonitored = append(r.unmonitored, r.covered[name])
 		case whyUnfit(h) != "":
-			r.unfit = append(r.unfit, name)
 			problems = append(problems, r.covered[name]+" "+whyUnfit(h))
+			if ids := r.removing(h); len(ids) > 0 {
+				holding = append(holding, ids...)
+			} else if awaitsResume(h) {
+				held = append(held, h.Endpoint)
+			} else {
+				r.unfit = append(r.unfit, name)
+			}
 		}
 	}
-	if len(problems) > 0 {
-		return cli.ShortList(sortedDistinct(problems)), nil
+
+	switch {
+	case len(problems) > 0:
+		return cli.ShortList(sortedDistinct(problems)) + cmp.Or(r.liftAdvice(holding), resumeAdvice(held)), nil
+	case len(r.skipped) > 0 && len(r.skipped) == len(r.covered):
+		return "no server of " + r.target + " returns; " + needsAction + " somebody repairs one and lifts its drain", nil
 	}
 
 	index, err := strconv.ParseUint(resp.Header.Get("X-Index"), 10, 64)
@@ -191,6 +268,44 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 
 	r.readyAt = cmp.Or(r.readyAt, index)
 	return "", nil
+}
+
+// removing returns the IDs of the remaining controls that keep an endpoint out.
+func (r *readiness) removing(h api.EndpointHealth) (ids []string) {
+	for _, c := range r.controls {
+		if slices.Contains(h.Controls, c.Id) && (c.Action == string(policy.ForceDown) || (c.Kept != nil && *c.Kept == 0)) {
+			ids = append(ids, c.Id)
+		}
+	}
+	return ids
+}
+
+// liftAdvice returns the end of a line about servers that some controls keep out. It returns "" if there are none.
+func (r *readiness) liftAdvice(ids []string) string {
+	i := slices.IndexFunc(r.controls, func(c api.Control) bool { return slices.Contains(ids, c.Id) })
+	if i < 0 {
+		return ""
+	}
+
+	c := r.controls[i]
+	text := fmt.Sprintf("; %s somebody lifts %s, by %s, for %q", needsAction, c.Id, cmp.Or(c.ActorName, c.Actor), c.Reason)
+	if !c.ExpiresAt.IsZero() {
+		text += ", or it expires at " + cli.FormatTime(c.ExpiresAt)
+	}
+	return text
+}
+
+// awaitsResume reports whether an endpoint passes its probes, but is held by resume: manual.
+func awaitsResume(h api.EndpointHealth) bool {
+	return slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Waits == policy.WaitsForOperator && !c.Verdict.Resumed })
+}
+
+// resumeAdvice returns the end of a line about some endpoints that are held for an operator, or "" if there are none.
+func resumeAdvice(endpoints []string) string {
+	if len(endpoints) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; %s somebody runs meridian resume %s --reason TEXT", needsAction, endpoints[0])
 }
 
 // whyUnfit says what keeps an endpoint that is not up from serving, or returns "" if it serves anyway.
@@ -278,6 +393,9 @@ func (r *readiness) summary() string {
 		text = r.target + " is eligible on every reachable node. Not monitored: " + cli.ShortList(sortedDistinct(r.unmonitored)) + "."
 	}
 
+	if len(r.skipped) > 0 {
+		text += " That leaves out the servers that are switched off."
+	}
 	if len(r.unreachable) > 0 {
 		text += " Not reached: " + cli.ShortList(r.unreachable) + "."
 	}

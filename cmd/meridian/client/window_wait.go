@@ -44,15 +44,17 @@ type drainWait struct {
 	requireSafe bool           // the verdict quiet is not enough
 }
 
-// announce says what the wait for a new drain is for, and how long it may take.
-func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) {
-	w, limit := created.Window, time.Duration(wait.timeout)
-	what := fmt.Sprintf("the TTL window of %s to close", created.Target)
+// announce says what the wait for a drain is for, and how long it may take.
+func (wait *drainWait) announce(cmd *cobra.Command, drain api.Control) {
+	w, limit := drain.Window, time.Duration(wait.timeout)
+	what := fmt.Sprintf("the TTL window of %s to close", drain.Target)
 	switch {
+	case drain.Phase != api.ControlPhaseInForce:
+		what = drain.Id + " to take full effect, and then for " + what
 	case w.State == api.WindowStateIncomplete:
 		what += " (cannot reach " + strings.Join(unconfirmedNodes(w), ", ") + ")"
 		limit = cmp.Or(limit, unreachableTimeout(w))
-	case len(created.Handovers) > 0:
+	case len(drain.Handovers) > 0:
 		what = "a new primary, and then for " + what
 	case w.State == api.WindowStateDraining && !w.ClosesAt.IsZero():
 		what += " at " + cli.FormatTime(w.ClosesAt)
@@ -67,23 +69,20 @@ func (wait *drainWait) announce(cmd *cobra.Command, created api.ControlCreated) 
 	cli.AnnounceWait(cmd, what, limit)
 }
 
-// awaitWindow prints the state of a control's TTL window until it closes, and until traffic is low enough. It fails if
-// nodes stay unreachable past the timeout, the control is lifted, or the drained servers are still needed.
-func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, created api.ControlCreated, wait *drainWait) error {
+// awaitWindow prints the state of a drain's TTL window until it closes, and until traffic is low enough. It fails if
+// nodes stay unreachable past the timeout, the drain is lifted or loses a server, or the drained servers are still needed.
+func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, drain api.Control, wait *drainWait) error {
 	ctx, stop := signal.NotifyContext(cmd.Context(), syscall.SIGTERM, os.Interrupt)
 	defer stop()
 
-	wait.announce(cmd, created)
+	wait.announce(cmd, drain)
+	out := g.ProgressOutput(cmd)
+	progress := progressLine{w: out, live: cli.IsTerminal(out)}
+	defer progress.end()
 
-	id, out := created.Id, g.ProgressOutput(cmd)
-	live := cli.IsTerminal(out)
-	endLine := func() { // a terminal shows the progress on one unfinished line
-		if live {
-			fmt.Fprintln(out)
-		}
-	}
-
-	seen, began := "", time.Now()
+	id, skipped := drain.Id, skipList{}
+	began := time.Now()
+	inForce := began // when the drain was last seen without its full effect
 	for {
 		v, err := pollControl(ctx, conn, id, wait)
 		switch {
@@ -95,39 +94,43 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, c
 			v.Window = api.Window{State: api.WindowStatePublishing}
 		}
 
-		w := v.Window
-		text := windowText(w, v.Covers, live)
-		done := w.State == api.WindowStateDrained || v.GaveWay
-		if done && wait.below > 0 && checkSafeToPowerOff(v, wait) == nil && !trafficLeft(v, wait) {
-			done, text = false, trafficWaitText(v, live)
+		if err := checkStillDrains(v); err != nil {
+			return err
+		}
+		if v.Verdict != nil {
+			progress.printLines(skipped.news(v.Verdict.Skipped))
 		}
 
-		handovers, late := handoverProgress(v, time.Since(began))
-		text = cmp.Or(handovers, text)
-		if live {
-			fmt.Fprint(cli.UnescapedWriter(out), "\r\x1b[K"+cli.Escape(text))
-		} else if text != seen {
-			fmt.Fprintln(out, text)
+		w, pending := v.Window, pendingText(v)
+		if pending != "" {
+			inForce = time.Now()
 		}
-		seen = text
+
+		text := cmp.Or(pending, windowText(w, v.Covers, progress.live)+overrideAdvice(v))
+		done := pending == "" && (w.State == api.WindowStateDrained || v.GaveWay)
+		if done && wait.below > 0 && checkSafeToPowerOff(v, wait) == nil && !trafficLeft(v, wait) {
+			done, text = false, trafficWaitText(v, progress.live)
+		}
+
+		handovers, late := handoverProgress(v, time.Since(inForce))
+		text = cmp.Or(handovers, text)
+		progress.show(text)
 
 		switch {
 		case late != nil:
-			endLine()
 			return late
 		case done:
-			endLine()
+			progress.end()
 			printDrainResult(cmd, g, v, wait)
 			return checkSafeToPowerOff(v, wait)
 		case wait.timeout > 0 && time.Since(began) >= time.Duration(wait.timeout):
-			endLine()
-			if w.State == api.WindowStateDrained {
+			progress.end()
+			if pending == "" && w.State == api.WindowStateDrained {
 				printRows(out, v)
 				text = verdictText(v)
 			}
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get drain %s)", wait.timeout, text, id)
-		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(began) > unreachableTimeout(w):
-			endLine()
+		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(inForce) > unreachableTimeout(w):
 			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others", strings.Join(unconfirmedNodes(w), ", "))
 		}
 
@@ -136,6 +139,14 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, c
 		case <-time.After(pollDelay(w)):
 		}
 	}
+}
+
+// overrideAdvice returns the end of a line about a drain that other controls keep in the answers, and otherwise "".
+func overrideAdvice(v api.Control) string {
+	if len(v.OverriddenBy) == 0 || len(v.Window.StillServed) == 0 {
+		return ""
+	}
+	return "; " + needsAction + " somebody lifts " + cli.ShortList(v.OverriddenBy)
 }
 
 // pollControl returns a control whose verdict, once the TTL window has closed, is by the threshold in wait.

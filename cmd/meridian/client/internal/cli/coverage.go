@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // Coverage lists the endpoints that a target covers, and the pools and services that depend on them.
@@ -29,6 +30,16 @@ func CoverageOf(cfg *policy.Config, target string) (r Coverage, err error) {
 		return coverageOfService(cfg, target, t.Name), nil
 	}
 	return CoverageWhere(cfg, target, t.Covers), nil
+}
+
+// CoverageOfControl is like [CoverageOf] for all the targets of a control.
+func CoverageOfControl(cfg *policy.Config, v api.Control) (Coverage, error) {
+	if len(v.Also) == 0 {
+		return CoverageOf(cfg, v.Target)
+	}
+
+	c := policy.Control{Target: v.Target, Also: v.Also}
+	return CoverageWhere(cfg, v.Target, c.Selection().Covers), nil
 }
 
 // coverageOfService returns the pools and endpoints that one service uses. It omits other services that share them.

@@ -1,0 +1,189 @@
+package client
+
+import (
+	"context"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// A teamNode is a node whose servers are all up, with the commands of its users.
+type teamNode struct {
+	*webtest.Node
+	t    *testing.T
+	addr string
+}
+
+func newTeamNode(t *testing.T) teamNode {
+	node := loadedNode(t)
+	for _, check := range node.State().Checks() {
+		node.SetVerdict(check.ID, policy.Up)
+	}
+	return teamNode{node, t, apiServer(t, node).URL}
+}
+
+// run runs a command, and fails the test unless it has an exit code and prints some texts.
+func (n teamNode) run(line, input string, wantCode int, want ...string) string {
+	n.t.Helper()
+	out, code := runLine(n.t, n.addr, line, input)
+	for _, text := range append(want, "") {
+		if code != wantCode || !strings.Contains(out, text) {
+			n.t.Fatalf("%s: exit code %d, want %d and %q in\n%s", line, code, wantCode, text, out)
+		}
+	}
+	return out
+}
+
+// drain starts a drain, and returns its ID.
+func (n teamNode) drain(args string) string {
+	n.t.Helper()
+	n.run("drain "+args+" --reason x", "", 0)
+	controls := controlsOf(n.t, n.addr)
+	return controls[len(controls)-1].Id
+}
+
+// lead has the leader start and advance the drains, until a second has passed often enough for all of them.
+func (n teamNode) lead() {
+	for range 8 {
+		if _, err := n.Apply(change.Change{Body: change.ExpireControls{}}); err != nil {
+			n.t.Fatal(err)
+		}
+	}
+}
+
+const repaired = "192.0.2.11"
+
+func TestServerInRepairHoldsUpNoWait(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		name, flags string
+		status      policy.Status
+		flows, open bool // its log shows requests; the window of its drain is open
+		code        int
+	}{
+		{name: "it is switched off", status: policy.Down},
+		{name: "it is up", status: policy.Up, code: 1},
+		{name: "it still gets requests", status: policy.Down, flows: true, code: 1},
+		{name: "its drain gives way", flags: "--give-way", status: policy.Down, code: 1},
+		{name: "its drain is gradual", flags: "--over 1h", status: policy.Down, code: 1},
+		{name: "its drain is scheduled", flags: "--in 1h", status: policy.Down, code: 1},
+		{name: "its window is open", status: policy.Down, open: true, code: 1},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			n := newTeamNode(t)
+			repair := n.drain(repaired + " " + c.flags)
+			n.SetVerdict("web-us-east/a@web", c.status)
+
+			start := time.Unix(0, n.State().Clock).Add(time.Second)
+			n.SetTime(start.Add(200 * time.Second))
+			logTraffic(n.Node, "endpoint/web-us-east/b", start, 100, 0)
+			if c.flows {
+				logTraffic(n.Node, "endpoint/web-us-east/a", start, 100, 100)
+			}
+			if c.open {
+				n.SetTime(start)
+			}
+
+			drained := n.run("drain region/us-east --reason x --require-safe --timeout 1ms", "", c.code)
+			lifted := n.run("undrain region/us-east --wait --timeout "+map[int]string{0: "1m", 1: "100ms"}[c.code], "", c.code)
+			for _, out := range []string{drained, lifted} {
+				if got := strings.Count(out, repaired+"), which is down, and stays drained by "+repair); got != 1-c.code {
+					t.Errorf("the server is named %d times, want %d:\n%s", got, 1-c.code, out)
+				}
+			}
+		})
+	}
+}
+
+// untilWaiting runs a command until it says that it waits, and returns its output.
+func (n teamNode) untilWaiting(line string) string {
+	ctx, cancel := context.WithCancel(n.t.Context())
+	defer cancel()
+
+	out := &interrupter{cancel: cancel}
+	execute(ctx, append(strings.Fields(line), "--addr", n.addr, "--token", webtest.Token), strings.NewReader(""), out, out)
+	return out.text.String()
+}
+
+func TestUndrainSaysWhoMustAct(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	repair := n.drain("pool/web-us-east")
+	n.drain("region/us-east")
+	if out := n.untilWaiting("undrain region/us-east --wait"); !strings.Contains(out, "waiting will not help until somebody lifts "+repair) {
+		t.Errorf("got\n%s\nwant the advice to lift %s", out, repair)
+	}
+
+	n.SetVerdict("web-us-east/a@web", policy.Down)
+	n.SetVerdict("web-us-east/b@web", policy.Down)
+	n.run("drain region/us-east --reason x --require-safe --timeout 1ms", "", 0, "safe to power off: its servers are down")
+	if out := n.untilWaiting("undrain region/us-east --wait"); !strings.Contains(out, "no server of region/us-east returns") {
+		t.Errorf("got\n%s\nwant a wait for some server to return", out)
+	}
+}
+
+func TestWaitForADrainByID(t *testing.T) {
+	t.Parallel()
+	for _, flags := range []string{"--steps 50,0 --every 2s", "--in 3s"} {
+		n := newTeamNode(t)
+		id := n.drain("region/us-east " + flags)
+		n.run("drain "+id+" --wait --timeout 1ms", "", 1, "to take full effect")
+
+		n.SetVerdict("web-eu/a@web", policy.Down)
+		n.lead()
+		n.run("drain "+id+" --wait --timeout 1ms", "", 1, "working server")
+
+		n.SetVerdict("web-eu/a@web", policy.Up)
+		n.lead()
+		n.run("drain "+id+" --wait --timeout 1ms", "", 0, "drained: cached answers have expired")
+		n.run("drain "+id+" --require-safe --timeout 1ms", "", 1, "traffic not measured")
+		n.run("drain "+id+" --wait --for 1h", "", 1, "--for is for a new drain")
+		n.run("drain "+id, "", 1, "add --wait or --require-safe")
+
+		n.run("undrain "+id+" --over 1h", "", 0)
+		n.run("drain "+id+" --wait", "", 1, "is being lifted")
+		n.run("undrain "+id, "", 0)
+		n.run("drain "+id+" --wait", "", 1, "there is no drain")
+	}
+}
+
+func TestDrainAfterAChange(t *testing.T) {
+	t.Parallel()
+	renamed := strings.ReplaceAll(webtest.Document, "web-us-east", "www-us")
+	for _, name := range []string{"pool/web-us-east", "pool/www-us", "web-us-east"} {
+		n := newTeamNode(t)
+		id := n.drain("pool/web-us-east")
+		n.run("apply -f - --prune --yes", renamed, 0, "follows its servers, and now covers pool/www-us")
+		n.run("drain "+id+" --wait", "", 0)
+		n.run("undrain "+name+" --wait --timeout 1m", "", 0, "Lifted drain of pool/www-us ("+id+")")
+	}
+
+	n := newTeamNode(t)
+	id := n.drain("region/us-east")
+	moved := strings.Replace(webtest.Document, "192.0.2.12, az: b", "192.0.2.12, region: eu-central", 1)
+	n.run("apply -f -", moved, 0, "192.0.2.12 escapes the drain "+id)
+	n.run("drain "+id+" --wait", "", 1, "a change has put b (192.0.2.12) in service outside the drain")
+	n.run("get controls", "", 0, "1 server escaped")
+
+	n.drain("192.0.2.12")
+	n.run("drain "+id+" --wait", "", 0)
+}
+
+func TestSharesWithoutEffect(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.run("share region/us-east 20 --reason x", "", 0)
+	if out := n.run("get controls", "", 0); strings.Contains(out, "without effect") {
+		t.Errorf("one share is said to have no effect:\n%s", out)
+	}
+
+	n.run("share region/eu-central 20 --reason x", "", 0)
+	n.run("get controls", "", 0, "keeps 20 %, without effect")
+	if out, _ := runLine(t, n.addr, "status", ""); !strings.Contains(out, "no clients leave") || strings.Contains(out, "is limited to") {
+		t.Errorf("got the status\n%s\nwant it to say that no clients leave", out)
+	}
+}
