@@ -130,7 +130,7 @@ CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./pol
 SHORTENED = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(PURE:/...=))))
 
 # These only compute too, but are in packages that run under the race detector, where they try few cases or none.
-SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$|DoesNoHarm$$'
+SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestPromisesToATeam$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$|DoesNoHarm$$'
 SIMULATIONS += ./cmd/meridian/node ./cmd/meridian/node/notify ./cmd/meridian/test/requests
 
 # This target and the next two run their second command even if the first fails.
