@@ -120,7 +120,10 @@ func (svc *Residual) loadBaselines() error {
 
 	for _, saved := range all {
 		if !slices.ContainsFunc(saved.Samples, func(one tail.Sample) bool { return one.To <= one.From }) {
-			svc.rates.update(seriesKey{name: saved.Name, source: saved.Source}, func(s *storedSeries) { s.Merge(saved) })
+			svc.rates.update(seriesKey{name: saved.Name, source: saved.Source}, func(s *storedSeries) {
+				s.Merge(saved)
+				s.remembered = true // so it is dropped if the source has been forgotten since
+			})
 		}
 	}
 	return nil

@@ -47,6 +47,14 @@ func TestUsualRateSurvivesARestart(t *testing.T) {
 		t.Errorf("got the verdict %s (%s), want it to be safe", v.Result, v.Text)
 	}
 
+	third := &Residual{BaselinePath: path}
+	if err := third.loadBaselines(); err != nil {
+		t.Fatal(err)
+	}
+	if logs := third.rates.follow(s); len(logs) > 0 {
+		t.Errorf("the file brings back %v, which the state has forgotten", logs)
+	}
+
 	if err := second.saveBaselines(twoServers()); err != nil {
 		t.Fatal(err)
 	}
