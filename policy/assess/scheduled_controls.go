@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -31,7 +32,7 @@ func findRefusedControls(a *Assessment) (list []Finding) {
 func findWaitingDrains(a *Assessment) (list []Finding) {
 	s := a.snap.State
 	for id, c := range s.Controls.Refs {
-		if c.AwaitsDestination {
+		if c.AwaitsDestination || (c.StartsAt != 0 && c.Why.GetCode() == message.NoDestination) { // or its steps pause
 			list = append(list, Finding{
 				Target: "control/" + id, Since: c.Since(), Cause: c.Problem, Services: servicesUnder(s, c.Selection()),
 				Text: fmt.Sprintf("the %s of %s has not moved all its clients: %s", c.Action, c.Target, c.Problem),

@@ -47,7 +47,7 @@ func (tx *txn) awaitDestination(id string) bool {
 		return false
 	}
 
-	service := safety.StrandedService(tx.State, c, false)
+	service := safety.StrandedService(tx.State, c, true) // its own servers may be the first to recover
 	if service == "" {
 		return false
 	}

@@ -58,7 +58,7 @@ func TestDrainsThatNeedNotWait(t *testing.T) {
 		want  string
 	}{
 		"below the level":            {feature.Destinations - 1, teamDocument, []int{9}, "[9]"},
-		"the target is dead too":     {feature.Destinations, teamDocument, []int{1, 2, 9}, "[9]"},
+		"the target is dead":         {feature.Destinations, teamDocument, []int{1, 2}, "[9]"},
 		"the standby has no monitor": {feature.Destinations, edited(t, teamDocument, "eu, monitor: m", "eu"), []int{2}, "[9]"},
 		"there is a last resort":     {feature.Destinations, sorry, []int{9}, "[8]"},
 	} {
@@ -72,6 +72,16 @@ func TestDrainsThatNeedNotWait(t *testing.T) {
 			tm.mustServe("if "+name, c.want)
 		}
 	}
+}
+
+func TestScheduledDrainInAnOutageGivesWayToTheFirstRecovery(t *testing.T) {
+	tm := newTeam(t, feature.Destinations, teamDocument)
+	tm.accept(scheduledDrain)
+	tm.power(false, 1, 2, 9)
+	tm.lead(3)
+
+	tm.power(true, 1)
+	tm.mustServe("when the target recovers first", "[1]")
 }
 
 func TestScheduledDrainGivesWayUntilThereIsADestination(t *testing.T) {
