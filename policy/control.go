@@ -92,9 +92,18 @@ type Control struct {
 	Also     []string `json:"also,omitempty"`
 	Formerly []string `json:"formerly,omitempty"`
 	Escaped  []string `json:"escaped,omitempty"`
+	// Deleted holds a drain's servers that were deleted recently, oldest first. The same applies to it.
+	Deleted []DeletedServer `json:"deleted,omitempty"`
 	// AwaitsDestination is true while a drain that started by itself gives way, because some of its clients have nowhere
 	// else to go. It needs feature.Destinations.
 	AwaitsDestination bool `json:"awaitsDestination,omitempty"`
+}
+
+// A DeletedServer is a server that was deleted while it was drained.
+type DeletedServer struct {
+	Host   string `json:"host"`   // its address or hostname
+	Target string `json:"target"` // the drain's target that covered it
+	At     int64  `json:"at"`     // state clock
 }
 
 // GivesWay reports whether the control lets its working endpoints serve clients for whom nothing else works.

@@ -5,7 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 )
 
 // ApplyDraft returns the state that publishing an open draft would produce. The cache may be nil.
@@ -32,7 +32,7 @@ type CanaryCache struct {
 	ds    []dnszone.Name // the result of changedDS
 	stale *error         // the result of checkDraftConflicts; nil until it is needed
 
-	transition *impact.Transition
+	transition *renames.Transition
 }
 
 // canaryCacheKey identifies everything that the result in a CanaryCache depends on.
@@ -56,7 +56,7 @@ func (t *CanaryCache) refresh(s *policy.State, v policy.Draft) {
 	*t = CanaryCache{Validated: t.Validated, key: key}
 	if t.after, t.err = t.Validated.ApplyDraft(s, v); t.err == nil {
 		t.ds = changedDS(s, t.after)
-		t.transition = impact.TransitionOf(s, t.after)
+		t.transition = renames.TransitionOf(s, t.after)
 	}
 }
 

@@ -214,7 +214,7 @@ func (tx *txn) repeatedDrain(c policy.Control) (policy.Control, bool) {
 // the target as it is now, and not about the servers that have left it.
 func continueDrain(c, repeat policy.Control) policy.Control {
 	c.UntilBelow, c.Floor = repeat.UntilBelow, repeat.Floor
-	c.Escaped = nil
+	c.Escaped, c.Deleted = nil, nil
 	if c.ExpiresAt != 0 && (repeat.ExpiresAt == 0 || repeat.ExpiresAt > c.ExpiresAt) {
 		c.ExpiresAt = repeat.ExpiresAt
 	}

@@ -52,9 +52,13 @@ func (tx *txn) followServerControls(before *policy.State) {
 	pools := tx.Pools.Touched(before.Pools)
 	was, is := serverTargets(before, pools), serverTargets(tx.State, pools)
 	for id, c := range tx.Controls.Refs {
-		had, has := was[c.Target], is[c.Target]
+		var had, has []string
+		for _, target := range c.Targets() {
+			had, has = append(had, was[target]...), append(has, is[target]...)
+		}
+
 		for _, endpoint := range has {
-			if old := before.Controls.Ref(id); old != nil && old.Target == c.Target && !slices.Contains(had, endpoint) {
+			if old := before.Controls.Ref(id); old != nil && slices.Equal(old.Targets(), c.Targets()) && !slices.Contains(had, endpoint) {
 				tx.EmptiedDrains.Delete(id)
 				tx.warnOfDrain(endpoint, c)
 			}
@@ -142,7 +146,7 @@ func (tx *txn) restoreEndedDrains(before *policy.State) {
 		return
 	}
 
-	reverts := tx.change.Undoes != 0 || KindOf(*tx.effectiveBody) == KindOf(Rollback{})
+	reverts := tx.change.Undoes != 0 || tx.isRollback
 	isBack := func(id string) bool { return endpointExists(tx.State, id) && !endpointExists(before, id) }
 	for id, d := range before.EmptiedDrains.All {
 		if d.Ended == nil || !slices.ContainsFunc(d.Endpoints, isBack) {

@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
 
@@ -21,10 +21,11 @@ func (tx *txn) followControls(before *policy.State) {
 	}
 
 	tx.restoreEndedDrains(before)
-	tx.transition = impact.TransitionOf(before, tx.State)
+	tx.transition = renames.TransitionOf(before, tx.State)
 	for _, c := range tx.transition.FollowedControls() {
 		was := tx.Controls.Ref(c.ID).Targets()
 		tx.Controls.Set(c.ID, c)
+		tx.EmptiedDrains.Delete(c.ID)
 		if gained := slices.DeleteFunc(c.Targets(), func(t string) bool { return slices.Contains(was, t) }); len(gained) > 0 {
 			tx.warnCoded(message.ControlFollows, "the %s %s of %s follows its servers, and now covers %s", c.Action, c.ID, was[0], firstTargets(gained))
 		}
@@ -37,7 +38,7 @@ func (tx *txn) followControls(before *policy.State) {
 	if more := len(escapes) - maxEscapeWarnings; more > 0 {
 		tx.outcome.Warn(message.Coded(message.ControlEscaped, "%d more endpoints escape a drain or another control; see meridian get drains", more))
 	}
-	tx.recordEscapes(before, escapes)
+	tx.recordLosses(escapes)
 }
 
 // changesEndpoints reports whether two states differ in their endpoints, or in the targets or services that have them.
@@ -57,9 +58,9 @@ func firstTargets(targets []string) string {
 	return strings.Join(targets, ", ")
 }
 
-// recordEscapes notes in each drain the servers that have escaped it, so that no wait for it succeeds while they are served.
-// If a drain's whole target is deleted, it notes those servers too, because a later change may add them under new names.
-func (tx *txn) recordEscapes(before *policy.State, escapes []impact.Escape) {
+// recordLosses notes in each drain the servers that have escaped it, so that no wait for it succeeds while they are served.
+// It also notes those that are deleted, because the next change may add them under new names.
+func (tx *txn) recordLosses(escapes []renames.Escape) {
 	if tx.Feature < feature.Renames {
 		return
 	}
@@ -71,18 +72,15 @@ func (tx *txn) recordEscapes(before *policy.State, escapes []impact.Escape) {
 		}
 	}
 
-	for id, c := range tx.Controls.Refs {
-		was := before.Controls.Ref(id)
-		if was != nil && c.Removes() && !c.TargetsServer() && coversNothing(tx.State, c) {
-			for _, deleted := range before.HostsOf(before.EndpointsOf(was.Selection())) {
-				hosts[id] = append(hosts[id], deleted...)
-			}
-		}
-	}
-
 	for id, escaped := range hosts {
 		c, _ := tx.Controls.Get(id)
 		c.Escaped = slices.Compact(slices.Sorted(slices.Values(slices.Concat(c.Escaped, escaped))))
+		tx.Controls.Set(id, c)
+	}
+
+	for id, deleted := range tx.transition.Deletions() {
+		c, _ := tx.Controls.Get(id)
+		c.Deleted = deleted
 		tx.Controls.Set(id, c)
 	}
 }

@@ -3,6 +3,7 @@ package change
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -51,6 +52,14 @@ func TestDrainsFollowRenames(t *testing.T) {
 			"pool/left pool/right", "[9]", "",
 		},
 		{"two endpoints that exchange addresses", "endpoint/main/s1", []string{"2.1,", "2.2,", "2.2}", "2.1}"}, "endpoint/main/s2", "[2]", ""},
+		{"two pools that exchange names", "pool/main", []string{"main", "standby", "standby", "main"}, "pool/standby", "[9]", ""},
+		{"a pool whose name another takes", "pool/main", []string{"main", "old", "standby", "main"}, "pool/old", "[9]", ""},
+		{"two regions that exchange names", "region/us", []string{": us", ": eu", ": eu", ": us"}, "region/eu", "[9]", ""},
+		{
+			"a pool that stays, while one of its servers is copied", "pool/main",
+			[]string{"- {name: standby", "- {name: green, region: us, endpoints: [" + server2 + ", {name: s3, address: 192.0.2.3}]}\n- {name: standby", "{pool: main}", "{pool: green}"},
+			"pool/main endpoint/green/s2", "[3]", "",
+		},
 
 		{"a pool that moves to another region", "region/us", []string{"region: us", "region: eu", "az: a, ", ""}, "region/us", "[1 2]", "192.0.2.1 192.0.2.2"},
 		{"a server that moves to another pool", "pool/main", []string{", " + server2, "", server9, server9 + ", " + server2}, "pool/main", "[2 9]", "192.0.2.2"},
@@ -95,14 +104,66 @@ func TestDrainFollowsARenameInThreeChanges(t *testing.T) {
 	mustList(t, "the former targets", tm.s.Controls.Ref(id).Formerly, "pool/main")
 }
 
-func TestDeletedTargetThatReturnsUnderAnotherNameEscapes(t *testing.T) {
-	tm := newTeam(t, feature.Renames, teamDocument)
-	id := tm.drain("pool/main")
-	tm.configure(edited(t, teamDocument, "- {name: main", "# ", "{pool: main}, ", ""))
+func TestServerThatIsDeletedAndAddedAgain(t *testing.T) {
+	noServer, noPool := []string{", " + server2, ""}, []string{"- {name: main", "# ", "{pool: main}, ", ""}
+	for _, c := range []struct {
+		name, target    string
+		deletion, again []string
+		pause           time.Duration
+		served, warning string
+	}{
+		{"a renamed endpoint", "endpoint/main/s2", noServer, []string{"s2", "second"}, 0, "[1]", "now covers endpoint/main/second"},
+		{"a renamed pool", "pool/main", noPool, renameMain, 0, "[9]", "now covers pool/web"},
+		{"a moved endpoint", "pool/main", noServer, []string{", " + server2, "", server9, server9 + ", " + server2}, 0, "[2 9]", "192.0.2.2 escapes"},
+		{"a reused address", "endpoint/main/s2", noServer, []string{"s2", "second"}, 2 * time.Hour, "[1 2]", ""},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			tm := newTeam(t, feature.Renames, teamDocument)
+			id := tm.drain(c.target)
+			deletion := tm.accept(configOf(t, edited(t, teamDocument, c.deletion...)))
+			roundTrip(t, tm.s)
 
-	warnings := tm.configure(edited(t, teamDocument, renameMain...))
-	mustEqual(t, "a warning of an escape in "+warnings, strings.Contains(warnings, "192.0.2.1 escapes the drain "+id), true)
-	mustList(t, "the escaped servers", tm.s.Controls.Ref(id).Escaped, "192.0.2.1", "192.0.2.2")
+			warnings := strings.Join(tm.later(c.pause, configOf(t, edited(t, teamDocument, c.again...))).Warnings, "\n")
+			mustEqual(t, "the right warning in "+warnings, strings.Contains(warnings, c.warning), true)
+
+			tm.accept(EndDrains{Drains: map[string]uint64{id: deletion.Index}})
+			tm.probe()
+			tm.mustServe("afterwards", c.served)
+		})
+	}
+}
+
+func TestDrainKeepsADeletedTargetBesideOthers(t *testing.T) {
+	merged := edited(t, teamDocument, "- {name: main", "# ", server9, server9+", {name: s1, address: 192.0.2.1}, "+server2, "{pool: main}, ", "")
+	tm := newTeam(t, feature.Renames, teamDocument)
+	tm.drain("pool/main")
+	tm.configure(merged)
+
+	tm.accept(DeleteEndpoint{Pool: "standby", Name: "s2"})
+	tm.configure(merged)
+	tm.probe()
+	tm.mustServe("once the server is back", "[9]")
+}
+
+func TestDraftsFollowAsOtherChangesDo(t *testing.T) {
+	publish := func(tm *team, b Body) string {
+		draft := tm.accept(PutDraft{Title: "x", Body: mustEncodeBody(t, b)}).Made
+		return strings.Join(tm.accept(PublishDraft{draft}).Warnings, "\n")
+	}
+
+	tm := newTeam(t, feature.Renames, teamDocument)
+	tm.drain("pool/main")
+	moved := configOf(t, edited(t, teamDocument, ", "+server2, "", server9, server9+", "+server2))
+	warnings := publish(tm, Batch{Parts: []Part{{Body: moved}}})
+	mustEqual(t, "the number of escapes in "+warnings, strings.Count(warnings, "escapes"), 1)
+
+	tm = newTeam(t, feature.Renames, teamDocument)
+	id := tm.drain("address/192.0.2.1")
+	removal := tm.accept(DeleteEndpoint{Pool: "main", Name: "s1"})
+	tm.accept(EndDrains{Drains: map[string]uint64{id: removal.Index}})
+	publish(tm, Rollback{Revision: removal.Revision - 1})
+	tm.probe()
+	tm.mustServe("after a rollback", "[2]")
 }
 
 func TestServingEndpointInheritsNoDrain(t *testing.T) {

@@ -221,6 +221,7 @@ func (b PublishDraft) apply(tx *txn) error {
 		return draftError(v, err)
 	}
 
+	tx.transition, tx.isRollback = part.transition, part.isRollback
 	tx.approvedDraft = &v
 	v.Body = nil
 	v.Closed = policy.DraftPublished

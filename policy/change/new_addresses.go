@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 )
 
 // resetNewAddresses keeps the new addresses of existing pools from inheriting the health of the old ones. If they
@@ -25,7 +25,7 @@ func (tx *txn) resetNewAddresses(before *policy.State) {
 
 		replaces := losesWorkingAddress(before, &was.Spec, &is.Spec)
 		if replaces && used == nil {
-			used = impact.PoolsInUse(before)
+			used = renames.PoolsInUse(before)
 		}
 
 		rate := tx.inheritedRate(before, &was.Spec)

@@ -92,6 +92,24 @@ func TestRenamedPrimary(t *testing.T) {
 	mustEqual(t, "the primaries that are left", cl.s.Primaries.Len(), 1)
 }
 
+// The copy inherits the verdicts, so no probe will report a new role.
+func TestCopiedPoolHasAPrimary(t *testing.T) {
+	cl := databaseCluster(t, "").withLevel(feature.Renames)
+	doc := cl.s.Config()
+	pool := cl.s.Pools.Ref("db").Spec
+	pool.Name = "orders"
+	doc.Pools = append(doc.Pools, pool)
+	for i := range doc.Services {
+		if doc.Services[i].Steer.Pool == "db" {
+			doc.Services[i].Steer.Pool = "orders"
+		}
+	}
+
+	cl.accept(PutConfig{Config: *doc})
+	is, _ := cl.s.Primaries.Get("orders")
+	mustEqual(t, "the primary of the copy", is.Endpoint, "a")
+}
+
 func TestSwitchoverThatFails(t *testing.T) {
 	cl := databaseCluster(t, policy.DrainSwitchover)
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain})

@@ -9,7 +9,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 )
 
 // ProbeNameWarnings warns of the pools that a change makes probe for another service's name. "{service}" in a monitor
@@ -109,7 +109,7 @@ func poolsWithNewNaming(before, after *policy.State) map[string]string {
 // poolsOfChangedServices returns the pools that may have gained or lost a service between two states.
 func poolsOfChangedServices(before, after *policy.State) []string {
 	if before.Templates.Sum() != after.Templates.Sum() {
-		return slices.Collect(maps.Keys(impact.PoolsInUse(after)))
+		return slices.Collect(maps.Keys(renames.PoolsInUse(after)))
 	}
 
 	pools := map[string]bool{}

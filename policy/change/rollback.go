@@ -110,6 +110,7 @@ func (b Rollback) apply(tx *txn) error {
 		return err
 	}
 
+	tx.isRollback = true
 	before, next := tx.Clone(), tx.nextRevision()
 	configured, err := tx.copyObjects(at, b.Force, next)
 	if err != nil {

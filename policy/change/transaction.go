@@ -4,7 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/safety"
 )
@@ -21,6 +21,7 @@ type txn struct {
 	inBatch         bool // safety is checked once, after all parts of the batch
 	checkPerControl bool // safety is checked per control, so one control is held or rejected, not the change
 	isRestore       bool // a restore cannot be a draft, so an admin may also override review rules
+	isRollback      bool
 	isTransfer      bool // the change records zone transfers, the only way to modify a fetched zone
 	namesJudged     bool // the maxRemoved rules have been checked
 	automatic       bool // the leader changes the configuration by itself
@@ -39,8 +40,8 @@ type txn struct {
 	// emptyChecked identifies the last transition that is known to leave every service an undrained endpoint. See
 	// emptyCheckKey.
 	emptyChecked [2][9]uint64
-	transition   *impact.Transition // set by followControls
-	isTrial      bool               // the result is only a preview
+	transition   *renames.Transition // set by followControls
+	isTrial      bool                // the result is only a preview
 	forecasts    safety.ForecastCache
 	validated    *ValidationCache // may be nil
 }

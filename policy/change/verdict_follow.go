@@ -6,7 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
-	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -17,12 +17,25 @@ func (tx *txn) followVerdicts(before *policy.State) {
 		return
 	}
 
+	var databases []string
 	for i := range tx.transition.Arrivals {
 		a := &tx.transition.Arrivals[i]
 		names, _ := a.Pool.MonitorsOf(a.Endpoint).Names()
 		for _, name := range names {
-			tx.inheritVerdict(before, a, name)
+			if from := tx.inheritVerdict(before, a, name); from != nil && tx.ObservesRoles(a.Pool) {
+				tx.inheritPrimary(before, a, from)
+				databases = append(databases, a.Pool.Name)
+			}
 		}
+	}
+	tx.updatePrimaries(slices.Compact(databases)) // no probe will change those verdicts
+}
+
+// inheritPrimary makes an arrival the primary of its pool if the endpoint whose verdict it has inherited was one.
+func (tx *txn) inheritPrimary(before *policy.State, a *renames.Arrival, from *renames.Placed) {
+	if primary, ok := before.Primaries.Get(from.Pool.Name); ok && primary.Endpoint == from.Endpoint.Name {
+		primary.Endpoint = a.Endpoint.Name
+		tx.Primaries.Set(a.Pool.Name, primary)
 	}
 }
 
@@ -45,18 +58,18 @@ func (tx *txn) markNewPools(before *policy.State) {
 }
 
 // inheritVerdict gives an arrival's check by a monitor the verdict of the endpoint that it stands for. A check that existed
-// keeps its own, but inherits a hold unless it has been serving.
-func (tx *txn) inheritVerdict(before *policy.State, a *impact.Arrival, name string) {
+// keeps its own, but inherits a hold unless it has been serving. It returns the endpoint whose verdict it took, or nil.
+func (tx *txn) inheritVerdict(before *policy.State, a *renames.Arrival, name string) (from *renames.Placed) {
 	m := tx.Monitors.Ref(name)
 	if m == nil {
-		return
+		return nil
 	}
 
 	id := policy.CheckID(a.Pool, a.Endpoint, name)
 	existed := a.Was != nil && before.Verdicts.Has(id)
 	origins := a.Replaces
 	if a.Was != nil && !existed { // its monitor may be renamed
-		origins = append([]impact.Placed{*a.Was}, origins...)
+		origins = append([]renames.Placed{*a.Was}, origins...)
 	}
 
 	var donor *policy.Verdict
@@ -65,20 +78,21 @@ func (tx *txn) inheritVerdict(before *policy.State, a *impact.Arrival, name stri
 		switch {
 		case v == nil:
 		case v.Status == policy.Down && m.Spec.Resume == monitor.ResumeManual && !v.Resumed && !(existed && tx.transition.Served(a)):
-			donor = v
+			donor, from = v, &old
 		case donor == nil && !existed && old.Endpoint.ProbeHost(&m.Spec) == a.Endpoint.ProbeHost(&m.Spec):
-			donor = v
+			donor, from = v, &old
 		}
 	}
 
 	if donor != nil {
 		tx.copyVerdicts(before, donor.Check, id)
 	}
+	return from
 }
 
 // verdictBy returns the verdict on an endpoint by a monitor, or by one that had another name but the same probe. It returns
 // nil if there is none.
-func verdictBy(s *policy.State, p impact.Placed, m *monitor.Monitor) *policy.Verdict {
+func verdictBy(s *policy.State, p renames.Placed, m *monitor.Monitor) *policy.Verdict {
 	names, _ := p.Pool.MonitorsOf(p.Endpoint).Names()
 	i := slices.Index(names, m.Name)
 	if i < 0 {

@@ -29,7 +29,8 @@ func diffControls(before, after *policy.State) (m controlChanges) {
 	for id, c := range after.Controls.All {
 		old, was := in(before, id)
 		if before.Feature >= feature.Renames { // following a rename is a part of the change to the configuration
-			old.Target, old.Also, old.Formerly, old.Escaped = c.Target, c.Also, c.Formerly, c.Escaped
+			old.Target, old.Also, old.Formerly = c.Target, c.Also, c.Formerly
+			old.Escaped, old.Deleted = c.Escaped, c.Deleted
 		}
 
 		switch ended, _ := before.EmptiedDrains.Get(id); {

@@ -40,7 +40,7 @@ func TestPromisesToATeam(t *testing.T) {
 
 			tm := &team{world: w, doc: jsonOf(doc), covers: map[string]map[string]int{}, seen: seen}
 			for range 12 {
-				oneOf(tm.generator, tm.drain, tm.drain, tm.drain, tm.lift, tm.rename, tm.rename, tm.move, tm.switchOff, tm.loseRest, tm.switchOn, tm.lead, tm.lead)()
+				oneOf(tm.generator, tm.drain, tm.drain, tm.drain, tm.lift, tm.rename, tm.rename, tm.exchange, tm.move, tm.switchOff, tm.loseRest, tm.switchOn, tm.lead, tm.lead)()
 				tm.checkWaits()
 			}
 		})
@@ -109,22 +109,21 @@ func (tm *team) switchOn() {
 	tm.world = tm.tell("start all servers").settle()
 }
 
-// edit replaces a text in the configuration, and reports whether that is accepted.
-func (tm *team) edit(old, text string, n int) bool {
+// edit applies another configuration, and reports whether that is accepted.
+func (tm *team) edit(what, edited string) bool {
 	var doc object
-	edited := strings.Replace(tm.doc, old, text, n)
 	if err := json.Unmarshal([]byte(edited), &doc); err != nil {
 		tm.Fatal(err)
 	}
 
-	next, ok := tm.tell(fmt.Sprintf("replace %s with %s", old, text)).configure(doc)
+	next, ok := tm.tell(what).configure(doc)
 	if ok {
 		tm.world, tm.doc = next, edited
 	}
 	return ok
 }
 
-// rename renames a pool, a region, a zone with its endpoints, or a label. That must change no answer.
+// rename renames a pool, a region, a zone with its endpoints, or a label.
 func (tm *team) rename() {
 	t, _ := policy.ParseTarget(tm.anyTarget())
 	old := t.Name
@@ -133,8 +132,22 @@ func (tm *team) rename() {
 	}
 
 	tm.renames++
+	if t.Kind != "service" && t.Kind != "provider" {
+		tm.replaceNames(`"`+old+`"`, fmt.Sprintf(`"%s%d"`, old, tm.renames))
+	}
+}
+
+// exchange has two pools exchange their names.
+func (tm *team) exchange() {
+	pools := tm.state.Config().Pools
+	one, other := `"`+oneOf(tm.generator, pools...).Name+`"`, `"`+oneOf(tm.generator, pools...).Name+`"`
+	tm.replaceNames(one, other, other, one)
+}
+
+// replaceNames replaces names throughout the configuration. That must change no answer.
+func (tm *team) replaceNames(oldNew ...string) {
 	before := tm.world
-	if t.Kind == "service" || t.Kind == "provider" || !tm.edit(`"`+old+`"`, fmt.Sprintf(`"%s%d"`, old, tm.renames), -1) {
+	if !tm.edit(fmt.Sprint("rename ", oldNew), strings.NewReplacer(oldNew...).Replace(tm.doc)) {
 		return
 	}
 
@@ -150,7 +163,7 @@ func (tm *team) rename() {
 func (tm *team) move() {
 	regions := tm.state.Config().Regions
 	from, to := oneOf(tm.generator, regions...), oneOf(tm.generator, regions...)
-	tm.edit(`"region":"`+from.Name+`"`, `"region":"`+to.Name+`"`, 1)
+	tm.edit("move from "+from.Name+" to "+to.Name, strings.Replace(tm.doc, `"region":"`+from.Name+`"`, `"region":"`+to.Name+`"`, 1))
 }
 
 // lead has the leader start and advance the drains that are due.

@@ -38,14 +38,15 @@ var libraryImports = importRules{
 	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer", "policy/wording"},
 	"policy/drill":              {"policy/wording", "policy/capacity", "policy", "policy/health", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
-	"policy/impact":             {"policy", "policy/zonefile"},
+	"policy/impact":             {"policy", "policy/internal/renames", "policy/zonefile"},
+	"policy/internal/renames":   {"policy"},
 	"policy/zonefile":           {"policy"},
 	"policy/edition":            {"policy", "policy/health", "policy/steer", "policy/zonefile"},
 	"policy/document":           {"policy", "policy/zonefile"}, // an endpoint's records are text that zonefile reads
 	"policy/backup":             {"policy", "policy/dnskey"},
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},
-	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
+	"policy/change":             {"policy", "policy/wording", "policy/capacity", "policy/impact", "policy/internal/renames", "policy/backup", "policy/edition", "policy/safety", "policy/drill", "policy/health", "policy/steer", "policy/document", "policy/zonefile", "policy/rollover", "policy/dnskey"},
 	"policy/snapshot":           {"policy/capacity", "policy", "policy/prefetch", "policy/edition", "policy/geo", "policy/steer", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/wording", "policy/zonefile"}, // records are text in State and are converted to wire format here
 	"policy/internal/auditscan": {"policy/auditlog"},
 	"policy/assess":             {"policy", "policy/capacity", "policy/health", "policy/impact", "policy/internal/auditscan", "policy/internal/grade", "policy/internal/whatif", "policy/safety", "policy/snapshot", "policy/steer", "policy/wording"},

@@ -1,4 +1,4 @@
-package impact
+package renames
 
 import (
 	"fmt"
@@ -36,18 +36,6 @@ func (e Escape) String() string {
 		text += "; it gets clients whenever it is healthy, unless you run meridian drain " + subject
 	}
 	return text
-}
-
-// EscapesOf returns the endpoints that would escape the controls of a state if it got the configuration of another.
-func EscapesOf(before, config *policy.State) []Escape {
-	after := *config
-	after.Controls = before.Controls.Copy()
-
-	t := TransitionOf(before, &after)
-	for _, c := range t.FollowedControls() {
-		after.Controls.Set(c.ID, c)
-	}
-	return t.Escapes()
 }
 
 // Escapes returns the endpoints that escape the controls of the second state, which must have followed any renames.
@@ -100,11 +88,11 @@ func (t *Transition) coveredServers(had controlIndex) map[server][]cover {
 		}
 	}
 
-	for _, o := range t.before.Pools.Refs {
-		for i := range o.Spec.Endpoints {
-			for s := range serversOf(&o.Spec.Endpoints[i]) {
+	for pool := range had.pools(t.before) {
+		for i := range pool.Endpoints {
+			for s := range serversOf(&pool.Endpoints[i]) {
 				if _, wanted := covered[s]; wanted {
-					covered[s] = addCovers(covered[s], had, place(t.before, &o.Spec, i))
+					covered[s] = addCovers(covered[s], had, place(t.before, pool, i))
 				}
 			}
 		}
@@ -135,6 +123,10 @@ func (t *Transition) pastCovers(a *Arrival, had controlIndex, covered map[server
 		for _, c := range had.covering(old) {
 			add(c, old, false)
 		}
+	}
+
+	for _, back := range t.comebacks[a] {
+		add(back.control, a.Placed, false)
 	}
 
 	for s := range serversOf(a.Endpoint) {

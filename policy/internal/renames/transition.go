@@ -1,9 +1,10 @@
-package impact
+package renames
 
 import (
 	"maps"
 	"reflect"
 	"slices"
+	"strings"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -32,6 +33,9 @@ type Transition struct {
 	// Ahead holds those of them that some service lists before a pool that it keeps.
 	Ahead map[string]bool
 
+	departures []Placed // the endpoints whose servers it deletes
+	comebacks  map[*Arrival][]comeback
+
 	before, after         *policy.State
 	usedBefore, usedAfter func() map[string]bool
 }
@@ -54,11 +58,31 @@ func TransitionOf(before, after *policy.State) *Transition {
 
 	t.collect(slices.Concat(edited, slices.Collect(maps.Keys(t.Displaced)), movedPools(before, after)))
 	t.findReplaced(edited)
+	t.comebacks = t.findComebacks()
 	return t
 }
 
 // Served reports whether an arrival had its ID and its server before the change, and some service used it.
 func (t *Transition) Served(a *Arrival) bool { return a.Was != nil && t.usedBefore()[a.Pool.Name] }
+
+// origins returns the endpoints from before the change that an arrival stands for.
+func (a *Arrival) origins() []Placed {
+	if a.Was == nil {
+		return a.Replaces
+	}
+	return append([]Placed{*a.Was}, a.Replaces...)
+}
+
+// arrival returns the arrival with an endpoint's ID, or nil if the change leaves that endpoint alone.
+func (t *Transition) arrival(p Placed) *Arrival {
+	i, _ := slices.BinarySearchFunc(t.Arrivals, p.Pool.Name, func(a Arrival, pool string) int { return strings.Compare(a.Pool.Name, pool) })
+	for ; i < len(t.Arrivals) && t.Arrivals[i].Pool.Name == p.Pool.Name; i++ {
+		if a := &t.Arrivals[i]; a.Endpoint.Name == p.Endpoint.Name {
+			return a
+		}
+	}
+	return nil
+}
 
 // PoolsInUse returns the names of the pools that some service uses.
 func PoolsInUse(s *policy.State) map[string]bool {
@@ -174,7 +198,7 @@ func (t *Transition) collect(pools []string) {
 	}
 }
 
-// findReplaced finds the endpoints that each arrival replaces. edited lists the pools that may have lost some.
+// findReplaced finds the endpoints that each arrival replaces, and the departures. edited lists the pools that may have lost some.
 func (t *Transition) findReplaced(edited []string) {
 	claimed := map[string]bool{}
 	for i := range t.Arrivals {
@@ -195,6 +219,8 @@ func (t *Transition) findReplaced(edited []string) {
 			if claimed[old.ID()] || old.staysIn(t.after) {
 				continue
 			}
+
+			t.departures = append(t.departures, old)
 			for s := range serversOf(old.Endpoint) {
 				unplaced[s] = append(unplaced[s], old)
 			}
@@ -208,5 +234,9 @@ func (t *Transition) findReplaced(edited []string) {
 				a.Replaces = unplaced[s]
 			}
 		}
+		for _, old := range a.Replaces {
+			claimed[old.ID()] = true
+		}
 	}
+	t.departures = slices.DeleteFunc(t.departures, func(old Placed) bool { return claimed[old.ID()] })
 }

@@ -1,4 +1,4 @@
-package impact
+package renames
 
 import (
 	"iter"
@@ -128,6 +128,18 @@ func endpointsIn(s *policy.State, pool string) iter.Seq[Placed] {
 		o := s.Pools.Ref(pool)
 		for i := 0; o != nil && i < len(o.Spec.Endpoints); i++ {
 			if !yield(place(s, &o.Spec, i)) {
+				return
+			}
+		}
+	}
+}
+
+// endpointsUnder iterates over the endpoints of a target.
+func endpointsUnder(s *policy.State, target string) iter.Seq[Placed] {
+	return func(yield func(Placed) bool) {
+		t, _ := policy.ParseTarget(target)
+		for pool, e := range s.CoveredEndpoints(t) {
+			if !yield(Placed{s.Region(e.RegionOr(pool)), pool, e}) {
 				return
 			}
 		}

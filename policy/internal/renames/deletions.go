@@ -1,0 +1,73 @@
+package renames
+
+import (
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Terraform and scripts rename or move a server in two changes: one deletes it, and the next adds it. So a drain remembers
+// its deleted servers, though not for long, because addresses are reused.
+const (
+	deletionMemory = time.Hour
+	maxDeleted     = 256 // besides those of the present change
+)
+
+// Deletions returns the new [policy.Control.Deleted] of each drain that loses servers, by its ID.
+func (t *Transition) Deletions() map[string][]policy.DeletedServer {
+	if len(t.departures) == 0 || t.after.Controls.Len() == 0 {
+		return nil
+	}
+
+	index, lists := indexControls(t.before, t.after), map[string][]policy.DeletedServer{}
+	for _, old := range t.departures {
+		for _, c := range index.covering(old) {
+			if !c.Removes() {
+				continue
+			}
+
+			if lists[c.ID] == nil {
+				earlier := t.stillRemembered(c)
+				lists[c.ID] = earlier[max(0, len(earlier)-maxDeleted):]
+			}
+			for _, host := range old.hosts() {
+				lists[c.ID] = append(lists[c.ID], policy.DeletedServer{Host: host, Target: coveredBy(old, c.Targets()), At: t.after.Clock})
+			}
+		}
+	}
+	return lists
+}
+
+// stillRemembered returns a new list of a control's recently deleted servers.
+func (t *Transition) stillRemembered(c *policy.Control) []policy.DeletedServer {
+	return slices.DeleteFunc(slices.Clone(c.Deleted), func(d policy.DeletedServer) bool { return t.after.Clock-d.At > int64(deletionMemory) })
+}
+
+// A comeback is a new endpoint whose server an earlier change deleted from a control.
+type comeback struct {
+	control *policy.Control
+	target  string // the one that covered it
+}
+
+// findComebacks returns the comebacks among the arrivals.
+func (t *Transition) findComebacks() map[*Arrival][]comeback {
+	byHost := map[string][]comeback{}
+	for id, c := range t.before.Controls.Refs {
+		for _, d := range t.stillRemembered(c) {
+			if t.after.Controls.Has(id) {
+				byHost[d.Host] = append(byHost[d.Host], comeback{c, d.Target})
+			}
+		}
+	}
+
+	found := map[*Arrival][]comeback{}
+	for i := range t.Arrivals {
+		if a := &t.Arrivals[i]; len(byHost) > 0 && len(a.origins()) == 0 {
+			for _, host := range a.hosts() {
+				found[a] = append(found[a], byHost[host]...)
+			}
+		}
+	}
+	return found
+}
