@@ -13,7 +13,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -71,21 +70,7 @@ func drainOf(c api.Control) policy.Control {
 func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 	next := d.state.Clone()
 	if r.Name == "endpoint" {
-		poolName, name, _ := strings.Cut(w.id, "/")
-		pool, _ := next.Pools.Get(poolName)
-		pool.Spec.Endpoints = slices.DeleteFunc(slices.Clone(pool.Spec.Endpoints), func(e policy.Endpoint) bool { return e.Name == name })
-		if !w.deletes() {
-			var e policy.Endpoint
-			object := maps.Clone(w.object)
-			delete(object, "pool")
-			if tfconfig.Decode(object, &e) != nil {
-				return nil
-			}
-			pool.Spec.Endpoints = append(pool.Spec.Endpoints, e)
-		}
-
-		next.Pools.Set(poolName, pool)
-		return next
+		return withEndpoint(next, w)
 	}
 
 	if w.deletes() {
@@ -116,6 +101,32 @@ func (d *drainCheck) after(r *tfconfig.Resource, w *write) *policy.State {
 	return next
 }
 
+// withEndpoint applies the write of an endpoint to s and returns s, or nil if the result is not known.
+func withEndpoint(s *policy.State, w *write) *policy.State {
+	poolName, name, _ := strings.Cut(w.id, "/")
+	if pool, ok := s.Pools.Get(poolName); ok {
+		pool.Spec.Endpoints = slices.DeleteFunc(slices.Clone(pool.Spec.Endpoints), func(e policy.Endpoint) bool { return e.Name == name })
+		s.Pools.Set(poolName, pool)
+	}
+	if w.deletes() {
+		return s
+	}
+
+	var e policy.Endpoint
+	object := maps.Clone(w.object)
+	delete(object, "pool")
+	if tfconfig.Decode(object, &e) != nil {
+		return nil
+	}
+
+	poolName, _, _ = strings.Cut(cmp.Or(w.newID, w.id), "/")
+	pool, _ := s.Pools.Get(poolName)
+	pool.Spec.Name = poolName
+	pool.Spec.Endpoints = append(slices.Clip(pool.Spec.Endpoints), e)
+	s.Pools.Set(poolName, pool)
+	return s
+}
+
 // escapeText describes an endpoint that escapes a drain.
 func escapeText(e impact.Escape) string {
 	endpoint, from := strings.TrimPrefix(e.Endpoint, "endpoint/"), strings.TrimPrefix(e.From, "endpoint/")
@@ -126,11 +137,12 @@ func escapeText(e impact.Escape) string {
 	return fmt.Sprintf("Endpoint %s gets the address of %s, and is outside %s.", endpoint, from, drain)
 }
 
-// deletionText describes the drains that lose a pool that is replaced, in a cluster whose drains do not follow renames.
-func (d *drainCheck) deletionText(pool string) (lines []string) {
+// endedText describes the drains that can end between the two halves of an endpoint's replacement, because they cover
+// nothing else.
+func (d *drainCheck) endedText(id string) (lines []string) {
 	for _, c := range d.state.Controls.Refs {
-		if slices.Contains(c.Targets(), "pool/"+pool) || strings.HasPrefix(c.Target, "endpoint/"+pool+"/") {
-			lines = append(lines, fmt.Sprintf("The servers of pool %s leave the drain %s of %s (%q).", pool, c.ID, c.Target, c.Reason))
+		if c.TargetsServer() && slices.Equal(d.state.EndpointsOf(c.Selection()), []string{"endpoint/" + id}) {
+			lines = append(lines, fmt.Sprintf("If endpoint %s is deleted first, that can end the drain %s of %s (%q).", id, c.ID, c.Target, c.Reason))
 		}
 	}
 	return lines
@@ -162,8 +174,10 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 		lines = append(lines, escapeText(e))
 		r.session.warned.Store(e.String(), true) // the preview would repeat it
 	}
-	if w.replaces && r.Name == "pool" && d.state.Feature < feature.Renames {
-		lines = d.deletionText(w.id)
+
+	certain := len(lines) > 0 && tfconfig.IsKnown(w.object)
+	if len(lines) == 0 && w.replaces && r.Name == "endpoint" {
+		lines = d.endedText(w.id)
 	}
 	if len(lines) == 0 {
 		return
@@ -175,7 +189,7 @@ func (r *managedResource) warnOfDrains(ctx context.Context, w *write, diags *dia
 	}
 
 	verb := "takes"
-	if !tfconfig.IsKnown(w.object) {
+	if !certain {
 		verb = "may take"
 	}
 

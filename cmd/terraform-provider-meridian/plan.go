@@ -62,7 +62,9 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 	case replacedBy != nil: // Terraform asks again for the creation, but shows no warnings of that
 		deletion := &write{id: w.id, prior: w.prior, lastOwner: w.lastOwner, replaces: true}
 		r.warnOfLateRename(w, &res.Diagnostics)
-		r.warnOfDrains(ctx, deletion, &res.Diagnostics)
+		both := *w
+		both.newID, both.replaces = r.ID(w.object), true
+		r.warnOfDrains(ctx, &both, &res.Diagnostics)
 		r.preview(ctx, deletion, &res.Diagnostics)
 	default:
 		if w.creates() || w.newID != "" {

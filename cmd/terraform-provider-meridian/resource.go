@@ -46,7 +46,7 @@ type write struct {
 	prior, planned, config attributes
 
 	lastOwner string // the owner that this resource wrote last
-	replaces  bool   // the deletion is one half of a replacement
+	replaces  bool   // the write is a replacement, or the deletion in one
 	warnings  []string
 }
 
