@@ -3,6 +3,7 @@ package assess
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -175,7 +176,7 @@ func (a *Assessment) Incidents() (list []Finding) {
 	}
 
 	critical := map[string]bool{}
-	for _, f := range withCode(Unreliable, a.findingsInPools(func(p *steer.Pool) bool { return a.incidents()[p.Name] })) {
+	for _, f := range a.unreliableInUse() {
 		critical[f.Target] = f.Severity == policy.SeverityCritical && !f.Planned
 	}
 
@@ -208,6 +209,26 @@ func (a *Assessment) Incidents() (list []Finding) {
 	}
 
 	return list
+}
+
+// UnreliableInUse returns, by service, the pools whose unreliable endpoints are in its answers.
+func (a *Assessment) UnreliableInUse() map[string][]string {
+	if len(a.incidents()) == 0 {
+		return nil
+	}
+
+	pools := map[string][]string{}
+	for _, f := range a.unreliableInUse() {
+		for _, id := range f.Services {
+			pools[id] = append(pools[id], strings.TrimPrefix(f.Target, "pool/"))
+		}
+	}
+	return pools
+}
+
+// unreliableInUse returns those of Findings that have the code Unreliable. It evaluates only the pools with an incident.
+func (a *Assessment) unreliableInUse() []Finding {
+	return withCode(Unreliable, a.findingsInPools(func(p *steer.Pool) bool { return a.incidents()[p.Name] }))
 }
 
 // MovedTo returns the sites that have the clients of a service because a pool or region fails, in no particular order.

@@ -62,7 +62,9 @@ func (n *Notifier) currentProblems(now time.Time) ([]paging.Problem, facts) {
 	clock := time.Unix(0, f.state.Clock).Add(elapsed)
 	for _, key := range down {
 		if c := f.conds[key]; !c.mended {
-			list = append(list, c.problem(f.state, key, clock))
+			v := c.problem(f.state, key, clock)
+			v.Harmed = f.harmed(key)
+			list = append(list, v)
 		}
 	}
 

@@ -23,6 +23,7 @@ func evaluate(snap *snapshot.Snapshot, last conditions) *evaluation {
 	a := assess.Of(snap, 0)
 	ev := &evaluation{assessment: a, snap: snap, state: snap.State, services: snap.State.ServicesByPool(), probes: map[string]probeSummary{}}
 	ev.servers = wording.ServersOf(ev.state)
+	ev.harm = sync.OnceValue(ev.findHarm)
 	ev.calm = map[string]int64{}
 	ev.conds = make(conditions, ev.state.Verdicts.Len()+ev.state.Pools.Len()+ev.state.Services.Len())
 
@@ -53,6 +54,8 @@ type evaluation struct {
 	assessment  *assess.Assessment
 	tracedPools int
 	hasClients  sync.Map // the results of facts.HasClients, by place and service
+
+	harm func() map[string][]string // the result of findHarm, which only pages need
 }
 
 // servicesOf returns the services that use any of the pools, by pool.

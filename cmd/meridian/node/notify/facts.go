@@ -70,6 +70,16 @@ func (f facts) Destinations(places []notification.Notice) string {
 	return siteNames(sites, places[0].Regions)
 }
 
+// harmed returns the services of a failing place whose clients have not escaped to working servers.
+func (f facts) harmed(place string) []string {
+	defer f.survive()
+
+	if f.evaluation == nil {
+		return nil
+	}
+	return f.evaluation.harm()[place]
+}
+
 func (f facts) Suspect(problems []notification.Notice) string {
 	suspects := assess.SuspectsIn(f.state)
 	for _, v := range problems[:min(len(problems), maxPageSuspects)] {

@@ -75,7 +75,7 @@ func sortOut(fresh []notification.Notice) (events []notification.Notice, missed 
 
 // route returns a problem as the receiver sees it, and whether it sees it at all. c is its condition, if it has one.
 func (w *worker) route(v paging.Problem, c condition) (paging.Problem, bool) {
-	v.Services = w.ownServices(v.Services)
+	v.Services, v.Harmed = w.ownServices(v.Services), w.ownServices(v.Harmed)
 	if len(w.services) > 0 && len(v.Services) == 0 {
 		return v, false
 	}

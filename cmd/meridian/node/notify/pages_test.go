@@ -191,7 +191,7 @@ func TestWorseNewsHasItsOwnPage(t *testing.T) {
 	s.set(policy.Down, "eu ap", 0, 2)
 	s.wait(1, "+service/app0.example.com")
 	s.set(policy.Down, "eu ap", 2, 3)
-	s.wait(30, "~service/app0.example.com")
+	s.wait(30, "~pool/us0", "~region/us", "~service/app0.example.com")
 	s.says("service/app0.example.com", "3 services")
 
 	s.set(policy.Down, "eu ap", 3, 4)
@@ -376,7 +376,8 @@ func TestUnreliablePoolHasOnePage(t *testing.T) {
 	s.says("pool/us0", "is down")
 
 	fail(0)
-	s.wait(100)
+	s.wait(100, "~pool/us0")
+	s.says("pool/us0", "is unreliable")
 	fail(s.state.Clock)
 	s.wait(61, "-pool/us0")
 }

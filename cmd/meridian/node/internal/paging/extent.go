@@ -46,7 +46,7 @@ func Union(lists ...[]string) (names []string) {
 }
 
 // extent returns the parts and services of some problems together, and leaves Severity empty. The parts are each
-// problem's key, and that key joined with each of the problem's own parts.
+// problem's key, that key joined with each of the problem's own parts, and one for each harmed service.
 func (b batch) extent() (e Extent) {
 	var services [][]string
 	for _, t := range b {
@@ -57,6 +57,21 @@ func (b batch) extent() (e Extent) {
 		}
 	}
 
+	for _, id := range b.harmed() {
+		e.Parts = append(e.Parts, "clients "+id)
+	}
+
 	e.Services = Union(services...)
 	return e
+}
+
+// harmed returns the services that any of the problems has harmed, sorted.
+func (b batch) harmed() []string {
+	var lists [][]string
+	for _, t := range b {
+		if t.isActive() && len(t.Harmed) > 0 {
+			lists = append(lists, t.Harmed)
+		}
+	}
+	return Union(lists...)
 }

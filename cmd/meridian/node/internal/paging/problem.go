@@ -40,6 +40,9 @@ type Problem struct {
 	Age   time.Duration // how long the problem has lasted, if the Pager could not see it begin
 	Quiet bool          // the problem keeps its page open, but opens no new page
 	Parts []string      // what is wrong with the object; a further part is news, as in Extent
+
+	// Harmed lists those of a place's Services whose clients have not found working servers. A further one is news.
+	Harmed []string
 }
 
 // Facts answers the questions that cost too much to ask about every problem. A Pager asks them only when it decides on

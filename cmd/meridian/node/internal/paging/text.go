@@ -95,7 +95,7 @@ func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 }
 
 // describe returns the text of a page. It begins with the text of the first problem, and adds what else is failing,
-// where the clients went, which services are affected, and any suspect revision. affected lists the services of the
+// where the clients went, whose clients are harmed, which services are affected, and any suspect revision. affected lists the services of the
 // whole page, of which some may have recovered.
 func (b batch) describe(affected []string, facts Facts) string {
 	first := b[0]
@@ -126,6 +126,10 @@ func (b batch) describe(affected []string, facts Facts) string {
 		} else if len(alike) == 1 && first.Severity == notification.Critical && !facts.HasClients(first.Notice) {
 			sentences = append(sentences, "It is a standby, so no clients moved")
 		}
+	}
+
+	if harmed := b.harmed(); len(harmed) > 0 {
+		sentences = append(sentences, "Some clients of "+Abridge(harmed, maxPlaceBytes)+" get failing servers or the last resort")
 	}
 
 	services := b.extent().Services

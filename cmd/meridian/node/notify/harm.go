@@ -1,0 +1,44 @@
+package notify
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+)
+
+// findHarm returns, for each failing place, the services whose clients have not escaped to working servers: the service
+// is down, or the clients get unreliable servers at the place or where they went.
+func (ev *evaluation) findHarm() map[string][]string {
+	unreliable := ev.assessment.UnreliableInUse()
+	traces := 0
+
+	// Following clients is slow. In a mass failure, any unreliable pool of the service counts as their destination.
+	movedTo := func(place, service string, pools []string) bool {
+		traces++
+		return traces > maxPageTraces || slices.ContainsFunc(ev.assessment.MovedTo(assess.Place{Target: place}, service), func(to snapshot.Site) bool {
+			return slices.Contains(pools, to.Pool)
+		})
+	}
+
+	harm := map[string][]string{}
+	for _, key := range ev.conds.downKeys() {
+		c := ev.conds[key]
+		kind, name, _ := strings.Cut(key, "/")
+		wide := kind == "pool" || kind == "region"
+		if c.group == "" || c.planned || (!wide && !c.unreliable) {
+			continue
+		}
+
+		own, _, _ := strings.Cut(name, "/")
+		isHere := func(pool string) bool { return kind != "region" && pool == own }
+		for _, id := range c.services {
+			pools := unreliable[id]
+			if slices.ContainsFunc(pools, isHere) || (wide && (ev.conds["service/"+id].down || (len(pools) > 0 && movedTo(key, id, pools)))) {
+				harm[key] = append(harm[key], id)
+			}
+		}
+	}
+	return harm
+}
