@@ -1,6 +1,7 @@
 package assess
 
 import (
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -50,8 +51,8 @@ func (x *Suspects) failedLater(pool *policy.Pool, e *policy.Endpoint, clock int6
 	return failed
 }
 
-// addMonitor adds the revision that changed how a monitor probes, if an endpoint has failed it ever since. A shorter
-// timeout counts for any later timeouts, because it may show only under load.
+// addMonitor adds the revision that changed how a monitor probes, if an endpoint passed it before and has failed it
+// ever since. A shorter timeout counts for any later timeouts, because it may show only under load.
 func (q search) addMonitor(pool *policy.Pool, e *policy.Endpoint, name string) {
 	o := q.state.Monitors.Ref(name)
 	if o == nil || q.edits(o.Rev)["monitor/"+name] == nil {
@@ -61,8 +62,17 @@ func (q search) addMonitor(pool *policy.Pool, e *policy.Endpoint, name string) {
 	timeout := o.Spec.WithDefaults().Timeout
 	waitsLonger := func(m monitor.Monitor) any { return m.WithDefaults().Timeout > timeout }
 
+	mayHaveBroken := func(edit *objectEdit[monitor.Monitor], v policy.Verdict) bool {
+		if edit == nil || !q.precedes(edit.number, v) {
+			return false
+		}
+
+		down := q.find(edit.number).Down
+		return !slices.Contains(down, policy.EndpointID(pool.Name, e.Name)) && !slices.Contains(down, "monitor/"+name)
+	}
+
 	for _, v := range q.failingVerdicts(pool, e, name) {
-		if edit := lastEdit(q, "monitor", name, o, probingOf); edit != nil && q.precedes(edit.number, v) {
+		if edit := lastEdit(q, "monitor", name, o, probingOf); mayHaveBroken(edit, v) {
 			clock := q.find(edit.number).Clock
 			if !passedAfter(v, edit.after, clock) || !passedAfter(v, o.Spec, clock) { // the interval may have changed since
 				q.found[edit.number] = edit.suspect
@@ -70,7 +80,7 @@ func (q search) addMonitor(pool *policy.Pool, e *policy.Endpoint, name string) {
 		}
 
 		if timedOut(v) {
-			if edit := lastEdit(q, "monitor", name, o, waitsLonger); edit != nil && q.precedes(edit.number, v) {
+			if edit := lastEdit(q, "monitor", name, o, waitsLonger); mayHaveBroken(edit, v) {
 				q.found[edit.number] = edit.suspect
 			}
 		}

@@ -71,7 +71,7 @@ type Entry struct {
 	Refused  string   `json:"refused,omitempty"`  // why nothing changed; from feature.Codes, only the kind and the broken rules
 	Code     string   `json:"code,omitempty"`     // the kind of refusal, from feature.Codes
 	Note     string   `json:"-"`                  // Record.Note
-	Down     []string `json:"down,omitempty"`     // the endpoints that it removed or replaced while they were down; from feature.RemovedFailures
+	Down     []string `json:"down,omitempty"`     // the endpoints that were down when it removed them or changed their probes, or a monitor for most of its own
 	Edits    []Edit   `json:"edits,omitempty"`
 	Omitted  int      `json:"omitted,omitempty"` // number of edits that were too large to keep
 	Missed   int      `json:"missed,omitempty"`  // number of preceding refusals that were over the limit and have no entry

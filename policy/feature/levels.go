@@ -98,6 +98,8 @@ const (
 	DeadIPv6     = 17 // a service's last IPv6 server can be drained while it is down
 	OwnLifts     = 17 // another team's use of a server does not keep a scoped token from lifting its own drain
 	Renames      = 17 // drains and holds follow the servers that a change renames
+	Donors       = 17 // verdicts mark the members of a Galera cluster that are not synced, and writers avoid them
+	Repairs      = 17 // an audit entry lists the endpoints that were down when its change altered their probes
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

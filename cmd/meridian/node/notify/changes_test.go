@@ -199,3 +199,43 @@ func TestUndoNeverRestoresADeadAddress(t *testing.T) {
 		}
 	}
 }
+
+func TestUndoOfARepairIsNeverAdvised(t *testing.T) {
+	edits := map[string]func(*policy.State) policy.Config{
+		"monitor": func(*policy.State) policy.Config {
+			return policy.Config{Monitors: []monitor.Monitor{{Name: "web", TCP: &monitor.TCPCheck{Port: 81}}}}
+		},
+		"probed address": func(s *policy.State) policy.Config {
+			pool := s.Pools.Ref("us0").Spec
+			pool.Endpoints = slices.Clone(pool.Endpoints)
+			for i := range pool.Endpoints {
+				pool.Endpoints[i].Probe = &monitor.ProbeTarget{Port: 81}
+			}
+			return policy.Config{Pools: []policy.Pool{pool}}
+		},
+	}
+
+	for name, edit := range edits {
+		for _, servers := range []int{2, 150} { // the audit log does not list so many
+			for before, want := range map[policy.Status]bool{policy.Up: true, policy.Down: false} {
+				w := newTestCluster(t, servers)
+				var checks []string
+				for i := range servers {
+					checks = append(checks, fmt.Sprintf("us0/e%d@web", i))
+				}
+
+				w.setVerdicts(before, checks...)
+				w.apply(change.PutConfig{Config: edit(w.State()), Merge: true})
+				w.setVerdicts(policy.Up, checks...)
+				w.setVerdicts(policy.Down, checks...)
+
+				s := w.State()
+				for _, target := range []string{"pool/us0", "endpoint/us0/e1"} {
+					if _, text := assess.SuspectsIn(s).Before(time.Unix(0, s.Clock), target, nil); (text != "") != want {
+						t.Errorf("%s, with %d servers %v before a new %s: got %q, want an undo: %v", target, servers, before, name, text, want)
+					}
+				}
+			}
+		}
+	}
+}
