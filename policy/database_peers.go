@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/cowtree"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -15,7 +16,7 @@ func (c *claimant) isPeerOf(other claimant) bool {
 
 // mergePeers returns one claim for each multi-primary cluster, and all other claims. The member that stands for its
 // cluster gets the writers of branches with role: primary. It needs no promotion, so it is the holder only until that is
-// down or drained.
+// down, drained or a donor.
 func (s *State) mergePeers(pool *Pool, claims []claimant, holder string) (merged []claimant) {
 	if !slices.ContainsFunc(claims, func(c claimant) bool { return c.MultiPrimary }) {
 		return claims
@@ -26,8 +27,12 @@ func (s *State) mergePeers(pool *Pool, claims []claimant, holder string) (merged
 		effect := controls.EffectOn(pool, c.endpoint)
 		switch {
 		case s.Health(pool, c.endpoint, nil).Status == Down:
-			return 2
+			return 3
 		case effect.Down != "", effect.Drained != "" && pool.waitsOnDrain():
+			return 2
+		case effect.Drained != "" && c.name != holder && s.Feature >= feature.Donors: // whatever onDrain says of the holder
+			return 2
+		case c.Donor:
 			return 1
 		}
 		return 0

@@ -37,6 +37,10 @@ type ReplicationStatus struct {
 	MultiPrimary bool `json:"multiPrimary,omitempty"`
 	// Assumed marks a primary that may be a writable replica, because the probe may not read its replication status.
 	Assumed bool `json:"assumed,omitempty"`
+
+	// Donor marks a member of a Galera cluster that is not synced, usually because it is copying its data to another.
+	// Writes to it may hang. From feature.Donors.
+	Donor bool `json:"donor,omitempty"`
 }
 
 // HasRouters reports whether a pool consists of routers, and so needs no primary.

@@ -83,6 +83,7 @@ const (
 	flagRouter       = 8
 	flagMultiPrimary = 16
 	flagAssumed      = 32
+	flagDonor        = 64
 )
 
 // roleNumbers lists the roles, indexed by their number in an encoded report.
@@ -166,6 +167,9 @@ func appendReplication(b []byte, o *Opinion) []byte {
 	if o.Standing.Assumed {
 		flags |= flagAssumed
 	}
+	if o.Standing.Donor {
+		flags |= flagDonor
+	}
 
 	lag := uint32(math.MaxUint32)
 	if o.Lag >= 0 {
@@ -189,6 +193,7 @@ func readReplication(b []byte, o *Opinion) error {
 	o.Standing = ReplicationStatus{
 		Role: roleNumbers[b[0]], Decided: b[1]&flagDecided != 0, Lagging: b[1]&flagLagging != 0, Term: order.Uint64(b[6:]), Cluster: order.Uint64(b[14:]),
 		Hidden: b[1]&flagHidden != 0, Router: b[1]&flagRouter != 0, MultiPrimary: b[1]&flagMultiPrimary != 0, Assumed: b[1]&flagAssumed != 0,
+		Donor: b[1]&flagDonor != 0,
 	}
 
 	if lag := order.Uint32(b[2:]); lag != math.MaxUint32 {

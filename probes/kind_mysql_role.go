@@ -28,7 +28,7 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 
 	primary := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: vars["wsrep_on"] == "ON"}
 	if primary.MultiPrimary {
-		if primary.Cluster, err = galeraCluster(ctx, conn); err != nil {
+		if primary, err = galeraStatus(ctx, conn, vars); err != nil {
 			return s, err
 		}
 	}
@@ -79,6 +79,9 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 		s.ReplicationStatus = primary
 		s.Assumed = true
 		s.reason = "assumed, because " + missingGrantText
+	case writable && primary.Donor:
+		s.ReplicationStatus = primary
+		s.reason = "a donor, or not synced"
 	case writable:
 		s.ReplicationStatus = primary
 	default:
@@ -87,27 +90,38 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 	return s, nil
 }
 
-const galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_cluster_size', 'wsrep_cluster_state_uuid')"
+const galeraStatusQuery = "SHOW GLOBAL STATUS WHERE Variable_name IN ('wsrep_ready', 'wsrep_local_state', 'wsrep_cluster_size', 'wsrep_cluster_state_uuid')"
 
-// galeraCluster identifies a server's Galera cluster. It returns 0 for a server that is alone, because one that was
-// bootstrapped beside its running cluster keeps that cluster's UUID. It fails for a member that is out of sync, which
+// galeraSynced is the wsrep_local_state of a member that is neither a donor nor catching up.
+const galeraSynced = "4"
+
+// galeraStatus returns the replication status of a Galera member with the given variables. It fails for a member that
 // accepts logins but refuses to read tables.
-func galeraCluster(ctx context.Context, conn driver.Conn) (uint64, error) {
+//
+// The Cluster of a member that is alone is 0, because one that was bootstrapped beside its running cluster keeps that
+// cluster's UUID.
+func galeraStatus(ctx context.Context, conn driver.Conn, vars map[string]string) (policy.ReplicationStatus, error) {
+	member := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true}
 	status, err := mysqlShow(ctx, conn, galeraStatusQuery)
 	switch {
 	case err != nil:
-		return 0, err
+		return member, err
 	case status["wsrep_ready"] != "ON":
-		return 0, fail(monitor.CauseContent, health.GaleraNotReady, "the server is not part of its Galera cluster, or has not caught up")
-	case status["wsrep_cluster_size"] == "1":
-		return 0, nil
+		return member, fail(monitor.CauseContent, health.GaleraNotReady, "the server is not part of its Galera cluster, or has not caught up")
+	case strings.HasPrefix(vars["wsrep_reject_queries"], "ALL"): // or ALL_KILL
+		return member, fail(monitor.CauseContent, health.GaleraRejecting, "wsrep_reject_queries makes the server reject all queries")
 	}
-	return clusterID(status["wsrep_cluster_state_uuid"]), nil
+
+	member.Donor = status["wsrep_local_state"] != galeraSynced
+	if status["wsrep_cluster_size"] != "1" {
+		member.Cluster = clusterID(status["wsrep_cluster_state_uuid"])
+	}
+	return member, nil
 }
 
 // mysqlVariablesQuery reads the variables that determine a server's flavour and role.
 const mysqlVariablesQuery = "SHOW GLOBAL VARIABLES WHERE Variable_name IN ('version', 'read_only', 'innodb_read_only', 'wsrep_on', 'datadir', 'aurora_version', " +
-	"'server_id', 'group_replication_group_name')"
+	"'wsrep_reject_queries', 'server_id', 'group_replication_group_name')"
 
 // mysqlOn reports whether a variable is set to anything but off. From MariaDB 12, read_only has several such values.
 func mysqlOn(value string) bool {

@@ -157,12 +157,22 @@ func TestMariaDB(t *testing.T) {
 	wantReplication(t, probePeer(t, replica, mysqlMonitor("observe", 0)), policy.ReplicationStatus{})
 }
 
-// TestGalera checks that a member that has left its cluster fails, although it still accepts logins.
+// TestGalera checks that a donor passes, and that a member fails if it rejects queries or has left its cluster, although
+// it still accepts logins.
 func TestGalera(t *testing.T) {
 	port, _, sql := startMariaDB(t, 1, "--wsrep-on=1", "--wsrep-provider="+peertest.Program(t, "libgalera_smm.so", "/usr/lib/galera"), "--wsrep-cluster-address=gcomm://",
 		"--wsrep-provider-options=gmcast.listen_addr=tcp://"+peertest.Host+":"+strconv.Itoa(peertest.Port(t)), "--wsrep-node-address="+peertest.Host, "--binlog-format=ROW")
 	sql("CREATE USER probe@'%' IDENTIFIED BY '" + peertest.Password + "'")
 	wantReplication(t, probePeer(t, port, mysqlMonitor("primary", 0)), policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true})
+
+	sql("SET GLOBAL wsrep_desync = ON")
+	wantReplication(t, probePeer(t, port, mysqlMonitor("primary", 0)), policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Donor: true})
+	sql("SET GLOBAL wsrep_desync = OFF")
+
+	sql("SET GLOBAL wsrep_reject_queries = 'ALL'")
+	wantError(t, probePeer(t, port, mysqlMonitor("primary", 0)), "wsrep_reject_queries makes the server reject all queries")
+	sql("SET GLOBAL wsrep_reject_queries = 'NONE'")
+
 	sql("SET GLOBAL wsrep_cluster_address = ''")
 	for _, role := range []string{"primary", "observe"} {
 		wantError(t, probePeer(t, port, mysqlMonitor(role, 0)), "the server is not part of its Galera cluster, or has not caught up")

@@ -7916,6 +7916,7 @@ components:
         hidden: {type: boolean, description: 'The replica gets no readers. It has Patroni''s noloadbalance tag, or the monitor asks for a synchronous standby and it is not one.'}
         router: {type: boolean, description: 'The server is a router, such as mongos, and has no role.'}
         multiPrimary: {type: boolean, description: 'The primary is a member of a Galera cluster, all of whose members accept writes.'}
+        donor: {type: boolean, description: 'The Galera member is not synced, usually because it is copying its data to another. Writers prefer a synced member.'}
         assumed: {type: boolean, description: 'The primary may be a writable replica. The monitor''s user lacks REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL.'}
         term: {type: integer, format: uint64, description: 'The timeline or epoch, which increases with each promotion. Absent if not reported.'}
         cluster: {type: integer, format: uint64, description: Identifies the database cluster. Absent if not reported.}

@@ -102,3 +102,46 @@ func TestLastGaleraMemberTakesOver(t *testing.T) {
 	cl.accept(RecordVerdicts{[]policy.VerdictChange{failing}})
 	mustEqual(t, "the primary", cl.s.Primaries.Ref("db").Endpoint, "b")
 }
+
+// donorVerdicts makes some servers of the pool db donors in a Galera cluster.
+func donorVerdicts(cluster uint64, names ...string) RecordVerdicts {
+	b := galeraVerdicts(cluster, names...)
+	for _, v := range b.Edges {
+		v.Standing.Donor = true
+	}
+	return b
+}
+
+func TestWritersLeaveADonor(t *testing.T) {
+	for _, onDrain := range []string{policy.DrainWait, policy.DrainRefuse} {
+		cl := databaseCluster(t, onDrain).withLevel(feature.Donors)
+		cl.accept(galeraVerdicts(7, "a", "b", "c"))
+		cl.accept(PutControl{Target: "endpoint/db/b", Action: policy.Drain})
+
+		for _, step := range []struct {
+			when     string
+			verdicts RecordVerdicts
+			want     string
+		}{
+			{"once it is a donor", donorVerdicts(7, "a"), "c"},
+			{"once only a drained member is synced", donorVerdicts(7, "c"), "c"},
+			{"once another is synced again", galeraVerdicts(7, "a"), "a"},
+			{"once all are", galeraVerdicts(7, "c"), "a"},
+			{"once it is a donor again", donorVerdicts(7, "a"), "c"},
+			{"once that is over", galeraVerdicts(7, "a"), "c"},
+		} {
+			cl.accept(step.verdicts)
+			mustEqual(t, "with onDrain: "+onDrain+", the primary "+step.when, cl.s.Primaries.Ref("db").Endpoint, step.want)
+		}
+	}
+}
+
+func TestDrainedPeerTakesOverBelowLevel17(t *testing.T) {
+	for level, want := range map[int]string{feature.Donors - 1: "b", feature.Donors: "c"} {
+		cl := databaseCluster(t, policy.DrainRefuse).withLevel(level)
+		cl.accept(galeraVerdicts(7, "a", "b", "c"))
+		cl.accept(PutControl{Target: "endpoint/db/b", Action: policy.Drain})
+		cl.accept(RecordVerdicts{[]policy.VerdictChange{lostVerdict("a")}})
+		mustEqual(t, fmt.Sprint("the primary at level ", level), cl.s.Primaries.Ref("db").Endpoint, want)
+	}
+}

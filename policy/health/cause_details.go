@@ -43,12 +43,15 @@ const (
 	GaleraNotReady = 1047
 	HostBlocked    = 1129
 	GrantMissing   = 1227
+
+	GaleraRejecting = 999 // not a number of MySQL's, because the server returns 1047 for this too
 )
 
 var contentReasons = map[uint16]string{
-	GaleraNotReady: "the Galera member has no quorum, or has not caught up",
-	HostBlocked:    "the server has blocked the prober's address: run mysqladmin flush-hosts",
-	GrantMissing:   "the monitor's user lacks " + monitor.ReplicationGrant,
+	GaleraNotReady:  "the Galera member has no quorum, or has not caught up",
+	GaleraRejecting: "the Galera member rejects all queries",
+	HostBlocked:     "the server has blocked the prober's address: run mysqladmin flush-hosts",
+	GrantMissing:    "the monitor's user lacks " + monitor.ReplicationGrant,
 }
 
 // CauseText is like [monitor.Cause.Text], but gives the exact reason if the vantage sent it.

@@ -48,7 +48,7 @@ func agreedRole(prev *policy.ReplicationStatus, status policy.Status, ballots []
 // mergeRoleBallots combines the replication statuses in the ballots that report the given role.
 func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationStatus {
 	merged := policy.ReplicationStatus{Role: role}
-	var all, decided, lagging, hidden, multi, assumed int
+	var all, decided, lagging, hidden, multi, assumed, donor int
 	for i := range ballots {
 		b := &ballots[i]
 		if b.Absent != "" || b.Standing.Role != role {
@@ -71,6 +71,9 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 		if b.Standing.Assumed {
 			assumed++
 		}
+		if b.Standing.Donor {
+			donor++
+		}
 		if b.Standing.Term > merged.Term || merged.Cluster == 0 {
 			merged.Term, merged.Cluster = max(merged.Term, b.Standing.Term), b.Standing.Cluster
 		}
@@ -80,6 +83,7 @@ func mergeRoleBallots(role string, ballots []policy.Ballot) policy.ReplicationSt
 	merged.Lagging = 2*lagging > all
 	merged.Hidden = 2*hidden > all
 	merged.MultiPrimary = 2*multi > all
+	merged.Donor = 2*donor > all
 	merged.Assumed = assumed == all // grants depend on the address, and one vantage that knows is enough
 	return merged
 }
@@ -103,6 +107,17 @@ func legacyPrimary(s *policy.ReplicationStatus) *policy.ReplicationStatus {
 		return s
 	}
 	return &policy.ReplicationStatus{Role: s.Role}
+}
+
+// legacyDonor returns s as it is stored below feature.Donors.
+func legacyDonor(s *policy.ReplicationStatus) *policy.ReplicationStatus {
+	if s == nil || !s.Donor {
+		return s
+	}
+
+	old := *s
+	old.Donor = false
+	return &old
 }
 
 // sameRole reports whether two replication statuses are equal. Either may be nil.

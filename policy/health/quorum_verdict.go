@@ -57,6 +57,7 @@ type Rule struct {
 	legacyRates     bool // the cluster is below feature.ServerRates
 	legacyRoles     bool // the cluster is below feature.Failover
 	legacyPrimaries bool // the cluster is below feature.MultiPrimary
+	legacyDonors    bool // the cluster is below feature.Donors
 	legacyTimeouts  bool // the cluster is below feature.DistantTimeouts
 	reduced         bool // some agents are left out of the count; set by ballotBox
 }
@@ -111,6 +112,9 @@ func Judge(prev policy.Verdict, check policy.Check, ballots []policy.Ballot, rul
 	v.Standing = nil
 	if rule.Roles && check.Monitor.ObservesRoles() {
 		v.Standing = agreedRole(prev.Standing, v.Status, ballots)
+		if rule.legacyDonors {
+			v.Standing = legacyDonor(v.Standing)
+		}
 		if rule.legacyPrimaries {
 			v.Standing = legacyPrimary(v.Standing)
 		}

@@ -30,7 +30,7 @@ func TestRoleFlagsNeedFeatureFailover(t *testing.T) {
 }
 
 func TestPrimaryFlagsNeedTheirLevel(t *testing.T) {
-	seen := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Assumed: true, Cluster: 7}
+	seen := policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Assumed: true, Donor: true, Cluster: 7}
 	sent := policy.Report{Roles: true, Opinions: []policy.Opinion{{Roles: true, Standing: seen}}}
 
 	var received policy.Report
@@ -42,7 +42,10 @@ func TestPrimaryFlagsNeedTheirLevel(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for level, want := range map[int]policy.ReplicationStatus{feature.MultiPrimary - 1: {Role: monitor.RolePrimary}, feature.MultiPrimary: seen} {
+	synced := seen
+	synced.Donor = false
+
+	for level, want := range map[int]policy.ReplicationStatus{feature.MultiPrimary - 1: {Role: monitor.RolePrimary}, feature.Donors - 1: synced, feature.Donors: seen} {
 		s, checks, reports, rule := uniformCluster(1, policy.Up)
 		s.Feature = level
 		checks[0].Monitor.MySQL = &monitor.DatabaseCheck{Role: monitor.RolePrimary}

@@ -19,7 +19,7 @@ const (
 
 // considers reports whether the evaluation considers a member for a kind of answer.
 func (e *evaluation) considers(m *Member, k policy.AnswerKind) bool {
-	if k == policy.IPv6 && e.class.skipsIPv6(m) {
+	if (k == policy.IPv6 && e.class.skipsIPv6(m)) || (m.donor && e.class.skipDonors) {
 		return false
 	}
 

@@ -123,6 +123,7 @@ type Class struct {
 	flakyIsUp bool              // flaky members do not count as down
 
 	skipIPv6From addressRank // if set, members whose IPv6 has this rank or a worse one count as having none
+	skipDonors   bool        // Galera donors count as having no records
 }
 
 // Evaluate returns the distribution of endpoints for a kind of answer and a class of clients.
@@ -147,6 +148,10 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 
 	if len(t.failing) > 0 {
 		class = t.avoidFailing(k, class, together)
+	}
+
+	if t.donors {
+		class = t.avoidDonors(k, class, together)
 	}
 
 	r := t.evaluateKind(k, class, together, trace)

@@ -142,6 +142,8 @@ func (e *evaluation) whyNot(n *Node, m *Member, k policy.AnswerKind) string {
 		return "has addresses, and this client gets a hostname"
 	case k == policy.IPv6 && e.class.skipsIPv6(m):
 		return "its IPv6 is down"
+	case m.donor && e.class.skipDonors:
+		return "is a Galera donor, and a synced member is available"
 	case !e.considers(m, k):
 		return lacksText(k)
 	case n.followsPrimary():

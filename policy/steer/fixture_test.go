@@ -43,7 +43,7 @@ func newWorld() *world {
 }
 
 // pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N] [ramp=N] [in=REGION] [gold] [drained]
-// [primary|replica|lagging] [holds] [fails=N|wavers=N|clean=N] [flaky] [whole] [calm|recovered] [regained=N]".
+// [primary|replica|lagging|synced=N|donor=N] [holds] [fails=N|wavers=N|clean=N] [flaky] [whole] [calm|recovered] [regained=N]".
 // FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
 // 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
@@ -105,6 +105,9 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 				e.Labels = map[string]string{"tier": "gold"}
 			case "primary", "replica":
 				v.Standing = &policy.ReplicationStatus{Role: key}
+			case "synced", "donor": // in the Galera cluster with this number
+				v.Standing = &policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Donor: key == "donor"}
+				_, _ = fmt.Sscan(value, &v.Standing.Cluster)
 			case "lagging":
 				v.Standing = &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}
 			case "hidden":

@@ -61,6 +61,8 @@ type Remarks struct {
 	Failures Failures
 
 	addresses     addressFaults
+	cluster       uint64 // of a Galera member; see policy.ReplicationStatus
+	donor         bool   // likewise
 	measuredReach policy.Reach
 	probeSkew     units.Duration // during a ramp: how far apart the verdicts on one recovery of several members may be
 	sharedByDrain bool           // Shared is a gradual drain
@@ -284,6 +286,9 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 			remarks.Role = st.Role
 			m.Lagging = st.Lagging
 			m.Hidden = st.Hidden
+			if st.MultiPrimary {
+				remarks.cluster, remarks.donor = st.Cluster, st.Donor
+			}
 		}
 
 		m.Primary = e.Name == primary.Endpoint

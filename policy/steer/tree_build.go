@@ -66,6 +66,7 @@ type Tree struct {
 	aliases, fallbacks bool    // some member is an alias; some has a Fallback, or a drain that gives way
 	addresses          [2]bool // by family: some member other than an alias has it
 	failedIPv6         bool    // some member works only over IPv4, though it has both families
+	donors             bool    // some member is a Galera donor
 
 	avoids    bool               // clients avoid some member because of its failure rate
 	failing   []failingPool      // in the order in which they are left
@@ -126,6 +127,7 @@ func (t *Tree) summarizeMembers() {
 			t.aliases = t.aliases || m.Alias
 			t.fallbacks = t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 			t.failedIPv6 = t.failedIPv6 || m.addresses.ipv6 != addressWorks
+			t.donors = t.donors || m.donor
 			t.avoids = t.avoids || m.Failures.Avoided
 		}
 	}

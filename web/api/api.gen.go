@@ -8963,6 +8963,9 @@ type Standing struct {
 	// Decided The cluster manager (Patroni, or a majority of Sentinels) confirms the role.
 	Decided bool `json:"decided,omitempty,omitzero"`
 
+	// Donor The Galera member is not synced, usually because it is copying its data to another. Writers prefer a synced member.
+	Donor bool `json:"donor,omitempty,omitzero"`
+
 	// Hidden The replica gets no readers. It has Patroni's noloadbalance tag, or the monitor asks for a synchronous standby and it is not one.
 	Hidden bool `json:"hidden,omitempty,omitzero"`
 

@@ -116,6 +116,8 @@ func measuredStatusText(h api.EndpointHealth) string {
 	switch {
 	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.Assumed }):
 		return text + ", writable, " + assumedRoleText
+	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.Donor }):
+		return text + ", donor (Galera)"
 	case slices.ContainsFunc(h.Checks, func(c api.CheckHealth) bool { return c.Verdict.Standing.MultiPrimary }):
 		return text + ", primary (Galera)"
 	case h.Role == monitor.RolePrimary && !h.Writers:

@@ -76,6 +76,7 @@ export function ratioText({ up, all, count: { degraded } }: Standing): string {
 /** What a database server is, beside being up or down: "primary", "replica, 0.2 s behind". */
 export function roleText(e: EndpointHealth): string {
   if (e.checks.some((c) => c.verdict.standing?.assumed)) return 'writable, role assumed: grant REPLICA MONITOR on MariaDB, or REPLICATION CLIENT on MySQL'
+  if (e.checks.some((c) => c.verdict.standing?.donor)) return 'donor (Galera)'
   if (e.checks.some((c) => c.verdict.standing?.multiPrimary)) return 'primary (Galera)'
   if (e.role === 'primary') return e.writers ? 'primary' : 'claims to be primary'
   const now = e.role === 'replica' ? `replica${e.lag ? `, ${(parseDuration(e.lag) / 1000).toFixed(1)} s behind` : e.lagging ? ', lagging' : ''}` : ''
