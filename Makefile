@@ -259,7 +259,7 @@ SOAK ?= 1h
 soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
 	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/meridian/test/bench
 
-harm: ## failed requests with and without maxFailureRate and confirm, in 320 simulated worlds; takes four minutes
+harm: ## failed requests with and without maxFailureRate, confirm and spreads, in 500 simulated worlds; takes eight minutes
 	MERIDIAN_WORLDS=$${MERIDIAN_WORLDS:-320} $(GO) test -count 1 -v -run NoHarm -timeout 60m ./cmd/meridian/test/requests
 
 real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, Node.js, Java and Chromium fail after their region does (as root, with nginx, unbound, nftables and two idle cores); takes six minutes

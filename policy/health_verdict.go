@@ -152,7 +152,26 @@ type Verdict struct {
 	// DownWhileDrained is true if the check went down while its endpoint was drained, and has not been up since. From
 	// feature.IdleFailures.
 	DownWhileDrained bool `json:"downWhileDrained,omitempty"`
+	// Relapse is set from when the check fails soon after a recovery until it is stable, or has stayed dead. From
+	// feature.Relapses. It is never modified, only replaced.
+	Relapse *Relapse `json:"relapse,omitempty"`
 }
+
+// A Relapse records that a check has failed again soon after it recovered. Its times are on the state's clock.
+type Relapse struct {
+	Failed int64          `json:"failed"`           // when it last began to fail its probes
+	Lasted units.Duration `json:"lasted,omitempty"` // how long it had passed them, or been up, by then
+	Passed int64          `json:"passed,omitempty"` // since when it passes them again; 0 while it fails
+
+	// Spread is since when the clients have been spread over its endpoint and others that fail in turn, or 0.
+	Spread int64 `json:"spread,omitempty"`
+	// Tries counts the spreads that did not help, and Ended is when the last of them ended.
+	Tries int   `json:"tries,omitempty"`
+	Ended int64 `json:"ended,omitempty"`
+}
+
+// IsSpread reports whether the clients are spread over the check's endpoint and others. r may be nil.
+func (r *Relapse) IsSpread() bool { return r != nil && r.Spread != 0 }
 
 // VerdictChange is a verdict that differs from the stored one, with the previous status.
 type VerdictChange struct {

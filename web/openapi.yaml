@@ -8325,8 +8325,21 @@ components:
         passedIPv6: {type: boolean, description: The same for IPv6.}
         rampsInPool: {type: boolean, description: 'The rest of its pool had its clients until it recovered, so its ramp sends none to another pool.'}
         downWhileDrained: {type: boolean, description: 'It went down while the endpoint was drained, so it does not count towards `downWhen` until it has been up again.'}
+        relapse: {$ref: '#/components/schemas/Relapse'}
         rivals: {type: array, description: Other endpoints in the pool that also pass the exclusive monitor., items: {type: string}}
       examples: [{"check": "web-us-east/a@web", "status": "down", "since": 1767323045000000000, "revision": 1, "ramp": 100, "ballots": [{"vantage": "ns1", "status": "down", "error": "connection refused"}]}]
+    Relapse:
+      type: object
+      description: The check has failed again soon after it recovered, and is not stable yet. The times are in nanoseconds, by the cluster's clock.
+      required: [failed]
+      properties:
+        failed: {type: integer, format: int64, description: When it last began to fail its probes.}
+        lasted: {$ref: '#/components/schemas/Duration', description: 'How long it had passed them, or been up, by then.'}
+        passed: {type: integer, format: int64, description: Since when it passes them again. Absent while it fails.}
+        spread: {type: integer, format: int64, description: Since when the clients have been spread over this endpoint and others that fail in turn. Absent otherwise.}
+        tries: {type: integer, description: How often that has not helped.}
+        ended: {type: integer, format: int64, description: When the last of those tries ended.}
+      examples: [{"failed": 1767323045000000000, "lasted": "8s"}]
     FailureVerdict:
       type: object
       description: The cluster's decision on the share of a check's probes that fail. Only checks that are or were unreliable have one, and those that may take their clients.
@@ -8559,7 +8572,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}

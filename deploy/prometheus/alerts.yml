@@ -103,6 +103,16 @@ groups:
           description: "Run `meridian status` and `meridian capacity`, then add capacity or lift a drain."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
 
+      # The servers of a service [fail in turn](/docs/operate/troubleshooting#servers-fail-in-turn), each soon after it gets clients.
+      - alert: MeridianCascadingFailure
+        expr: max by (job) (meridian_findings{code="cascading", severity="critical", planned="false"}) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The servers of a service fail in turn, which looks like an overload"
+          description: "Run `meridian status`, then add capacity or reduce the load."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancascadingfailure
+
       # Access logs show that an endpoint [fails most of its requests](/docs/traffic/health#errors-that-probes-cannot-see). It passes its probes, so nothing
       # fails over.
       - alert: MeridianRequestsFailing

@@ -143,6 +143,23 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianoverloaded
       - {alertname: MeridianOverloaded, eval_time: 130m}
 
+  - name: MeridianCascadingFailure
+    interval: 1m
+    input_series:
+      - series: meridian_findings{job="meridian", instance="ns1", code="cascading", severity="critical", planned="false"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianCascadingFailure, eval_time: 45m}
+      - alertname: MeridianCascadingFailure
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "The servers of a service fail in turn, which looks like an overload"
+              description: "Run `meridian status`, then add capacity or reduce the load."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancascadingfailure
+      - {alertname: MeridianCascadingFailure, eval_time: 130m}
+
   - name: MeridianRequestsFailing
     interval: 1m
     input_series:

@@ -64,6 +64,12 @@ var examples = []example{
 		d.editPool("us", "region: east")
 		d.reportLoad("us", 160)
 	}},
+	{Cascading, "service/" + www, func(d *deployment) {
+		d.editService("steer: {weighted: [{pool: us}, {pool: eu}]}")
+		for _, check := range []string{"us/a@m", "eu/a@m"} {
+			d.state.Verdicts.Set(check, policy.Verdict{Check: check, Status: policy.Up, Ramp: 100, PenaltyAt: 1, Relapse: &policy.Relapse{Spread: 1}})
+		}
+	}},
 	{Depleted, "pool/us", func(d *deployment) {
 		d.editPool("us", threeEndpoints)
 		d.setVerdicts(policy.Down, "us/b@m", "us/c@m")

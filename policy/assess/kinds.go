@@ -49,6 +49,10 @@ const (
 	// Unmonitored means that clients get endpoints that have no monitor, so a failure would go unnoticed.
 	Unmonitored Code = "unmonitored"
 
+	// Cascading means that the servers of a service fail in turn, each soon after it gets clients, which looks like an
+	// overload. Once they are all up again, this is a warning until they are stable.
+	Cascading Code = "cascading"
+
 	// ControlRefused means that a scheduled drain or other control was refused when it was due.
 	ControlRefused Code = "control-refused"
 	// NoDestination means that a scheduled or restored drain gives way, because some of its clients have no other working
@@ -215,6 +219,16 @@ var kinds = []Kind{
 		Past:       "became overloaded",
 		afterDrain: "its clients get overloaded servers of %s",
 		findPlaces: findOverloads,
+	},
+	{
+		Code: Cascading, Severity: policy.SeverityCritical, State: StateUp,
+		NoticeKey: "cascade", Delay: 5 * time.Second,
+		Singular: "looks overloaded", Plural: "look overloaded",
+		Cause:     "servers fail in turn, each soon after it gets clients",
+		Next:      "Add capacity or reduce the load, and look for requests that crash the servers. To see them",
+		Command:   "meridian server list --service {name}",
+		Manual:    "/docs/operate/troubleshooting#servers-fail-in-turn",
+		findRisks: findCascades,
 	},
 	{
 		Code: Depleted, Severity: policy.SeverityNote, State: StateUp,

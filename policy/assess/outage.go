@@ -92,8 +92,8 @@ func (a *Assessment) SteeringOutages() (list []*Outage) {
 	return list
 }
 
-// mayIgnoreHealth reports whether a service may answer with dead addresses from its usual tiers: in panic mode, for lack of a
-// primary, in the part of its answers that is not a hostname, or over IPv6.
+// mayIgnoreHealth reports whether a service may answer with dead addresses from its usual tiers: in panic mode, in a spread, for
+// lack of a primary, in the part of its answers that is not a hostname, or over IPv6.
 func (a *Assessment) mayIgnoreHealth(svc *snapshot.Service) bool {
 	var alias, down, deadIPv6, controlled bool
 	for _, p := range svc.Pools() {
@@ -103,6 +103,10 @@ func (a *Assessment) mayIgnoreHealth(svc *snapshot.Service) bool {
 
 		for i := range p.Members {
 			m := &p.Members[i]
+			if failsInSpread(*m) {
+				return true
+			}
+
 			alias = alias || m.Alias
 			down = down || m.Status == policy.Down
 			deadIPv6 = deadIPv6 || m.HasDeadIPv6()
@@ -220,7 +224,7 @@ func (o *Outage) worseThan(other *Outage) bool {
 // answered sums up the endpoints in an offer.
 type answered struct {
 	someDown  bool // other than beside working ones, as in panic mode
-	someDead  bool // the same, counting only those that fail their probes, are not forced up and are not a primary
+	someDead  bool // the same, counting only those that fail their probes, and are neither forced up, a primary nor in a spread
 	deadIPv6  bool // the offer is of IPv6 addresses, and some work only over IPv4
 	hopeful   bool // some may work
 	gaveWay   bool
@@ -248,7 +252,7 @@ func (a *Assessment) answeredBy(svc *snapshot.Service, offer *snapshot.Offer) (g
 			}
 
 			got.someDown = got.someDown || (p.Panic == "" && (m.Status == policy.Down || m.Measured == policy.Down))
-			got.someDead = got.someDead || (p.Panic == "" && m.Measured == policy.Down && !grade.MayServe(m) && !m.Primary)
+			got.someDead = got.someDead || (p.Panic == "" && m.Measured == policy.Down && !grade.MayServe(m) && !m.Primary && !m.InSpread())
 			got.deadIPv6 = got.deadIPv6 || (offer.Kind == policy.IPv6 && m.HasDeadIPv6())
 			got.hopeful = got.hopeful || grade.MayServe(m) || (m.Primary && !vacant)
 			got.returning = got.returning && a.returning(p, i)

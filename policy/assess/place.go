@@ -176,7 +176,7 @@ func (a *Assessment) Incidents() (list []Finding) {
 	}
 
 	critical := map[string]bool{}
-	for _, f := range a.unreliableInUse() {
+	for _, f := range withCode(Unreliable, a.findingsInPools(func(p *steer.Pool) bool { return a.incidents()[p.Name] })) {
 		critical[f.Target] = f.Severity == policy.SeverityCritical && !f.Planned
 	}
 
@@ -211,24 +211,28 @@ func (a *Assessment) Incidents() (list []Finding) {
 	return list
 }
 
-// UnreliableInUse returns, by service, the pools whose unreliable endpoints are in its answers.
-func (a *Assessment) UnreliableInUse() map[string][]string {
-	if len(a.incidents()) == 0 {
-		return nil
+// FailingInUse returns, by service, the pools of which it answers with endpoints that are unreliable, or down in a spread.
+// It evaluates no other pool.
+func (a *Assessment) FailingInUse() map[string][]string {
+	spread := map[string]bool{}
+	for _, p := range a.snap.Pools() {
+		if slices.ContainsFunc(p.Members, failsInSpread) {
+			spread[p.Name] = true
+		}
 	}
 
 	pools := map[string][]string{}
-	for _, f := range a.unreliableInUse() {
+	for _, f := range a.findingsInPools(func(p *steer.Pool) bool { return spread[p.Name] || a.incidents()[p.Name] }) {
+		pool := strings.TrimPrefix(f.Target, "pool/")
+		if f.Code != Unreliable && (f.Code != Down || !spread[pool]) {
+			continue
+		}
+
 		for _, id := range f.Services {
-			pools[id] = append(pools[id], strings.TrimPrefix(f.Target, "pool/"))
+			pools[id] = append(pools[id], pool)
 		}
 	}
 	return pools
-}
-
-// unreliableInUse returns those of Findings that have the code Unreliable. It evaluates only the pools with an incident.
-func (a *Assessment) unreliableInUse() []Finding {
-	return withCode(Unreliable, a.findingsInPools(func(p *steer.Pool) bool { return a.incidents()[p.Name] }))
 }
 
 // MovedTo returns the sites that have the clients of a service because a pool or region fails, in no particular order.

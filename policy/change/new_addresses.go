@@ -70,6 +70,7 @@ func (tx *txn) resetEndpoint(is *policy.Pool, old, e *policy.Endpoint, provision
 
 		v.NewHost, v.Failures = host, nil
 		v.Reach, v.ReachFellAt = policy.Unreachable, 0
+		v.Relapse = nil
 		v.PassedIPv4, v.PassedIPv6 = false, false
 		if v.Provisional {
 			v.Failures = rate

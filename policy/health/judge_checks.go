@@ -45,6 +45,8 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 	island := rule.Only != nil || rule.OnlyRemove
 	judgesRates := s.Feature >= feature.FailureRates && rule.Reachable && !island
 	judgesReach := s.Feature >= feature.Responsive && rule.Reachable && !island
+	judgesRelapses := s.Feature >= feature.Relapses && rule.Reachable && !island
+	spreads := planSpreads(s, checks, rule.Chases, now)
 	inNeed := neighbourhoodsInNeed(s, checks)
 
 	var found [math.MaxUint8 + 1]int // the edges, by status; a damaged verdict may have any
@@ -74,6 +76,11 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 			v.Failures = box.judgeFailures(&v, at, inNeed[checks[at].Neighbourhood], now)
 		}
 
+		if judgesRelapses {
+			v.Relapse = spreads.apply(checks[at].ID, prev.Relapse)
+			v.Relapse = judgeRelapse(&prev, &v, &checks[at], now)
+		}
+
 		if v.Status != policy.Down {
 			v.Reach, v.ReachFellAt = policy.Unreachable, 0
 		} else if judgesReach {
@@ -87,7 +94,7 @@ func Step(s *policy.State, checks []policy.Check, reports []VantageReport, rule 
 		case changed:
 			edges = append(edges, box.edge(at, prev, v))
 			found[v.Status]++
-		case v.Failures != prev.Failures || v.Reach != prev.Reach:
+		case v.Failures != prev.Failures || v.Reach != prev.Reach || v.Relapse != prev.Relapse:
 			edges = append(edges, policy.VerdictChange{Verdict: v, Was: prev.Status})
 			found[v.Status]++
 		}

@@ -47,6 +47,10 @@ type Rule struct {
 	// RecoveredUnderLoad holds the IDs of the recovering checks whose endpoints have all their clients.
 	RecoveredUnderLoad map[string]bool
 
+	// Chases lists the groups of endpoints whose clients may have to be spread. While it is nil, because they are not
+	// known yet, no spread starts or ends.
+	Chases *[]Chase
+
 	// MaxEdges, if positive, is the most edges that the caller commits at once, failures first. [Step] may leave out
 	// those that would not fit.
 	MaxEdges int

@@ -18,6 +18,11 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 		v.Waits = "" // set again below if it still applies
 	}
 
+	penalty := v.Penalty
+	if v.Relapse.IsSpread() { // it has its clients already, and holding any back would overload the others
+		penalty, m.Ramp = 0, 0
+	}
+
 	switch {
 	case v.Status == policy.Unknown && majority == policy.Unknown:
 	case v.Status == policy.Unknown:
@@ -40,7 +45,7 @@ func advanceVerdict(v policy.Verdict, m monitor.Monitor, majority policy.Status,
 		v.Ramp = 100 // a fallback tier may serve it while it is down, and then without a ramp
 	case v.Status == policy.Down && majority != policy.Down:
 		switch {
-		case elapsed(v.Since, now) < max(m.HoldDown, v.Penalty):
+		case elapsed(v.Since, now) < max(m.HoldDown, penalty):
 			if majority == policy.Up && !Held(v, m, now) {
 				v.Waits = policy.WaitsForPenalty
 			}

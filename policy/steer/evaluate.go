@@ -95,6 +95,7 @@ type Result struct {
 	IPv4Only bool
 
 	lacksIPv6 bool // the regions of all Picks count as having both families only because of an alias
+	spread    bool // members that fail in turn count as up
 }
 
 // Text describes which endpoints the result was drawn from, for explanations.
@@ -106,6 +107,8 @@ func (r *Result) Text() string {
 		return "no data: this client is steered to working IPv4 endpoints, and an IPv6 answer would take it elsewhere"
 	case r.GaveWay:
 		return "drained endpoints, because nothing else works and their drain gives way"
+	case r.spread:
+		return "endpoints that fail in turn, up or down, because that looks like an overload"
 	case r.Fallback != NoFallback && r.Tier == BelowMin:
 		return "endpoints that are still marked down but pass their probes, because no others are available"
 	}
@@ -121,6 +124,8 @@ type Class struct {
 
 	avoided   map[string]string // the pools that are in Shed because of failure rates, with the reason
 	flakyIsUp bool              // flaky members do not count as down
+
+	spread map[string]bool // the IDs of the members that do not count as down, because they fail in turn
 
 	skipIPv6From addressRank // if set, members whose IPv6 has this rank or a worse one count as having none
 	skipDonors   bool        // Galera donors count as having no records
@@ -146,7 +151,10 @@ func (t *Tree) Evaluate(k policy.AnswerKind, class Class, together bool, trace *
 		return combine(bands)
 	}
 
-	if len(t.failing) > 0 {
+	if t.chases != nil {
+		class.spread = t.spreadFor(k, class, together)
+	}
+	if len(t.failing) > 0 && class.spread == nil {
 		class = t.avoidFailing(k, class, together)
 	}
 
@@ -271,7 +279,7 @@ func (e *evaluation) hasAnswer(k policy.AnswerKind) bool {
 // result evaluates the tree and returns the normalized distribution.
 func (e *evaluation) result(k policy.AnswerKind, trace *[]Step) Result {
 	e.trace = trace
-	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.drainsGiveWay, Together: e.regions != nil}
+	r := Result{Tier: e.tier, Fallback: e.admits, GaveWay: e.drainsGiveWay, Together: e.regions != nil, spread: e.class.spread != nil}
 	r.Shares, r.Need = e.branch(e.tree.Root, k)
 	r.Shares = normalized(r.Shares)
 	if e.class.Shed != nil {

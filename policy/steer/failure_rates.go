@@ -144,7 +144,7 @@ func (m *Member) AssumeReliable() {
 // withoutUnreliable removes the unreliable members from list that a clearly better one can replace, worst first. It
 // removes at most half, and keeps the pool's minAvailable.
 func (e *evaluation) withoutUnreliable(p *Pool, list []int) []int {
-	if !e.tree.avoids || e.tier.asIfHealthy() || p.onlyPrimary || p.Panic != "" {
+	if !e.tree.avoids || e.tier.asIfHealthy() || p.onlyPrimary || p.Panic != "" || e.class.spread != nil {
 		return list
 	}
 
@@ -217,9 +217,9 @@ func (t *Tree) tolerates(m *Member) bool {
 	return t.tolerated > 0 && m.flaky && !m.hasHold && m.Failures.Rate <= t.tolerated
 }
 
-// down is like [pass.down], but allows for flaky members.
+// down is like [pass.down], but allows for flaky members and spreads.
 func (e *evaluation) down(m *Member) bool {
-	return e.pass.down(m) && !e.tree.tolerates(m) && !(e.class.flakyIsUp && m.flaky)
+	return e.pass.down(m) && !e.tree.tolerates(m) && !(e.class.flakyIsUp && m.flaky) && !e.class.spread[m.ID]
 }
 
 // FailureReasons describes the impaired members and pools of the tree, for explanations.

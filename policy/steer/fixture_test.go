@@ -22,7 +22,8 @@ func ptr[T any](v T) *T { return &v }
 // world builds a test state from one line of text per endpoint.
 type world struct {
 	s       *policy.State
-	domains map[string]string // failure domains that count as down
+	domains map[string]string   // failure domains that count as down
+	passing map[string]Fallback // as in island mode
 	next    byte
 }
 
@@ -43,7 +44,8 @@ func newWorld() *world {
 }
 
 // pool adds a monitored pool. Each endpoint is "NAME STATUS [FAMILY] [w=N] [ramp=N] [in=REGION] [gold] [drained]
-// [primary|replica|lagging|synced=N|donor=N] [holds] [fails=N|wavers=N|clean=N] [flaky] [whole] [calm|recovered] [regained=N]".
+// [primary|replica|lagging|synced=N|donor=N] [holds] [fails=N|wavers=N|clean=N] [flaky] [whole] [calm|recovered] [regained=N]
+// [relapsed|spread]".
 // FAMILY is 4 (the default), 6, 46, cname or empty, followed by any record types:
 // 46+MX+TXT.
 func (w *world) pool(name, region string, minAvailable int, endpoints ...string) *world {
@@ -108,6 +110,10 @@ func (w *world) pool(name, region string, minAvailable int, endpoints ...string)
 			case "synced", "donor": // in the Galera cluster with this number
 				v.Standing = &policy.ReplicationStatus{Role: monitor.RolePrimary, MultiPrimary: true, Donor: key == "donor"}
 				_, _ = fmt.Sscan(value, &v.Standing.Cluster)
+			case "relapsed":
+				v.PenaltyAt, v.Relapse = 1, &policy.Relapse{}
+			case "spread":
+				v.PenaltyAt, v.Relapse = 1, &policy.Relapse{Spread: 1}
 			case "lagging":
 				v.Standing = &policy.ReplicationStatus{Role: monitor.RoleReplica, Lagging: true}
 			case "hidden":
@@ -184,7 +190,7 @@ func (w *world) treeOf(t interface{ Fatalf(string, ...any) }, svc *policy.Servic
 			return nil
 		}
 		if pools[name] == nil {
-			pools[name] = NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Domains: w.domains, Service: svc.ID()})
+			pools[name] = NewPool(w.s, &o.Spec, answersOf(&o.Spec), PoolInputs{Domains: w.domains, Passing: w.passing, Service: svc.ID()})
 		}
 		return pools[name]
 	}, w.s.Template)

@@ -65,9 +65,10 @@ type Remarks struct {
 	donor         bool   // likewise
 	measuredReach policy.Reach
 	probeSkew     units.Duration // during a ramp: how far apart the verdicts on one recovery of several members may be
-	sharedByDrain bool           // Shared is a gradual drain
-	shareGivesWay bool           // that drain gives way
-	moving        bool           // it is drained only for the clients of a band
+	relapse       relapse
+	sharedByDrain bool // Shared is a gradual drain
+	shareGivesWay bool // that drain gives way
+	moving        bool // it is drained only for the clients of a band
 }
 
 var (
@@ -96,6 +97,7 @@ func (m *Member) Assume(status policy.Status) {
 	m.addresses = addressFaults{}
 	m.measuredReach = policy.Unreachable
 	m.flaky = false
+	m.relapse = noRelapse
 }
 
 // sameMember reports whether a and b are equal, comparing their remarks by value.
@@ -316,6 +318,9 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 		}
 
 		m.applyControls(&remarks, forces.EffectOn(spec, e))
+		if h.FailedOnce && m.Status == h.Status && remarks.Forced == "" {
+			remarks.relapse = relapseOf(s, &h, inputs)
+		}
 		if remarks.Shared != "" {
 			c := s.Controls.Ref(remarks.Shared)
 			remarks.sharedByDrain, remarks.shareGivesWay = c.Action == policy.Drain, c.GivesWay()

@@ -73,11 +73,14 @@ type Tree struct {
 	rates     map[*Pool]Failures // of the pools outside last resorts
 	tolerated int                // see toleratedRate
 
-	moves *moveSet // nil if there are none
+	moves  *moveSet // nil if there are none
+	chases []Chase
 }
 
 // Bare returns a copy of the tree without its branches, which take most of its memory. The copy cannot be evaluated.
-func (t *Tree) Bare() *Tree { return &Tree{Pools: t.Pools, Serves: t.Serves, Kept: t.Kept} }
+func (t *Tree) Bare() *Tree {
+	return &Tree{Pools: t.Pools, Serves: t.Serves, Kept: t.Kept, chases: t.chases}
+}
 
 // A builder compiles the nodes of a tree.
 type builder struct {
@@ -114,6 +117,7 @@ func Build(s *policy.Service, pools func(name string) *Pool, templates func(name
 
 // summarizeMembers sets the fields of t that describe the members of its pools.
 func (t *Tree) summarizeMembers() {
+	relapses := false
 	for _, p := range t.Pools {
 		for i := range p.Members {
 			m := &p.Members[i]
@@ -128,12 +132,16 @@ func (t *Tree) summarizeMembers() {
 			t.fallbacks = t.fallbacks || m.Fallback != NoFallback || m.GivesWay
 			t.failedIPv6 = t.failedIPv6 || m.addresses.ipv6 != addressWorks
 			t.donors = t.donors || m.donor
+			relapses = relapses || m.relapse != noRelapse
 			t.avoids = t.avoids || m.Failures.Avoided
 		}
 	}
 
 	if t.avoids {
 		t.judgeRates()
+	}
+	if relapses {
+		t.chases = t.Root.appendChases(nil)
 	}
 }
 

@@ -7218,6 +7218,31 @@ type RegionPoint struct {
 	Region string `json:"region"`
 }
 
+// Relapse The check has failed again soon after it recovered, and is not stable yet. The times are in nanoseconds, by the cluster's clock.
+//
+// Examples: {"failed":1767323045000000000,"lasted":"8s"}
+type Relapse struct {
+	// Ended When the last of those tries ended.
+	Ended int64 `json:"ended,omitempty,omitzero"`
+
+	// Failed When it last began to fail its probes.
+	Failed int64 `json:"failed"`
+
+	// Lasted A number with a unit, such as `500ms`, `30s`, `2h` or `90d`. A whole number without a unit means seconds. Meridian always shows durations with a unit.
+	//
+	// Examples: 30s
+	Lasted Duration `json:"lasted,omitempty,omitzero"`
+
+	// Passed Since when it passes them again. Absent while it fails.
+	Passed int64 `json:"passed,omitempty,omitzero"`
+
+	// Spread Since when the clients have been spread over this endpoint and others that fail in turn. Absent otherwise.
+	Spread int64 `json:"spread,omitempty,omitzero"`
+
+	// Tries How often that has not helped.
+	Tries int `json:"tries,omitempty,omitzero"`
+}
+
 // Report The report of a finished drill or a real failover.
 //
 // Examples: {"achieved":"31s","at":{},"id":"d17","kind":"drill","met":true,"result":"done","rto":"1m30s","targets":["region/us-east"],"title":"weekly"}
@@ -9054,7 +9079,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `panic`, `last-resort` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `panic`, `last-resort`, `cascading` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -10268,6 +10293,11 @@ type Verdict struct {
 	// ReachFellAt The state clock when `reach` last fell below 2.
 	ReachFellAt int64 `json:"reachFellAt,omitempty,omitzero"`
 
+	// Relapse The check has failed again soon after it recovered, and is not stable yet. The times are in nanoseconds, by the cluster's clock.
+	//
+	// Examples: {"failed":1767323045000000000,"lasted":"8s"}
+	Relapse Relapse `json:"relapse,omitempty,omitzero"`
+
 	// Resumed An operator has resumed the endpoint. Absent once it is up.
 	Resumed bool `json:"resumed,omitempty,omitzero"`
 
@@ -10358,6 +10388,11 @@ type VerdictEdge struct {
 
 	// ReachFellAt The state clock when `reach` last fell below 2.
 	ReachFellAt int64 `json:"reachFellAt,omitempty,omitzero"`
+
+	// Relapse The check has failed again soon after it recovered, and is not stable yet. The times are in nanoseconds, by the cluster's clock.
+	//
+	// Examples: {"failed":1767323045000000000,"lasted":"8s"}
+	Relapse Relapse `json:"relapse,omitempty,omitzero"`
 
 	// Resumed An operator has resumed the endpoint. Absent once it is up.
 	Resumed bool `json:"resumed,omitempty,omitzero"`

@@ -47,7 +47,8 @@ func (v *survey) findingProblems() (list []problem) {
 	return list
 }
 
-// merge returns the first of some like findings, with the services of all and their earliest known start.
+// merge returns the first of some like findings, with the services of all, their earliest known start, and the
+// severity critical if any has it.
 func merge(findings []assess.Finding) assess.Finding {
 	all := findings[0]
 	all.Services = nil
@@ -55,6 +56,9 @@ func merge(findings []assess.Finding) assess.Finding {
 		all.Services = append(all.Services, f.Services...)
 		if f.Since != 0 && (all.Since == 0 || f.Since < all.Since) {
 			all.Since = f.Since
+		}
+		if f.Severity == policy.SeverityCritical {
+			all.Severity = f.Severity
 		}
 		if f.Cause != all.Cause {
 			all.Cause = ""
@@ -83,6 +87,8 @@ func (v *survey) newProblem(f assess.Finding) problem {
 		p.rank, p.Kind, p.Tone = rankOutage, "outage", toneDown
 	case k.State == assess.StateFallback:
 		p.rank, p.Kind = rankResort, "last-resort"
+	case k.Code == assess.Cascading && severity == policy.SeverityCritical:
+		p.rank = rankCascade
 	case k.State == assess.StateDegraded, severity == policy.SeverityCritical:
 		p.rank = rankErrors
 	case k.State == assess.StateUnknown:

@@ -38,6 +38,7 @@ const (
 	rankOutage    rank = iota // services have nothing that works, or competing primaries
 	rankBlind                 // nothing can be known, or fail over
 	rankNoPrimary             // writes fail, but a promotion may be under way
+	rankCascade               // servers fail in turn, which explains the lines about them
 	rankErrors                // clients get endpoints that fail
 	rankResort                // clients get a last resort
 	rankCritical              // a critical alarm of the cluster

@@ -93,7 +93,7 @@ func (c condition) subject(s *policy.State, key string) string {
 	case s != nil && strings.HasPrefix(endpoint, "endpoint/"):
 		return "server " + wording.ServersOf(s).Of(endpoint).Name
 	}
-	return strings.Replace(key, "/", " ", 1)
+	return strings.Replace(strings.TrimPrefix(key, assess.Cascading.Kind().NoticeKey+"/"), "/", " ", 1)
 }
 
 // notice returns the firing or resolving notice for a condition.

@@ -9,12 +9,12 @@ import (
 )
 
 // findHarm returns, for each failing place, the services whose clients have not escaped to working servers: the service
-// is down, or the clients get unreliable servers at the place or where they went.
+// is down, or the clients get failing servers at the place or where they went.
 func (ev *evaluation) findHarm() map[string][]string {
-	unreliable := ev.assessment.UnreliableInUse()
+	failing := ev.assessment.FailingInUse()
 	traces := 0
 
-	// Following clients is slow. In a mass failure, any unreliable pool of the service counts as their destination.
+	// Following clients is slow. In a mass failure, any failing pool of the service counts as their destination.
 	movedTo := func(place, service string, pools []string) bool {
 		traces++
 		return traces > maxPageTraces || slices.ContainsFunc(ev.assessment.MovedTo(assess.Place{Target: place}, service), func(to snapshot.Site) bool {
@@ -34,8 +34,9 @@ func (ev *evaluation) findHarm() map[string][]string {
 		own, _, _ := strings.Cut(name, "/")
 		isHere := func(pool string) bool { return kind != "region" && pool == own }
 		for _, id := range c.services {
-			pools := unreliable[id]
-			if slices.ContainsFunc(pools, isHere) || (wide && (ev.conds["service/"+id].down || (len(pools) > 0 && movedTo(key, id, pools)))) {
+			pools := failing[id]
+			stranded := wide && ev.conds["service/"+id].down
+			if stranded || slices.ContainsFunc(pools, isHere) || (wide && len(pools) > 0 && movedTo(key, id, pools)) {
 				harm[key] = append(harm[key], id)
 			}
 		}

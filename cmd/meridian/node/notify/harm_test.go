@@ -89,3 +89,35 @@ func TestTeamHearsOnlyOfItsOwnHarm(t *testing.T) {
 	s.set(policy.Down, "eu ap", 1, 2)
 	s.wait(100)
 }
+
+func TestPagesTellOfASpread(t *testing.T) {
+	s := newShift(t, 1, onlyCritical)
+	s.change(func(state *policy.State) {
+		o, _ := state.Services.Get(app(0))
+		o.Spec.Steer = policy.Steering{Weighted: o.Spec.Steer.Failover}
+		state.Services.Set(app(0), o)
+	})
+	s.set(policy.Down, "us", 0, 1)
+	s.wait(20, "+region/us")
+
+	spread := func(others policy.Status) {
+		s.change(func(state *policy.State) {
+			for check, status := range map[string]policy.Status{"us0/a@m": policy.Down, "eu0/a@m": others, "ap0/a@m": others} {
+				state.Verdicts.Set(check, policy.Verdict{Check: check, Status: status, Ramp: 100, PenaltyAt: 1, Relapse: &policy.Relapse{Spread: 1}})
+			}
+		})
+	}
+
+	spread(policy.Up)
+	s.wait(9, "~region/us")
+	s.says("region/us", "Some clients of app0.example.com get failing servers")
+
+	for range 2 {
+		s.n.ObserveProblems(Problems{Findings: s.n.evaluated.assessment.Detected()}, s.now())
+		s.pass(5)
+	}
+	s.says("cascade/service/app0.example.com", "service app0.example.com looks overloaded")
+
+	spread(policy.Down)
+	s.wait(1, "+service/app0.example.com")
+}

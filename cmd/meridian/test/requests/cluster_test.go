@@ -42,6 +42,11 @@ type cluster struct {
 
 // startCluster starts a cluster that runs until the test ends. It must be called in a synctest bubble.
 func startCluster(t *testing.T, seed uint64, config string) *cluster {
+	return startClusterAt(t, feature.Latest, seed, config)
+}
+
+// startClusterAt is like startCluster, at a feature level.
+func startClusterAt(t *testing.T, level int, seed uint64, config string) *cluster {
 	const records = "$TTL 300\n@ SOA ns1 hostmaster 1 1h 15m 2w 1m\n@ NS ns1\nns1 A 192.0.2.53\n"
 	zone, _, err := zonefile.Parse(strings.NewReader(records), dnszone.MustName("example.com"), "zone", zonefile.Limits{})
 	if err != nil {
@@ -49,7 +54,7 @@ func startCluster(t *testing.T, seed uint64, config string) *cluster {
 	}
 
 	c := &cluster{T: t, seed: seed, state: policy.NewState(), rule: health.Rule{Reachable: true}}
-	c.apply(change.RaiseFeature{Level: feature.Latest})
+	c.apply(change.RaiseFeature{Level: level})
 	c.apply(change.PutZone{Zone: zone})
 
 	var running sync.WaitGroup
@@ -136,6 +141,7 @@ func (c *cluster) apply(b change.Body) {
 	if err != nil {
 		c.Fatal(err)
 	}
+	c.rule.Chases = new(c.snap.Chases())
 	c.rule.RecoveredUnderLoad = c.snap.RecoveredUnderLoad()
 }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
@@ -34,6 +35,10 @@ type world struct {
 	pools   []*pool
 	faults  []fault
 	spike   fault // its rate is added to the load from the first region
+	ttl     int   // of the service, in seconds; 0 for the constant
+	level   int   // the cluster's feature level; 0 for the latest
+
+	servers map[string]*server // by endpoint ID, during a run
 }
 
 type pool struct {
@@ -46,6 +51,10 @@ type pool struct {
 	declared  bool    // Meridian knows its capacity and load
 	refuses   bool    // its faults refuse connections
 	slowAbove float64 // the load beyond which it is too slow for probes, but not for clients; 0 for any
+
+	backlog int // if not 0, an overloaded server fails everything, until this many seconds after its overload
+	onset   int // the seconds of overload that it withstands before that
+	crash   crash
 }
 
 // A fault makes the first servers of a pool fail a share of their requests for some seconds.
@@ -91,7 +100,7 @@ places: [%s]
 monitors: [{name: web, tcp: {port: 80}, %s}, {name: slow, tcp: {port: 80}, interval: 30s}]
 pools: [%s]
 services: [{name: www.example.com, ttl: %d, steer: {%s: [%s]}, lastResort: %s}]
-`, list(regions), list(places), w.keys+keys, list(pools), ttl, strings.Replace(w.tree, "nested", "failover", 1), list(branches), resort)
+`, list(regions), list(places), w.keys+keys, list(pools), cmp.Or(w.ttl, ttl), strings.Replace(w.tree, "nested", "failover", 1), list(branches), resort)
 }
 
 // document returns the configuration of the pool, with addresses in the given subnet.
@@ -123,11 +132,12 @@ type moment struct {
 func (w *world) run(t *testing.T, keys string, watch func(*cluster, moment)) float64 {
 	var failed, all float64
 	synctest.Test(t, func(t *testing.T) {
-		c := startCluster(t, w.seed, w.document(keys))
+		c := startClusterAt(t, cmp.Or(w.level, feature.Latest), w.seed, w.document(keys))
+		w.servers = map[string]*server{}
 		cached := make([][networks][]string, len(w.pools))
 		for second := -warmUp; second < w.seconds; second++ {
 			c.tick()
-			if second < -ttl {
+			if second < -cmp.Or(w.ttl, ttl) {
 				continue
 			}
 
@@ -159,7 +169,7 @@ func (w *world) send(c *cluster, cached [][networks][]string, second int) map[st
 		}
 
 		for n := range networks {
-			if (second+n)%ttl == 0 {
+			if (second+n)%cmp.Or(w.ttl, ttl) == 0 {
 				cached[region][n] = c.resolve(region, n, math.MaxUint64/(2*networks)*uint64(2*n+1))
 			}
 			for _, endpoint := range cached[region][n] {
@@ -182,6 +192,9 @@ func (w *world) serve(c *cluster, m *moment) {
 				if f.pool == i && server < f.servers && f.activeAt(m.second) {
 					rates[id] = max(rates[id], f.rate)
 				}
+			}
+			if w.isKnockedOut(p, id, m) {
+				rates[id] = 1
 			}
 			if most := p.capacity / float64(p.servers); most > 0 && m.loads[id] > most {
 				rates[id] = 1 - (1-rates[id])*most/m.loads[id]

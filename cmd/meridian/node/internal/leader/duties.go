@@ -49,7 +49,8 @@ type Duties struct {
 	auditHeadAt int64
 	trials      map[string]*change.CanaryCache  // compiled canaries, by draft ID
 	recovered   atomic.Pointer[map[string]bool] // see findRecovered
-	recoveredAt policy.Position                 // of the snapshot that it is from
+	chases      atomic.Pointer[[]health.Chase]  // likewise
+	recoveredAt policy.Position                 // of the snapshot that they are from
 	down        downtimes                       // see RemoveVanished
 	expiring    sync.Mutex                      // held during ExpireControls
 }

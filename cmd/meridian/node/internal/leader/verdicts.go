@@ -26,6 +26,7 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 	rule := list.Rule(true)
 	rule.Began = d.startClock
 	rule.MaxEdges = health.MaxEntryVerdicts
+	rule.Chases = d.chases.Load()
 	if found := d.recovered.Load(); found != nil {
 		rule.RecoveredUnderLoad = *found
 	}
@@ -72,8 +73,8 @@ func withAdopted(edges []policy.VerdictChange, adopted map[string]policy.Verdict
 	return edges
 }
 
-// findRecovered notes the unreliable endpoints that have stopped failing with all their clients. It evaluates services,
-// so DecideVerdicts only reads its latest result.
+// findRecovered notes the unreliable endpoints that have stopped failing with all their clients, and the chases. It
+// evaluates services, so DecideVerdicts only reads its latest result.
 func (d *Duties) findRecovered(context.Context) {
 	if d.Published == nil {
 		return
@@ -81,6 +82,7 @@ func (d *Duties) findRecovered(context.Context) {
 
 	if snap := d.Published(); snap != nil && snap.Position != d.recoveredAt {
 		d.recoveredAt = snap.Position
+		d.chases.Store(new(snap.Chases()))
 		d.recovered.Store(new(snap.RecoveredUnderLoad()))
 	}
 }
@@ -115,6 +117,9 @@ func encodedSize(e *policy.VerdictChange) int {
 		n += health.BallotBytes + len(b.Vantage) + len(b.Error)
 	}
 	if e.Failures != nil {
+		n += 200
+	}
+	if e.Relapse != nil {
 		n += 200
 	}
 	for _, r := range e.Rivals {
