@@ -72,12 +72,12 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 	return b.String()
 }
 
-// maxDivided is the maximum number of classifiers that each get their own address table, which takes up to 8 MB and
-// about 20 ms with country data. With more classifiers, those that depend only on place share the geolocation table
-// (see [geo.Table.Fold]).
-const maxDivided = 64
+// MaxDivided is the maximum number of classifiers that each get their own address table, which takes up to 8 MB with
+// country data, and 20 MB with subdivisions. With more classifiers, those that depend only on place share the geolocation
+// table (see [geo.Table.Fold]).
+const MaxDivided = 20
 
-// errRefold means that the number of classifiers crossed maxDivided, so compilation must restart in the other mode.
+// errRefold means that the number of classifiers crossed MaxDivided, so compilation must restart in the other mode.
 var errRefold = errors.New("the client location lookup tables must be rebuilt, because their number has changed; Meridian does this automatically, and you need not do anything")
 
 // classifierFor returns the classifier for a tree. It reuses one from s or prev if possible.

@@ -13,7 +13,7 @@ import (
 // NumClassifiers returns the number of distinct classifiers in use.
 func (s *Snapshot) NumClassifiers() int { return len(s.classifiers) }
 
-// TestManyClassifiersAreFolded checks that beyond maxDivided classifiers, services give the same answers with far less
+// TestManyClassifiersAreFolded checks that beyond MaxDivided classifiers, services give the same answers with far less
 // memory, however the state was reached.
 func TestManyClassifiersAreFolded(t *testing.T) {
 	indexes := []string{"IAD", "FRA", "SIN", "GRU", "JNB", "SYD", "NRT", "LHR", "LAX", "BOM", "DXB", "SCL"}
@@ -42,7 +42,7 @@ func TestManyClassifiersAreFolded(t *testing.T) {
 	}
 
 	few, many := compile(t, nil, state(20)), compile(t, nil, state(200))
-	if few.folded || !many.folded || many.NumClassifiers() <= maxDivided {
+	if few.folded || !many.folded || many.NumClassifiers() <= MaxDivided {
 		t.Fatalf("of %d geographies it folds: %v; of %d: %v", few.NumClassifiers(), few.folded, many.NumClassifiers(), many.folded)
 	}
 

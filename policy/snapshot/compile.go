@@ -106,7 +106,7 @@ func compileWith(prev *Snapshot, state *policy.State, local Local, folds bool) (
 		services = append(services, svc)
 	}
 
-	if folds != (len(s.classifiers) > maxDivided) {
+	if folds != (len(s.classifiers) > MaxDivided) {
 		return nil, errRefold
 	}
 

@@ -401,7 +401,7 @@ func (s *Snapshot) recompileServices(prev *Snapshot, indexes []int32, edited map
 	}, s.refreshService)
 	s.dropUnusedClassifiers(unused)
 
-	if (len(s.classifiers) > maxDivided) != s.folded {
+	if (len(s.classifiers) > MaxDivided) != s.folded {
 		return errRefold
 	}
 

@@ -44,7 +44,7 @@ type Snapshot struct {
 	dependents        List[dependents]       // by pool index: the services that use it
 	hasOwnControls    map[string]bool        // IDs of the services that have their own controls
 	classifiers       map[string]*classifier // by classifierKey
-	folded            bool                   // there are over maxDivided classifiers, so they are folded
+	folded            bool                   // there are over MaxDivided classifiers, so they are folded
 	sharesClassifiers bool                   // classifiers is the previous snapshot's map; clone it before writing
 
 	// interned holds the first service compiled for each key, during compilation only. evaluatedByTree maps a service's
