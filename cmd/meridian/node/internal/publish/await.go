@@ -22,12 +22,12 @@ func (p *Publisher) AwaitState(ctx context.Context, index uint64) {
 	}
 }
 
-// AwaitConfig waits while a new configuration is being compiled, unless that fails or has taken longer than limit. A
-// draft can then reuse its tables of client networks, which take tens of megabytes each to build.
+// AwaitConfig waits while the first or a new configuration is being compiled, unless that fails or has taken longer
+// than limit. A draft can then reuse its tables of client networks, which take tens of megabytes each to build.
 func (p *Publisher) AwaitConfig(limit time.Duration) {
 	served, latest := p.Snapshot(), p.LatestState()
 	_, _, failed := p.Position()
-	if served == nil || failed != nil || served.State.ConfigRevision >= latest.ConfigRevision {
+	if latest.Index == 0 || failed != nil || (served != nil && served.State.ConfigRevision >= latest.ConfigRevision) {
 		return
 	}
 

@@ -516,3 +516,23 @@ func TestVerdictReachesCanary(t *testing.T) {
 		t.Fatal("the draft is in use after its end")
 	}
 }
+
+// A draft before the first snapshot would build its own copy of every table, at the peak of a start.
+func TestAwaitConfigWaitsForTheFirstSnapshot(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p := newTestPublisher(t)
+		p.SetState(nodetest.State(1))
+
+		served := make(chan bool, 1)
+		go func() {
+			p.AwaitConfig(time.Minute)
+			served <- p.Snapshot() != nil
+		}()
+		synctest.Wait()
+
+		defer p.start(t)()
+		if !<-served {
+			t.Error("AwaitConfig returned without a snapshot")
+		}
+	})
+}
