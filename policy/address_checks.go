@@ -142,7 +142,12 @@ func (s *State) withAddressChecks(checks []Check) []Check {
 		return checks
 	}
 
-	all := make([]Check, 0, len(checks)+2*len(separations))
+	total := len(checks)
+	for _, parts := range separations {
+		total += len(parts.addresses)
+	}
+
+	all := make([]Check, 0, max(len(checks), min(total, MaxOpinions)))
 	room := MaxOpinions - len(checks) // a report must hold them all
 	for _, c := range checks {
 		parts := separations[c.ID]

@@ -160,10 +160,20 @@ func Workload(checks []policy.Check, rule Rule, id string, standIn []int) (list 
 	}
 
 	me := int32(slices.IndexFunc(rule.Assigned, func(a Vantage) bool { return a.ID == id }))
+	isOwn := func(i int) bool { return rule.Of[i] == nil || slices.Contains(rule.Of[i], me) }
+
+	count := len(standIn)
+	for i := range checks {
+		if isOwn(i) {
+			count++
+		}
+	}
+	list = slices.Grow(list, count) // growing by steps would take several times its size
+
 	box := newBallotBox(rule, nil, nil)
 	for i := range checks {
 		c := checks[i]
-		if rule.Of[i] != nil && !slices.Contains(rule.Of[i], me) {
+		if !isOwn(i) {
 			_, c.StandIn = slices.BinarySearch(standIn, i)
 			if c.StandIn {
 				list = append(list, c)
