@@ -97,7 +97,7 @@ func (b stepBatcher) commit(ctx context.Context, batch []queuedStep) {
 	}
 }
 
-// isRejection reports whether the state machine rejected a change, as opposed to failing to commit it.
+// isRejection reports whether the cluster rejected a change, as opposed to failing to commit it.
 func isRejection(err error) bool {
 	kind := apierr.KindOf(err)
 	return kind == apierr.Invalid || kind == apierr.Conflict || kind == apierr.Unsafe

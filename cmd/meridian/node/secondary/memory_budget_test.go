@@ -12,6 +12,7 @@ import (
 	"github.com/miekg/dns"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/budget"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -114,5 +115,32 @@ func TestSlowTransferYieldsToWaitingOnes(t *testing.T) {
 				t.Errorf("others wait: %v; error: %v", waiting, err)
 			}
 		})
+	}
+}
+
+func TestRefusedTransferIsReportedAndFreed(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &dns.Server{Listener: listener, Handler: dns.HandlerFunc(func(w dns.ResponseWriter, request *dns.Msg) {
+		sendZone(w.WriteMsg, request, 10, 60_000, 0)
+	})}
+	go server.ActivateAndServe()
+	t.Cleanup(func() { listener.Close() })
+
+	r := newFixture(t, func(f *Fetcher) {
+		apply := f.Propose
+		f.Propose = func(ctx context.Context, b change.Body) error {
+			if b.(change.RecordFetches).Fetches[0].Continues {
+				return apierr.Errorf(apierr.Conflict, "no room")
+			}
+			return apply(ctx, b)
+		}
+	})
+
+	r.configure(policy.SecondaryZone{Primaries: []string{listener.Addr().String()}}, "no room")
+	if r.State().Arrivals.Len() > 0 {
+		t.Error("the records that had arrived stay in the state")
 	}
 }

@@ -202,10 +202,14 @@ func (r *refresh) runAndRecord(ctx context.Context, l *lane) error {
 	last := steps[len(steps)-1]
 	err = r.batcher.write(ctx, steps[:len(steps)-1]...)
 	<-l.transfers
-	if err != nil || ctx.Err() != nil || !r.worthRecording(last) {
-		return err
+	if err == nil && (ctx.Err() != nil || !r.worthRecording(last)) {
+		return nil
 	}
-	if err = r.batcher.write(ctx, last); isRejection(err) {
+	if err == nil {
+		err = r.batcher.write(ctx, last)
+	}
+
+	if isRejection(err) { // this step also frees the records that have arrived
 		last = change.Fetch{Zone: r.Zone, Asked: r.Asked, Done: true, Problem: err.Error()}
 		err = r.batcher.write(ctx, last)
 	}
