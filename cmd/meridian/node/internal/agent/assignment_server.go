@@ -69,6 +69,9 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 		digest += "-failures"
 	}
 	list := as.Vantage.Checks(s)
+	if list.Postponed {
+		return nil, vantage.ErrPostponed
+	}
 	if list.AddressSum != 0 {
 		digest += fmt.Sprintf("-%x", list.AddressSum)
 	}

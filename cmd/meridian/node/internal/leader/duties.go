@@ -42,6 +42,8 @@ type Duties struct {
 	ReplaceFailing func(context.Context, *Term, *vantage.CheckList, []health.VantageReport) bool
 	// Windows asks the nodes for TTL windows. It may be nil.
 	Windows func(context.Context, []policy.WindowQuery) []policy.Window
+	// HandOver makes the node with the given ID the leader. It may be nil.
+	HandOver func(ctx context.Context, id string) error
 
 	startClock  int64 // the state's clock at the start of the term
 	startTime   time.Time
@@ -76,6 +78,21 @@ func (d *Duties) maintainMembers(ctx context.Context) {
 		d.Log.Warn("promoting a node to voter", "error", err)
 	}
 	d.MarkAbsentAgents(ctx)
+	d.handOverVerdicts(ctx)
+}
+
+// handOverVerdicts passes the lead to a node that can decide verdicts, if this one has postponed its checks.
+func (d *Duties) handOverVerdicts(ctx context.Context) {
+	s := d.State()
+	if d.HandOver == nil || !d.Checks(s).Postponed {
+		return
+	}
+
+	for id, m := range s.Members.Refs {
+		if m.Voter && d.Reports.Voting(id) && d.HandOver(ctx, id) == nil {
+			return
+		}
+	}
 }
 
 // maintainState makes the changes that become due as time passes.

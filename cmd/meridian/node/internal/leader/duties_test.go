@@ -457,3 +457,40 @@ func TestVerdictsDoNotWaitForSlowDuties(t *testing.T) {
 		}
 	})
 }
+
+// A leader without its checks can neither decide verdicts nor confirm that an endpoint is still down.
+func TestLeaderWithPostponedChecks(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := nodetest.WithVerdicts(nodetest.State(3), map[string]policy.Status{"web/a@tcp": policy.Down, "web/b@tcp": policy.Up, "web/c@tcp": policy.Up})
+		s.Feature = feature.Latest
+		s.Services.Delete("www.example.com") // it has no zone
+		pool, _ := s.Pools.Get("web")
+		pool.Spec.Endpoints[0].RemoveAfter = units.Duration(time.Minute)
+		s.Pools.Set("web", pool)
+
+		l := newTestLeader(t, s)
+		l.Checks = (&vantage.Vantage{Postponed: func() bool { return true }}).Checks
+		successors := make(chan string, 1000)
+		l.HandOver = func(_ context.Context, id string) error {
+			successors <- id
+			return nil
+		}
+		defer l.start(t)()
+
+		l.Reports.Add(policy.Report{Vantage: "m1", Seq: 1, Abstaining: true})
+		l.Reports.Add(policy.Report{Vantage: "m2", Seq: 1})
+		time.Sleep(2 * time.Minute)
+		for len(successors) > 0 { // m2 has been silent for long by now
+			<-successors
+		}
+
+		l.Reports.Add(policy.Report{Vantage: "m1", Seq: 2, Abstaining: true})
+		l.Reports.Add(policy.Report{Vantage: "m3", Seq: 1})
+		if got := <-successors; got != "m3" {
+			t.Errorf("it hands over to %s, want m3, which alone votes", got)
+		}
+		if l.Latest().Pools.Ref("web").Spec.EndpointIndex("a") < 0 {
+			t.Error("it has removed an endpoint on a verdict that nothing confirms")
+		}
+	})
+}

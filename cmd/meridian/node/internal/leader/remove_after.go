@@ -45,7 +45,7 @@ func (d *Duties) RemoveVanished(ctx context.Context) {
 
 	earlier := d.down.endpoints
 	pools := d.down.follow(s)
-	if len(pools) == 0 {
+	if len(pools) == 0 || d.Checks(s).Postponed {
 		return
 	}
 

@@ -16,6 +16,7 @@ type CheckList struct {
 	byKey      map[uint64]int   // position by Check.Key
 	ByEndpoint map[string][]int // positions by endpoint ID, without the checks of addresses
 	AddressSum uint64           // changes with the checks of addresses, which no configuration revision covers
+	Postponed  bool             // the list is empty, whatever the configuration; see Vantage.Postponed
 
 	HasTTLRange []bool // by position: a service with a TTL range depends on the check
 	AnyTTLRange bool
@@ -82,6 +83,10 @@ func (l *CheckList) ChecksOf(id string) []policy.Check {
 // LossNotes describes the monitors that the loss of a region or provider would slow down or stop. s must be a state
 // with this list.
 func (l *CheckList) LossNotes(s *policy.State) []string {
+	if l.Postponed {
+		return nil
+	}
+
 	l.notesOnce.Do(func() { l.notes = health.DescribeLosses(health.Losses(s), health.Never, health.Delayed, health.Island) })
 	return l.notes
 }

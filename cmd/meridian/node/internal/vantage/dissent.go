@@ -43,7 +43,7 @@ type dissentGroup struct {
 // UpdateDissent compares the vantages' votes. The node calls it every second.
 func (v *Vantage) UpdateDissent() {
 	s := v.State()
-	list := v.cache.Get(s)
+	list := v.servedChecks(s)
 	v.dissent.update(list.Checks, health.Dissents(s, list.Checks, v.Reports.Opinions(s, list), list.Rule(true)), time.Now())
 }
 

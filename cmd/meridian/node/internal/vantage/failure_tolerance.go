@@ -19,13 +19,13 @@ func (v *Vantage) FailureTolerance(present func(id string) bool) *policy.Failure
 		}
 	}
 
-	list := v.cache.Get(s)
+	list := v.servedChecks(s)
 	return &policy.FailureTolerance{Voters: up - health.Quorum(voters), Vantages: health.FailureTolerance(list.Checks, v.Reports.Opinions(s, list), list.Rule(true))}
 }
 
 // AddStalledAlarms raises an alarm for each monitor whose quorum the remaining vantages cannot meet.
 func (v *Vantage) AddStalledAlarms(s *policy.State, a *policy.Alarms) {
-	list := v.cache.Get(s)
+	list := v.servedChecks(s)
 	for _, name := range health.StalledMonitors(list.Checks, v.Reports.Opinions(s, list), list.Rule(true)) {
 		a.RaiseCritical("quorum-unreachable", `monitor %s cannot mark endpoints down: its "quorum" setting requires more nodes or agents to agree on a failure than are still probing; bring the others back, or relax that setting`, name)
 	}

@@ -29,7 +29,7 @@ type frozenVerdicts struct {
 // every second.
 func (v *Vantage) UpdateFrozen(hasLeader bool) map[string]bool {
 	s := v.State()
-	list := v.cache.Get(s)
+	list := v.servedChecks(s)
 	return v.frozen.update(s, list, v.Reports.Opinions(s, list), hasLeader, time.Now())
 }
 

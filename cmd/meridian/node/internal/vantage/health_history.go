@@ -38,7 +38,7 @@ func (svc *Inspector) RunHistory(ctx context.Context) error {
 	var known *CheckList
 	return svc.Store.Run(ctx, func() (checks []string, verdict func(string) (policy.Status, bool)) {
 		s := svc.State()
-		if list := svc.Vantage.Checks(s); list != known {
+		if list := svc.Vantage.Checks(s); list != known && !list.Postponed {
 			known, checks = list, make([]string, 0, len(list.Checks))
 			for i := range list.Checks {
 				if c := &list.Checks[i]; !c.Address.IsValid() {

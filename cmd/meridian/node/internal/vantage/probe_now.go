@@ -21,7 +21,12 @@ func (svc *Inspector) Probe(ctx context.Context, id, label, monitor string) (pol
 		return policy.ProbeResult{}, err
 	}
 
-	c, err := selectCheck(svc.Vantage.Checks(s), policy.EndpointID(pool.Name, e.Name), monitor)
+	list := svc.Vantage.Checks(s)
+	if list.Postponed {
+		return policy.ProbeResult{}, ErrPostponed
+	}
+
+	c, err := selectCheck(list, policy.EndpointID(pool.Name, e.Name), monitor)
 	if err != nil {
 		return policy.ProbeResult{}, err
 	}

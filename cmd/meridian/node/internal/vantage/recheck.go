@@ -53,7 +53,7 @@ func (v *Vantage) Recheck(ctx context.Context) {
 	}
 
 	began := time.Now()
-	list := v.cache.Get(s)
+	list := v.servedChecks(s)
 	trouble := health.FindTrouble(s, list.Checks, v.Reports.Opinions(s, list))
 
 	keys := trouble.DownIn(undrained)

@@ -112,6 +112,12 @@ func (t *ReportTable) LastOpinions(id string) []policy.Opinion {
 	return nil
 }
 
+// Voting reports whether a member has recently sent a report in which it does not abstain.
+func (t *ReportTable) Voting(id string) bool {
+	r, ok := t.latest(id)
+	return ok && !r.Abstaining && t.Silence(id) == 0
+}
+
 // Opinions returns each member's opinions in the order of checks, with the age of its report.
 func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.VantageReport {
 	t.mu.Lock()

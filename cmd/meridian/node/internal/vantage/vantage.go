@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/probes"
 )
@@ -26,6 +27,7 @@ type Vantage struct {
 	ID         func() string // returns this node's member ID
 	Removed    func() bool   // reports whether the node was removed from the cluster
 	Outdated   func() bool   // reports whether State stays at an older configuration than the cluster's; may be nil
+	Postponed  func() bool   // reports whether the node must do without its check list for now; may be nil
 	Reports    *ReportTable
 	Prober     *probes.Prober
 	References *probes.References
@@ -45,10 +47,24 @@ type Vantage struct {
 // Checks returns the check list of s, which is cached.
 func (v *Vantage) Checks(s *policy.State) *CheckList {
 	if v.Outdated != nil && v.Outdated() && s.ConfigRevision > v.State().ConfigRevision {
-		return v.newest.Get(s)
+		return v.checksFrom(&v.newest, s)
 	}
-	return v.cache.Get(s)
+	return v.servedChecks(s)
 }
+
+// servedChecks is like Checks, for a result of State.
+func (v *Vantage) servedChecks(s *policy.State) *CheckList { return v.checksFrom(&v.cache, s) }
+
+// checksFrom returns the check list of s from a cache, or an empty list while the checks are postponed.
+func (v *Vantage) checksFrom(cache *CheckCache, s *policy.State) *CheckList {
+	if v.Postponed != nil && v.Postponed() {
+		return &CheckList{Postponed: true, Vantages: health.Vantages(s)}
+	}
+	return cache.Get(s)
+}
+
+// ErrPostponed is the error for a request that needs the checks while they are postponed.
+var ErrPostponed = apierr.Errorf(apierr.Unavailable, "this node has not loaded its health checks, because it keeps crashing; use another node, or see meridian cluster status")
 
 // UpdateProbes gives the prober the checks that follow from the current state and from which vantages are missing.
 func (v *Vantage) UpdateProbes() {
@@ -61,7 +77,7 @@ func (v *Vantage) UpdateProbes() {
 	}
 
 	s := v.State()
-	list, present := v.cache.Get(s), v.Reports.present(s)
+	list, present := v.servedChecks(s), v.Reports.present(s)
 	v.workload.update(list, v.ID(), present, v.Prober.SetChecks)
 	v.updateOutage(v.Reports.Outage(s, list), present)
 }
@@ -88,7 +104,7 @@ func (v *Vantage) AddReport(r policy.Report) {
 	v.triggers.add(keys)
 
 	s := v.State()
-	list := v.cache.Get(s)
+	list := v.servedChecks(s)
 	outage := v.Reports.Outage(s, list)
 	keys = slices.DeleteFunc(keys, func(key uint64) bool {
 		return !list.confirms(key) && (outage == nil || !outage.list.confirms(key))
