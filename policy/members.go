@@ -40,6 +40,8 @@ type Member struct {
 	Absent bool `json:"absent,omitempty"`
 	// DNSAddress is the host and port at which other machines query the node. It is empty below feature.Islands.
 	DNSAddress string `json:"dnsAddress,omitempty"`
+	// Memory is how many bytes the node may use. It is 0 for an agent, if it is unknown, and below feature.Memory.
+	Memory int64 `json:"memory,omitempty"`
 }
 
 // Check validates the description that a member gives of itself.

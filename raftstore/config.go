@@ -55,6 +55,9 @@ type Config struct {
 	// states. If it is nil, the store uses a cache of its own.
 	Validated *change.ValidationCache
 
+	// Admit, if set, decides whether a change may enter the log.
+	Admit Admission
+
 	// Bootstrap, if set, creates a cluster of this one node, and is its first change. It applies only if Dir and
 	// Initial are both empty.
 	Bootstrap *change.Change

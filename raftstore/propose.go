@@ -214,10 +214,16 @@ func (s *Store) proposeAsLeader(ctx context.Context, e change.Entry) (policy.Out
 }
 
 // commit stamps an entry with the State clock, appends it to the log and waits for its outcome. A registration that
-// changes nothing is not appended.
+// changes nothing is not appended, and neither is a change that Config.Admit refuses.
 func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e change.Entry) (policy.Outcome, error) {
 	if stopped := inst.fsm.stopped.Load(); stopped != nil {
 		return policy.Outcome{}, apierr.Errorf(apierr.Unsupported, "the leader is not accepting changes: %v", stopped)
+	}
+
+	done, refusal := s.admit(e.Change())
+	if refusal != nil {
+		s.dropStaged(ctx, inst, lt, e)
+		return s.refused(e, refusal), nil
 	}
 
 	repeated, isRepeat := e.Repeats(s.State())
@@ -225,16 +231,19 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 	select {
 	case s.proposalSlots <- struct{}{}:
 	case <-ctx.Done():
+		done()
 		return policy.Outcome{}, apierr.Errorf(apierr.NotLeader, "the leader is too busy to accept this change: %d writes are waiting to be committed", maxInFlight)
 	}
 
 	if isRepeat && !s.Held() {
+		done()
 		return repeated, s.confirmLead(ctx, inst)
 	}
 
 	inst.inFlight.Add(1)
 	o, err := await(ctx, inst, func() (policy.Outcome, error) {
 		defer func() {
+			done()
 			inst.commitDone()
 			<-s.proposalSlots
 		}()

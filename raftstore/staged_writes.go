@@ -32,6 +32,13 @@ func (s *Store) proposeStaged(ctx context.Context, c change.Change, e change.Ent
 		return o, nil
 	}
 
+	// The leader could judge the change only after all nodes had stored its chunks.
+	done, refusal := s.admit(c)
+	if refusal != nil {
+		return s.refused(e, refusal), nil
+	}
+	defer done()
+
 	size := len(body)
 	if packed, ok := c.Body.(interface{ UncompressedSize() int }); ok {
 		size = max(size, packed.UncompressedSize())

@@ -37,11 +37,31 @@ func (s *server) dryRun(ch change.Change) (*policy.State, policy.Outcome, error)
 // dryRunOn applies ch to a copy of state and returns the result. A rejected change is an error.
 func (s *server) dryRunOn(state *policy.State, ch change.Change) (*policy.State, policy.Outcome, error) {
 	ch.Request = ""
+	if err := s.checkFits(ch); err != nil {
+		return nil, policy.Outcome{}, err
+	}
+
 	next, out, err := s.cfg.Validated.Apply(state, state.Index+1, ch)
 	if err == nil && out.Refused != nil {
 		err = out.Refused
 	}
 	return next, out, err
+}
+
+// checkFits returns the error with which the leader would refuse a change for lack of memory, or nil.
+func (s *server) checkFits(ch change.Change) error {
+	if s.cfg.Fits == nil {
+		return nil
+	}
+	return s.cfg.Fits(ch)
+}
+
+// applyDraft returns the state that publishing a draft would produce, whether or not it has been approved.
+func (s *server) applyDraft(state *policy.State, v policy.Draft) (*policy.State, error) {
+	if err := s.checkFits(change.Change{Actor: v.Author, Body: change.PublishDraft{ID: v.ID}}); err != nil {
+		return nil, err
+	}
+	return s.cfg.Validated.ApplyDraft(state, v)
 }
 
 // dryRunForced is like dryRunOn, but if ch is rejected as unsafe, it tries forced instead and turns the rejection into a

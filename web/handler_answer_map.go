@@ -116,7 +116,7 @@ func (s *server) GetAnswers(c *gin.Context, params api.GetAnswersParams) {
 			return buildAnswerMap(snap, snap, demand, service, typ, params)
 		}
 
-		next, err := s.cfg.Validated.ApplyDraft(state, draft)
+		next, err := s.applyDraft(state, draft)
 		if next == nil {
 			return nil, err // other errors only mean that the draft cannot be published yet
 		}

@@ -15,6 +15,9 @@ func (s *server) PlanChanges(c *gin.Context, params api.PlanChangesParams) {
 	if err == nil {
 		err = change.CheckProposal(state, ch.Body)
 	}
+	if err == nil {
+		err = s.checkFits(ch)
+	}
 	if err != nil {
 		s.writeError(c, err)
 		return

@@ -56,7 +56,7 @@ func (s *server) GetCapacity(c *gin.Context, params api.GetCapacityParams) {
 		next = nil
 		err = apierr.Errorf(apierr.Conflict, "draft %s is %s; choose an open draft", draft.ID, draft.Closed)
 	default:
-		next, err = s.cfg.Validated.ApplyDraft(state, draft)
+		next, err = s.applyDraft(state, draft)
 	}
 
 	if next == nil { // other errors only mean that the draft cannot be published yet

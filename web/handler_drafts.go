@@ -186,7 +186,7 @@ func (s *server) GetDraft(c *gin.Context, id api.DraftPath) {
 			resp.Fits = true
 		} else if p, known := problemOf(err); known {
 			resp.Problem, resp.Code = s.display(p.Detail), p.Code
-			next, _ = s.cfg.Validated.ApplyDraft(state, v) // preview it as if it had been approved
+			next, _ = s.applyDraft(state, v) // preview it as if it had been approved
 		}
 
 		if next != nil {

@@ -8680,6 +8680,7 @@ components:
         voter: {type: boolean, description: The member votes in Raft.}
         agent: {type: boolean, description: 'The member only runs probes. It has no DNS, API or Raft role.'}
         budget: {type: integer, description: The maximum probes per second assigned to the member.}
+        memory: {type: integer, format: int64, description: 'The bytes of memory that the node may use. Absent for an agent, if it is unknown, and below feature level 17.'}
         absent: {type: boolean, description: 'The agent has been silent for a minute. Others take over its probes, and quorums exclude it until it reports again.'}
         reachable: {type: boolean, description: The node was reachable.}
         applied: {type: integer, format: uint64, description: The Raft index that the member has applied.}

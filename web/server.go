@@ -59,6 +59,10 @@ type Config struct {
 	Yield     func(context.Context)   // waits until more urgent work is done; may be nil
 	Behind    func() time.Duration    // returns for how long the node has been behind the cluster, or 0; may be nil
 
+	// Fits returns an error if the nodes lack the memory for a change. It keeps dry runs from using that memory, and may
+	// be nil.
+	Fits func(change.Change) error
+
 	Incidents Incidents      // may be nil
 	Tracer    *assess.Tracer // shares the status report's work with the node; may be nil
 }

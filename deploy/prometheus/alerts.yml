@@ -434,13 +434,24 @@ groups:
           description: "Read the CA's error in the log, and check the zone's delegation and CAA records."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificaterenewalfailing
 
+      # The configuration and zones are near the [limit that the smallest node's memory sets](/docs/reference/limits#when-the-configuration-is-too-large).
+      # Beyond it, changes that add to them are refused.
+      - alert: MeridianMemoryLow
+        expr: max by (job) (meridian_node_state_memory_bytes / (meridian_node_state_memory_limit_bytes > 0)) > 0.8
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The configuration and zones take {{ $value | humanizePercentage }} of the memory that the smallest node has for them"
+          description: "Run `meridian status` to see what is large. Give every node more memory, or delete something."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianmemorylow
+
       # A node has [crashed repeatedly](/docs/reference/guarantees#crash-loops), and has paused its probes and transfers.
       - alert: MeridianCrashLoop
         expr: max_over_time(meridian_node_crash_loop[5m]) == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} keeps crashing and has paused its probes"
-          description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
+          description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor, pool or secondary zone that causes it."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancrashloop
 
       # A node has [stopped probing, or stopped updating its answers](/docs/operate/troubleshooting#a-node-is-slow-or-stuck).

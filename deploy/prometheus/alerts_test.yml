@@ -718,6 +718,29 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancertificaterenewalfailing
       - {alertname: MeridianCertificateRenewalFailing, eval_time: 130m}
 
+  - name: MeridianMemoryLow
+    interval: 1m
+    input_series:
+      - series: meridian_node_state_memory_bytes{job="meridian", instance="ns1"}
+        values: 70x49 90x49 70x49
+      - series: meridian_node_state_memory_limit_bytes{job="meridian", instance="ns1"}
+        values: 100x149
+      - series: meridian_node_state_memory_bytes{job="meridian", instance="ns2"}
+        values: 70x49 90x49 70x49
+      - series: meridian_node_state_memory_limit_bytes{job="meridian", instance="ns2"}
+        values: 0x149
+    alert_rule_test:
+      - {alertname: MeridianMemoryLow, eval_time: 45m}
+      - alertname: MeridianMemoryLow
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian}
+            exp_annotations:
+              summary: "The configuration and zones take 90% of the memory that the smallest node has for them"
+              description: "Run `meridian status` to see what is large. Give every node more memory, or delete something."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianmemorylow
+      - {alertname: MeridianMemoryLow, eval_time: 130m}
+
   - name: MeridianCrashLoop
     interval: 1m
     input_series:
@@ -731,7 +754,7 @@ tests:
           - exp_labels: {severity: critical, job: meridian, instance: ns1}
             exp_annotations:
               summary: "ns1 keeps crashing and has paused its probes"
-              description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it."
+              description: "Look in its log for a panic or an out-of-memory kill, and remove the monitor, pool or secondary zone that causes it."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancrashloop
       - {alertname: MeridianCrashLoop, eval_time: 130m}
 

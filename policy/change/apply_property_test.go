@@ -434,7 +434,7 @@ func FuzzApply(f *testing.F) {
 		{"dnssec.export", `{}`},
 		{"config.put", `{"config":{"zoneTransfers":[{"name":"x","zones":[null],"allow":["192.0.2.1"]}]},"merge":true}`},
 	} {
-		f.Add(Entry{entryHeader{Kind: forged.kind, Version: 1}, []byte(forged.body)}.Bytes())
+		f.Add(Entry{head: entryHeader{Kind: forged.kind, Version: 1}, body: []byte(forged.body)}.Bytes())
 	}
 
 	latest := staged.Clone()

@@ -71,7 +71,7 @@ func (b Batch) apply(tx *txn) error {
 		if err := part.applyScoped(p.Body); err != nil {
 			return partError(i, len(b.Parts), p.Body, err)
 		}
-		if k := KindOf(p.Body); k == "control.put" || k == "control.delete" {
+		if isControl(p.Body) {
 			drained = i
 		}
 
@@ -94,6 +94,12 @@ func (b Batch) apply(tx *txn) error {
 	tx.outcome.Made = strings.Join(made, " ")
 	tx.outcome.Revision = tx.Revision
 	return nil
+}
+
+// isControl reports whether a part of a batch creates or lifts a control.
+func isControl(b Body) bool {
+	kind := KindOf(b)
+	return kind == "control.put" || kind == "control.delete"
 }
 
 // partError attributes err to part i of a batch of n parts.

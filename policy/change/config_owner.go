@@ -167,7 +167,7 @@ func (tx *txn) checkForeignEndpoints(pool *policy.Pool, force bool) error {
 
 // checkEmptied rejects a write of objects that takes the last endpoint from a service, unless force is set.
 func (tx *txn) checkEmptied(before *policy.State, force bool) error {
-	if force || tx.Feature < feature.Owners {
+	if force || tx.sketching || tx.Feature < feature.Owners {
 		return nil
 	}
 	for _, e := range safety.NewlyEmpty(before, tx.State) {

@@ -62,6 +62,10 @@ func (tx *txn) flattenCaveat() string {
 // checkKeepsFlattened rejects a change to zones that removes all addresses of a flattened hostname. Deleting a record
 // that looks unused must not break a service's answers.
 func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
+	if tx.sketching {
+		return nil
+	}
+
 	var p apierr.Problems
 	var after *policy.State
 	forEachFlattened(tx.State, func(e *policy.Endpoint, id string, _ func() string) {

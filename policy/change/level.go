@@ -110,6 +110,9 @@ func CheckProposal(s *policy.State, b Body) error {
 
 // memberLevel returns the feature level that a member's settings need.
 func memberLevel(m policy.Member) int {
+	if m.Memory != 0 {
+		return feature.Memory
+	}
 	if m.DNSAddress != "" {
 		return feature.Islands
 	}

@@ -14,8 +14,9 @@ const entryFormat = 1
 // Entry is an encoded change on its way to the log. The node that receives the change encodes the body once, and those
 // bytes reach every node's journal unchanged. The leader only sets the clock in the header.
 type Entry struct {
-	head entryHeader
-	body []byte
+	head  entryHeader
+	body  []byte
+	value Body // the body before it was encoded, or after it was decoded
 }
 
 // entryHeader is the encoded envelope of a change: the kind and version of its body, and the other fields of [Change].
@@ -53,16 +54,25 @@ func NewEntry(c Change) (Entry, error) {
 			return Entry{}, apierr.Errorf(apierr.Invalid, "%s cannot be encoded: %v", k.name, err)
 		}
 	}
-	return Entry{entryHeader{k.name, k.version, c.Request, c.Actor, c.Person, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax, c.Loads, c.Undoes}, body}, nil
+	return Entry{entryHeader{k.name, k.version, c.Request, c.Actor, c.Person, c.From, c.Clock, c.IfMatch, c.Reason, c.Scopes, c.Override, c.Syntax, c.Loads, c.Undoes}, body, c.Body}, nil
 }
 
 // ParseEntry parses the output of [Entry.Bytes] from another node. It fails if Decode could not read it.
 func ParseEntry(b []byte) (Entry, error) {
 	e, err := parseEnvelope(b)
-	if err == nil {
-		_, err = e.decode(nil)
+	if err != nil {
+		return e, err
 	}
+
+	c, err := e.decode(nil)
+	e.value = c.Body
 	return e, err
+}
+
+// Change returns the change that the entry encodes. The caller must not modify its body.
+func (e Entry) Change() Change {
+	h := e.head
+	return Change{Request: h.Request, Actor: h.Actor, Person: h.Person, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax, Loads: h.Loads, Undoes: h.Undoes, Body: e.value}
 }
 
 // Request returns the change's request ID.
@@ -154,8 +164,7 @@ func parseEnvelope(b []byte) (e Entry, err error) {
 
 // decode decodes the entry's body, if its kind is in only or only is nil.
 func (e Entry) decode(only map[string]bool) (Change, error) {
-	h := e.head
-	c := Change{Request: h.Request, Actor: h.Actor, Person: h.Person, From: h.From, Clock: h.Clock, IfMatch: h.IfMatch, Reason: h.Reason, Scopes: h.Scopes, Override: h.Override, Syntax: h.Syntax, Loads: h.Loads, Undoes: h.Undoes}
+	h, c := e.head, e.Change()
 	if only != nil && !only[h.Kind] {
 		return c, apierr.Errorf(apierr.Unsupported, "a change of kind %q is not allowed inside a batch or draft; send it in a request of its own", h.Kind)
 	}

@@ -15,7 +15,7 @@ import (
 // checkSafety checks the result of a change against the safety rules, and its overrides against the rules that it
 // breaks. Every change to what is served must pass through here once it is complete.
 func (tx *txn) checkSafety(before *policy.State) error {
-	if tx.inBatch || tx.checkPerControl {
+	if tx.inBatch || tx.checkPerControl || tx.sketching {
 		return nil
 	}
 

@@ -93,25 +93,34 @@ type CommitStaged struct {
 }
 
 func (b CommitStaged) apply(tx *txn) error {
-	s, ok := tx.Staged.Get(b.ID)
+	body, err := b.staged(tx.State)
+	if err != nil {
+		return err
+	}
+
+	tx.Staged.Delete(b.ID)
+	*tx.effectiveBody = body
+	return tx.applyScoped(body)
+}
+
+// staged verifies and decodes the body that the commit refers to.
+func (b CommitStaged) staged(state *policy.State) (Body, error) {
+	s, ok := state.Staged.Get(b.ID)
 	if !ok || len(s.Chunks) != b.Chunks {
-		return apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
+		return nil, apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) is not whole: %d of %d chunks are there; start the write again", b.ID, len(s.Chunks), b.Chunks)
 	}
 
 	data := bytes.Join(s.Chunks, nil)
 	if sum := sha256.Sum256(data); !bytes.Equal(sum[:], b.SHA256) {
-		return apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) does not have the checksum it was sent with; start the write again", b.ID)
+		return nil, apierr.Errorf(apierr.Conflict, "the staged write %q (a large change that is replicated in chunks) does not have the checksum it was sent with; start the write again", b.ID)
 	}
 
 	c, err := Decode(data)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if _, nested := c.Body.(*CommitStaged); nested {
-		return apierr.Errorf(apierr.Invalid, "a staged write (a large change that is replicated in chunks) cannot contain the command that commits another staged write")
+		return nil, apierr.Errorf(apierr.Invalid, "a staged write (a large change that is replicated in chunks) cannot contain the command that commits another staged write")
 	}
-
-	tx.Staged.Delete(b.ID)
-	*tx.effectiveBody = c.Body
-	return tx.applyScoped(c.Body)
+	return c.Body, nil
 }

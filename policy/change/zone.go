@@ -75,6 +75,10 @@ func (tx *txn) putZone(z *dnszone.Zone) error {
 // findServiceConflict returns the first steered name that conflicts with the zone's records, and the conflict. If only
 // is not nil, it checks only the names in it.
 func (tx *txn) findServiceConflict(z *dnszone.Zone, only map[dnszone.Name]int) (dnszone.Name, error) {
+	if tx.sketching {
+		return "", nil
+	}
+
 	services := tx.Services.Refs
 	if only != nil {
 		steered := tx.SteeredBy(slices.Collect(maps.Keys(only))...)

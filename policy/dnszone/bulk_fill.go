@@ -74,7 +74,7 @@ func (f *Filler) Put(name Name, set RRset) error {
 		}
 	}
 
-	f.zone.Records += len(set.Data)
+	f.zone.count(name, set, 1)
 	if sameName {
 		f.owner.RRsets = append(f.owner.RRsets, set)
 		return nil

@@ -53,7 +53,7 @@ func TestFillerMatchesSet(t *testing.T) {
 		}
 
 		fill.Finish()
-		if other.Records != one.Records || other.Owners.Sum() != one.Owners.Sum() || other.Owners.Len() != one.Owners.Len() {
+		if other.Records != one.Records || other.Bytes != one.Bytes || other.Owners.Sum() != one.Owners.Sum() || other.Owners.Len() != one.Owners.Len() {
 			t.Fatalf("seed %d: %d records, %d owners, sum %x, and Set makes %d, %d, %x", seed, other.Records, other.Owners.Len(), other.Owners.Sum(), one.Records, one.Owners.Len(), one.Owners.Sum())
 		}
 

@@ -54,6 +54,7 @@ type Zone struct {
 	Rev     uint64
 	Owners  *cowtree.Tree[*Owner] // by Name.Key
 	Records int                   // total number of records
+	Bytes   int                   // total length of the RRsets' names and RDATA
 }
 
 // New returns a zone without records.
@@ -128,7 +129,7 @@ func (z *Zone) Set(name Name, set RRset) error {
 		next.Children = old.Children
 		for _, s := range old.RRsets {
 			if s.Type == set.Type {
-				z.Records -= len(s.Data)
+				z.count(name, s, -1)
 			} else {
 				next.RRsets = append(next.RRsets, s)
 			}
@@ -137,7 +138,7 @@ func (z *Zone) Set(name Name, set RRset) error {
 
 	if len(set.Data) > 0 {
 		next.RRsets = append(next.RRsets, set)
-		z.Records += len(set.Data)
+		z.count(name, set, 1)
 		slices.SortFunc(next.RRsets, func(a, b RRset) int { return int(a.Type) - int(b.Type) })
 	}
 
@@ -151,6 +152,15 @@ func (z *Zone) Set(name Name, set RRset) error {
 		UnlinkOwner(z.Owners, z.Name, name)
 	}
 	return nil
+}
+
+// count adds an RRset to the zone's totals if sign is 1, and subtracts it if sign is -1.
+func (z *Zone) count(name Name, set RRset, sign int) {
+	z.Records += sign * len(set.Data)
+	z.Bytes += sign * len(name)
+	for _, d := range set.Data {
+		z.Bytes += sign * len(d)
+	}
 }
 
 // LinkOwner increments the child count of a new owner's parent, and creates any missing empty non-terminals up to the apex.

@@ -263,7 +263,7 @@ func TestZoneSetRefuses(t *testing.T) {
 		}
 	}
 
-	if z.Owners.Len() != 0 || z.Records != 0 {
+	if z.Owners.Len() != 0 || z.Records != 0 || z.Bytes != 0 {
 		t.Error("a refused Set left something behind")
 	}
 	if z.SOA() != nil || z.Owner(z.Name) != nil {

@@ -12,6 +12,7 @@ const (
 	UnknownAirport = "unknown-airport" // a place names no known airport
 	NoRoute        = "no-route"        // this version has no such API route
 	NoRollback     = "no-rollback"     // the change is too large for the history
+	NoMemory       = "no-memory"       // a node would lack the memory for the state after the change
 	ControlBack    = "control-back"    // a restore brought a control back
 	NotMember      = "not-a-member"    // the calling node was removed from the cluster
 	LeftBehind     = "left-behind"     // the cluster was recovered without the calling node

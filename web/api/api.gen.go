@@ -5275,6 +5275,9 @@ type MemberStatus struct {
 	// Examples: 30s
 	LastHeard Duration `json:"lastHeard"`
 
+	// Memory The bytes of memory that the node may use. Absent for an agent, if it is unknown, and below feature level 17.
+	Memory int64 `json:"memory,omitempty,omitzero"`
+
 	// Node The node's label.
 	Node string `json:"node"`
 

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/admission"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alerting"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/apiserver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
@@ -118,6 +119,7 @@ type Node struct {
 	leaders      *membership.LeaderTracker
 	freshness    *freshness.Tracker
 	losses       *losses.Watcher
+	admission    *admission.Gate
 	upgradeTimer leader.UpgradeTimer
 	validated    change.ValidationCache // shared by the log, dry runs and canaries
 

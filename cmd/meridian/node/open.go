@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/admission"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
@@ -106,6 +107,7 @@ func newNode(cfg Config, opts Options) *Node {
 		Outdated: func() bool { return n.publisher.ServesFallback() },
 		Removed:  func() bool { return n.members.IsRemoved() },
 	}
+	n.admission = &admission.Gate{Node: cfg.Node, Memory: opts.Memory, State: n.appliedState, Log: n.log}
 	n.vantage.Reports.Clock = n.clock
 	n.peers = &rpc.Client{
 		Self: n.id.Get, Silence: n.vantage.Reports.Silence,
@@ -284,6 +286,7 @@ func (n *Node) openProber() (err error) {
 	}
 
 	v := n.vantage
+	v.Postponed = func() bool { return n.crashes.Paused() && n.admission.HasManyChecks() }
 	v.Prober, v.References, err = vantage.NewProber(
 		n.cfg, n.crashes, n.secret, v.SteeredNames, v.Standbys, record, n.log, n.registry)
 	return err

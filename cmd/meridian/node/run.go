@@ -29,6 +29,8 @@ import (
 // Run serves until ctx is done or a new process has replaced this one. It stops the API and Raft first, then the
 // journal and publisher, and DNS last.
 func (n *Node) Run(ctx context.Context) error {
+	n.crashes.Begin()
+
 	dnsCtx, cancelDNS := context.WithCancel(context.WithoutCancel(ctx))
 	var dnsDone sync.WaitGroup
 	dnsDone.Go(func() { _ = n.dns.Run(dnsCtx) }) // it never fails
@@ -206,6 +208,7 @@ func (n *Node) steps() []timing.Step {
 		{Interval: time.Second, Do: n.island.Poll},
 		{Interval: time.Second, Do: freeze},
 		{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},
+		{Interval: time.Second, Do: func(context.Context) { n.admission.Usage() }},
 		{Interval: requests.Interval, Do: n.requests.Poll},
 	}
 }
@@ -260,6 +263,10 @@ func (n *Node) newDuties(term *leader.Term) *leader.Duties {
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
 		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated, Published: n.publisher.Snapshot,
 		Adoptable: n.island.Adoptable, ReplaceFailing: n.hostnames.ReplaceFailing, Windows: n.Windows,
+		HandOver: func(ctx context.Context, id string) error {
+			_, _, err := n.members.StepDown(ctx, n.id.Get(), id)
+			return err
+		},
 	}
 }
 

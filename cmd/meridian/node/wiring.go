@@ -74,7 +74,7 @@ func (n *Node) connectCluster() {
 		Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		SavedAhead: raftstore.SavedClockAhead(n.dir.Path(datadir.RaftDir)), OnState: n.applyState,
 		OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes,
-		Lead: n.lead,
+		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit,
 	})
 
 	n.connectIsland()
@@ -202,7 +202,7 @@ func (n *Node) connectStatus() {
 		State: n.State, Logs: n.requests.Logs, Journal: n.journal, Backups: n.backups, Files: n.files, ACME: n.acme,
 		Port: n.port, Peers: n.peers, Members: n.members, Leaders: n.leaders, Freshness: n.freshness,
 		Upgrade: &n.upgradeTimer, DNS: n.dns, DNSReach: n.dnsReach, Publisher: n.publisher, Outgoing: n.outgoing,
-		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses,
+		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses, Admission: n.admission,
 		Wall: func() time.Time { return n.wall() },
 	}
 }
@@ -241,6 +241,14 @@ func (n *Node) connectTelemetry() {
 
 // actor returns the name under which this node's own changes appear in the audit log.
 func (n *Node) actor() string { return "node/" + n.cfg.Node }
+
+// appliedState returns the newest state that this node has applied. State may not include the last commit yet.
+func (n *Node) appliedState() *policy.State {
+	if store := n.members.RaftStore(); store != nil {
+		return store.State()
+	}
+	return n.State()
+}
 
 // yield lets a burst of verdicts go first. Components that are created before the publisher can take it as a function.
 func (n *Node) yield(ctx context.Context) { n.publisher.Yield(ctx) }

@@ -18,6 +18,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 )
@@ -37,6 +38,7 @@ type Guard struct {
 	path    string
 	log     *slog.Logger
 	crashes int // before this start
+	begin   sync.Once
 
 	pausedUntil atomic.Pointer[time.Time] // nil unless work is paused
 	released    chan struct{}             // closed when work may start
@@ -64,6 +66,15 @@ func pauseDuration(crashes int) time.Duration {
 	return min(d, maxPause)
 }
 
+// Begin records this start as a crash. Call it before any work that might crash, if that comes before Run.
+func (g *Guard) Begin() {
+	g.begin.Do(func() {
+		if err := g.record(g.crashes + 1); err != nil {
+			g.log.Warn("cannot record this start, so a crash loop would go unnoticed", "error", err)
+		}
+	})
+}
+
 // Run records this start and releases the work, after a pause if there is a crash loop. It clears the counter and
 // returns when the work has run for long enough, or when ctx ends and clean reports that the stop was asked for.
 //
@@ -71,10 +82,7 @@ func pauseDuration(crashes int) time.Duration {
 // errors alternate. Counting the error would pause probes for a cause that has nothing to do with them, such as a
 // refused join.
 func (g *Guard) Run(ctx context.Context, clean func() bool) {
-	if err := g.record(g.crashes + 1); err != nil {
-		g.log.Warn("cannot record this start, so a crash loop would go unnoticed", "error", err)
-	}
-
+	g.Begin()
 	if until := g.pausedUntil.Load(); until != nil {
 		g.log.Error(g.Err().Error())
 		if sleep(ctx, time.Until(*until)) {
@@ -129,7 +137,7 @@ func (g *Guard) Err() error {
 		return nil
 	}
 	return fmt.Errorf("crashed %d times in a row soon after starting, so probes, health votes and incoming transfers are paused until %s; "+
-		"look in its log for a panic or an out-of-memory kill, and remove the monitor or secondary zone that causes it",
+		"look in its log for a panic or an out-of-memory kill, and remove the monitor, pool or secondary zone that causes it",
 		g.crashes, until.UTC().Format("15:04:05Z"))
 }
 

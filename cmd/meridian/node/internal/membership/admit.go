@@ -75,7 +75,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	actor := "node/" + m.Config.Node
 	next := atLevel(policy.Member{
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
-		DNSAddress: r.DNSAddress,
+		DNSAddress: r.DNSAddress, Memory: r.Memory,
 	}, s.Feature)
 
 	body := change.PutMember{Member: next}

@@ -52,8 +52,9 @@ func (m *Manager) saveClock(ctx context.Context) {
 	}
 }
 
-// announce updates this node's member record if its addresses, region or feature level have changed. A node that has
-// moved may have no leader, because the leader calls its old address. It then sends the record through any other node.
+// announce updates this node's member record if its addresses, region, memory or feature level have changed. A node
+// that has moved may have no leader, because the leader calls its old address. It then sends the record through any
+// other node.
 func (m *Manager) announce(ctx context.Context) error {
 	record, ok := m.State().Members.Get(m.ID.Get())
 	next := atLevel(m.ownRecord(), m.State().Feature)
@@ -111,6 +112,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		member.API = ""
 		member.DNS = nil
 		member.DNSAddress = ""
+		member.Memory = 0
 	}
 	if reflect.DeepEqual(member, record) {
 		return nil, nil

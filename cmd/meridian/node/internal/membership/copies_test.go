@@ -44,3 +44,12 @@ func TestDNSAddressWaitsForItsLevel(t *testing.T) {
 		}
 	}
 }
+
+// An older node would drop the field, and its state hash would differ.
+func TestMemoryIsAnnouncedFromItsLevel(t *testing.T) {
+	for level, want := range map[int]int64{feature.Memory - 1: 0, feature.Memory: 1 << 30} {
+		if got := atLevel(policy.Member{Memory: 1 << 30}, level).Memory; got != want {
+			t.Errorf("at level %d the record has a memory of %d, want %d", level, got, want)
+		}
+	}
+}

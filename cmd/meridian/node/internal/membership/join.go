@@ -103,6 +103,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	}
 
 	request := joinRequest(m.Config, id, csr)
+	request.Memory = m.Memory
 	request.Replaces = m.previousID()
 	reply, err := m.requestJoin(ctx, addr, request)
 	if err != nil {

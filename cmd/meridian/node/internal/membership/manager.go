@@ -59,10 +59,12 @@ type Deps struct {
 	Notify   func(line string) // shows the operator a new admin token; may be nil
 	Terminal bool              // the token itself may be shown, not only its path
 	Began    time.Time         // when the node began to start
+	Memory   int64             // bytes that the process may use; 0 if unknown
 
 	SavedAhead time.Duration // the previous process's result of ClockAhead
 
 	Validated *change.ValidationCache // passed to the Raft store; may be nil
+	Admit     raftstore.Admission     // likewise
 
 	ID        *ID // set by the Manager
 	State     func() *policy.State
@@ -230,6 +232,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		OnLost:    m.handleLostLog,
 		Where:     m.AddressOf,
 		Validated: m.Validated,
+		Admit:     m.Admit,
 	})
 	if err != nil {
 		return err
@@ -292,6 +295,7 @@ func (m *Manager) runStore(outer context.Context) error {
 func (m *Manager) ownRecord() policy.Member {
 	member := MemberRecord(m.Config, m.ID.Get())
 	member.DNSAddress = nodeconfig.DNSAddress(m.Config)
+	member.Memory = m.Memory
 	return member
 }
 
@@ -303,6 +307,9 @@ func atLevel(member policy.Member, level int) policy.Member {
 	}
 	if level < feature.Islands || member.Agent {
 		member.DNSAddress = ""
+	}
+	if level < feature.Memory || member.Agent {
+		member.Memory = 0
 	}
 	return member
 }

@@ -200,6 +200,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	alarms.AddHashMismatches(hashes, &c.Amiss)
 	dnsreach.AddAlarms(found.replies, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
+	svc.Admission.AddAlarm(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)
 	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Amiss)
 	dnssec.AddAlarms(s, &c.Amiss)

@@ -18,6 +18,10 @@ func (svc *Service) RegisterMetrics(registry prometheus.Registerer) {
 
 	gauge("memory_available_bytes", "The memory that this process may use, as limited by its cgroup, its data limit or the machine, or 0 if that is unknown.",
 		func() float64 { return float64(svc.Memory) })
+	gauge("state_memory_bytes", "The estimated memory that the configuration and zones need on each node, including room for a failover and a restart.",
+		func() float64 { return float64(svc.Admission.Usage().Bytes()) })
+	gauge("state_memory_limit_bytes", "The estimate beyond which changes are refused, which follows from the smallest node's memory. It is 0 if no node knows its memory.",
+		func() float64 { return float64(svc.Admission.Usage().Limit()) })
 	gauge("leaderless_seconds", "The time since this node last had a leader, or 0 while it has one. Without a leader, DNS is still served, but changes and expiries wait.",
 		func() float64 { return svc.Leaders.Leaderless().Seconds() })
 	gauge("behind_seconds", "How long this node has been unable to confirm that it serves the cluster's latest changes, or 0 while it is up to date. After `cluster.grace`, it decides health by itself.",

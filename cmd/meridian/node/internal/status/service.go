@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/admission"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
@@ -52,6 +53,7 @@ type Service struct {
 	Freshness *freshness.Tracker
 	Losses    *losses.Watcher
 	Upgrade   *leader.UpgradeTimer
+	Admission *admission.Gate
 
 	// Serving and probing.
 	DNS        *dnsserver.Server
