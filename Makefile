@@ -26,7 +26,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 .PHONY: build run ui docs site packages geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-race test-unprivileged test-replay peers
 .PHONY: fuzz sim sim-clients e2e faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
-.PHONY: bench bench-everything bench-burst bench-age bench-drills soak harm real-clients brownouts oceans roles
+.PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills soak harm real-clients brownouts oceans roles
 
 ##@ Build
 
@@ -247,6 +247,9 @@ bench-everything: ## failovers, drains, plans and more with every feature switch
 
 bench-burst: ## the memory of a node with 10,000 services in 2 GiB, and the time of a drain, during bursts on every route (needs nsd)
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBurst -timeout 60m ./cmd/meridian/test/bench
+
+bench-memory: ## five shapes of configuration grown until a node with 1 GiB refuses more, and its peak in a lost region and a restart (needs nsd)
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchMemory -timeout 90m ./cmd/meridian/test/bench
 
 DAYS ?= 365
 bench-age: ## the cost of a start and a write on three nodes, over DAYS of deployments and autoscaling; DAYS=30 takes three minutes

@@ -462,6 +462,12 @@ type backends struct {
 
 func startBackends(t *testing.T, hosts []string) *backends {
 	b := &backends{port: peertest.CommonPort(t, hosts[:1])}
+	b.listen(t, hosts)
+	return b
+}
+
+// listen serves the endpoints at some hosts until the test ends.
+func (b *backends) listen(t *testing.T, hosts []string) {
 	server := &http.Server{Handler: b}
 	t.Cleanup(func() { server.Close() })
 
@@ -472,7 +478,6 @@ func startBackends(t *testing.T, hosts []string) *backends {
 		}
 		go func() { _ = server.Serve(l) }()
 	}
-	return b
 }
 
 func (b *backends) ServeHTTP(w http.ResponseWriter, r *http.Request) {
