@@ -16,6 +16,9 @@ const maxEscapeWarnings = 10
 // followControls keeps the controls on the servers that a change renames, and warns of the servers that escape them. It must
 // run when the configuration is complete, and before the safety check. Later calls do nothing.
 func (tx *txn) followControls(before *policy.State) {
+	if tx.sketching { // a sketch is not validated, so its templates may form a cycle
+		return
+	}
 	if tx.transition != nil || tx.Feature < feature.Codes || !changesEndpoints(before, tx.State) { // below that level, warnings are hashed
 		return
 	}

@@ -281,3 +281,11 @@ func TestScopedTokenLiftsItsOwnDrain(t *testing.T) {
 		mustEqual(t, "the acceptance of her lift", tm.apply(by("ann", DeleteControl{ID: id})).Refused == nil, level == feature.OwnLifts)
 	}
 }
+
+func TestSketchFollowsNoControls(t *testing.T) {
+	tm := newTeam(t, feature.Renames, teamDocument)
+	id := tm.drain("pool/main")
+
+	rename := Batch{Parts: []Part{{Body: configOf(t, edited(t, teamDocument, renameMain...))}}}
+	mustList(t, "the targets", Sketch(tm.s, Change{Body: rename}).Controls.Ref(id).Targets(), "pool/main")
+}
