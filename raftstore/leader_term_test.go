@@ -62,7 +62,16 @@ func TestLeadRunsDutiesOnTheLeader(t *testing.T) {
 
 // A planned stop transfers leadership, so the followers never time out.
 func TestStopTransfersLeadership(t *testing.T) {
-	c := newCluster(t, 3)
+	c := newCluster(t, 3, func(i int, cfg *Config) {
+		timeout := 3 * time.Second
+		if i > 0 {
+			timeout = 2 * testTimeout // so that only a transfer can start an election
+		}
+
+		cfg.HeartbeatTimeout, cfg.ElectionTimeout, cfg.LeaseTimeout = timeout, timeout, timeout
+		cfg.WatchInterval = timeout
+	})
+
 	old := c.leader()
 	rest := c.followers()
 	term := rest[0].store.Status().Term

@@ -42,9 +42,8 @@ func TestE2ECrashLoop(t *testing.T) {
 	harness.Eventually(t, time.Minute, "the paused node takes a write", func() error {
 		return c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(c.DefaultConfig(harness.FastMonitor, 6)), nil)
 	})
-	if out, err := c.RunCLI(0, "dig", "www."+c.Zone); err != nil || !strings.Contains(out, "NOERROR") {
-		t.Errorf("the paused node does not answer: %v\n%s", err, out)
-	}
+	harness.AwaitAddress(t, "the paused node", crashing.DNSAddr, "www."+c.Zone)
+	harness.Eventually(t, time.Minute, "the node is still paused", alarmed(true))
 
 	c.Must(crashing.Cmd.Process.Signal(syscall.SIGTERM))
 	<-crashing.Exited

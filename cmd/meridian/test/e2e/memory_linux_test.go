@@ -75,9 +75,12 @@ func TestE2ECrashLoopOfChecks(t *testing.T) {
 			t.Fatal("the node has the memory for its checks, so this test needs more of them")
 		}
 	}
-	if count, _ := os.ReadFile(filepath.Join(node.DataDir, crashloop.File)); string(count) != "3\n" {
+
+	counter := filepath.Join(node.DataDir, crashloop.File)
+	if count, _ := os.ReadFile(counter); string(count) != "3\n" {
 		t.Fatalf("the node has counted %q crashes, want 3", count)
 	}
+	c.Must(os.WriteFile(counter, []byte("9\n"), 0o600)) // for a pause that outlasts the test
 
 	c.Start(0)
 	harness.AwaitAddress(t, "the node", node.DNSAddr, "ns1.example.com")

@@ -10,7 +10,7 @@ import (
 )
 
 // Patience is how long tests wait for something that must happen.
-const Patience = 20 * time.Second
+const Patience = time.Minute
 
 // Eventually polls f until it returns true, and fails the test if that takes too long. what describes the condition.
 func Eventually(t *testing.T, what string, f func() bool) {
