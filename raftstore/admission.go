@@ -9,7 +9,7 @@ import (
 )
 
 // An Admission refuses a change, or lets it enter the log. In that case, the store calls done once State includes the
-// change, or the attempt has failed.
+// change, the attempt has failed, or the leader's term has ended.
 //
 // The leader asks about every entry, and only when State includes all entries of earlier terms. The node that proposes a
 // staged write also asks about its whole change, before the first chunk.

@@ -56,3 +56,31 @@ func TestAdmission(t *testing.T) {
 	follower.write("small")
 	eventually(t, "every admitted change is done", func() bool { return pending.Load() == 0 })
 }
+
+// Raft may never complete a proposal that is in flight when it stops.
+func TestAdmissionEndsWithTheTerm(t *testing.T) {
+	var admitted, finished atomic.Bool
+	c := newCluster(t, 1, func(_ int, cfg *Config) {
+		cfg.Admit = func(ch change.Change) (func(), *apierr.Error) {
+			if ch.Actor != "stuck" {
+				return func() {}, nil
+			}
+
+			admitted.Store(true)
+			return func() { finished.Store(true) }, nil
+		}
+	})
+
+	leader := c.leader()
+	leader.faults.set(func(op string) error {
+		if op == "StoreLogs" && admitted.Load() {
+			<-t.Context().Done()
+		}
+		return nil
+	})
+
+	go func() {
+		_, _ = leader.store.Propose(t.Context(), change.Change{Actor: "stuck", Body: change.PutZone{Zone: zoneOfSize("example.", 100)}})
+	}()
+	eventually(t, "the change is done while the disk still hangs", finished.Load)
+}

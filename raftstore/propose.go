@@ -240,10 +240,15 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 		return repeated, s.confirmLead(ctx, inst)
 	}
 
+	// Raft may never complete the future. By the next term, State includes the change or it is lost.
+	stop := context.AfterFunc(lt.ctx, done)
+
 	inst.inFlight.Add(1)
 	o, err := await(ctx, inst, func() (policy.Outcome, error) {
 		defer func() {
-			done()
+			if stop() {
+				done()
+			}
 			inst.commitDone()
 			<-s.proposalSlots
 		}()
