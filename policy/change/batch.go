@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -51,6 +52,10 @@ func (b Batch) apply(tx *txn) error {
 
 	tx.inBatch = true // safety is checked on the combined result
 	before, drained := tx.Clone(), len(b.Parts)-1
+
+	// Record options evaluate the steering that earlier parts have left, so even a sketch must validate those.
+	sketchParts := tx.sketching && !slices.ContainsFunc(b.Parts, func(p Part) bool { return recordOptionsOf(p.Body) != RecordOptions{} })
+
 	var made []string
 	for i, p := range b.Parts {
 		if isUndo {
@@ -65,6 +70,7 @@ func (b Batch) apply(tx *txn) error {
 
 		part := *tx
 		part.change, part.outcome = &c, &policy.Outcome{}
+		part.sketching = sketchParts
 		if !batchable[KindOf(p.Body)] {
 			return partError(i, len(b.Parts), p.Body, apierr.Errorf(apierr.Invalid, "this change cannot be part of a batch; send it in a request of its own"))
 		}

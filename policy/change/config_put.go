@@ -289,9 +289,6 @@ func addChecks(live map[string]bool, pool *policy.Pool) {
 // validateConfig validates the configuration against itself and the zones. If objects is set, configuration objects
 // have changed, so it also assigns IDs to new ones and drops the data of deleted ones.
 func (tx *txn) validateConfig(before *policy.State, objects, force bool) error {
-	if tx.sketching && tx.inBatch && tx.records.ReplaceRecords { // a later part may need the records gone
-		return tx.replaceRecords(tx.Config().Services)
-	}
 	if tx.sketching {
 		return nil
 	}

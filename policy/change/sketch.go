@@ -10,7 +10,7 @@ import (
 
 // Sketch returns a state with the objects and records that a change would leave, from which to estimate their size. It
 // skips validation and safety rules, so its cost follows the change and not the state, and the result may be invalid.
-// For a new draft or canary, it sketches the draft's change.
+// Only a batch with [RecordOptions] is validated. For a new draft or canary, it sketches the draft's change.
 //
 // Sketch returns s itself for a change that it finds would be refused, and for the kinds that cannot add much: deletions,
 // controls, verdicts, tokens, users and keys, and the leader's bookkeeping.
@@ -19,7 +19,7 @@ func Sketch(s *policy.State, c Change) *policy.State {
 		return s
 	}
 
-	tx := (*ValidationCache)(nil).newTrial(s, c)
+	tx := new(ValidationCache).newTrial(s, c)
 	tx.sketching = true
 	if tx.sketch(c.Body) != nil {
 		return s

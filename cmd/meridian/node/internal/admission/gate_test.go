@@ -317,3 +317,20 @@ func TestInvalidChangesAreBounded(t *testing.T) {
 		t.Errorf("%v, want it left to validation", err)
 	}
 }
+
+// Record options evaluate the steering, which would never end for a template that refers to itself.
+func TestInvalidBatchesAreBounded(t *testing.T) {
+	c := newCluster(t)
+	cycle := merge(`{"templates":[{"name":"t","steer":{"weighted":[` + list(64, func(int) string { return `{"template":"t"}` }) + `,{"pool":"web"}]}}],
+		"services":[{"name":"www.example.com","steer":{"template":"t"}}]}`)
+
+	replacing := cycle
+	replacing.ReplaceRecords = true
+	keeping := change.DeleteObject{Object: "service/www.example.com", RecordOptions: change.RecordOptions{KeepRecords: true}}
+
+	for _, b := range []change.Body{batch(cycle), batch(replacing), batch(cycle, keeping), draft(cycle)} {
+		if err := c.Check(change.Change{Body: b}); err != nil {
+			t.Errorf("%v, want it left to validation", err)
+		}
+	}
+}
