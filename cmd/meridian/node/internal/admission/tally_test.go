@@ -60,6 +60,18 @@ func TestCountsAgree(t *testing.T) {
 	}
 }
 
+func TestPoolsAcrossRegionsShareAClassifier(t *testing.T) {
+	c := newCluster(t)
+	for i, weight := range []int{1, 1, 1, 2} { // the last pool has another centre
+		c.apply(merge(fmt.Sprintf(`{"services":[{"name":"s%d.example.com","steer":{"nearest":[{"pool":"web"},{"pool":"p%[1]d"}]}}],
+			"pools":[{"name":"p%[1]d","region":"us","endpoints":[{"name":"a","address":"10.0.0.1"},{"name":"b","address":"10.0.0.2","region":"eu","weight":%d}]}]}`, i, weight)))
+	}
+
+	if got := c.Usage().size[classifiers]; got != 2 {
+		t.Errorf("%d classifiers, want 2", got)
+	}
+}
+
 // A hundredth of each size in the manual, taken a hundred times, must raise no alarm.
 func TestSizesInTheManualFit(t *testing.T) {
 	pools := func(n int, monitor string) string {

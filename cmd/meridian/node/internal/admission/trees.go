@@ -158,20 +158,26 @@ func mixList[T comparable](sum uint64, list []T) uint64 {
 	return mix(sum, len(list))
 }
 
-// poolPlace returns a hash that is equal for pools in the same place. A pool in several regions has a place of its own.
+// poolPlace returns a hash that is equal for pools in the same place. That of a pool in several regions follows from its
+// endpoints' regions and weights.
 func poolPlace(s *policy.State, name string) uint64 {
 	o := s.Pools.Ref(name)
 	if o == nil {
 		return 0
 	}
 
-	region := o.Spec.Region
+	var centroid uint64
+	region, mixed := o.Spec.Region, false
 	for i := range o.Spec.Endpoints {
-		own := o.Spec.Endpoints[i].RegionOr(&o.Spec)
-		if i > 0 && own != region {
-			return mix(1, name)
-		}
+		e := &o.Spec.Endpoints[i]
+		own := e.RegionOr(&o.Spec)
+		mixed = mixed || (i > 0 && own != region)
 		region = own
+		centroid = mix(mix(centroid, own), e.WeightOr1())
+	}
+
+	if mixed {
+		return centroid
 	}
 	return mix(0, region)
 }
