@@ -1,6 +1,7 @@
 package health
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -17,6 +18,9 @@ const (
 	collapseTime = units.Duration(2 * time.Second)
 	// backlogTime is how long it may take to pass them again once its load has fallen.
 	backlogTime = units.Duration(30 * time.Second)
+	// maxMoveTime is the most of a TTL that counts. Caches expire evenly, so the load shifts long before the last has, and a
+	// dead server must not keep its share for minutes.
+	maxMoveTime = units.Duration(30 * time.Second)
 
 	// firstPause is the wait after a spread that did not help. It doubles with each further one, at most maxDoublings times.
 	firstPause   = units.Duration(2 * time.Minute)
@@ -76,6 +80,7 @@ type chaseGroup struct {
 
 	toFail    units.Duration // the longest time from an answer that overloads a server to its verdict
 	toRecover units.Duration // likewise, from an answer that relieves it
+	skew      units.Duration // the longest time between the verdicts on servers that fail at once
 }
 
 func newChaseGroup(s *policy.State, checks []policy.Check, c Chase, now int64) *chaseGroup {
@@ -86,7 +91,7 @@ func newChaseGroup(s *policy.State, checks []policy.Check, c Chase, now int64) *
 
 		before := len(g.verdicts)
 		for ; at < len(checks) && strings.HasPrefix(checks[at].ID, prefix); at++ {
-			g.add(s.Verdicts.Ref(checks[at].ID), &checks[at], c.TTL)
+			g.add(s.Verdicts.Ref(checks[at].ID), &checks[at], min(c.TTL, maxMoveTime))
 		}
 		if len(g.verdicts) > before {
 			g.endpoints++
@@ -110,10 +115,19 @@ func (g *chaseGroup) add(v *policy.Verdict, c *policy.Check, ttl units.Duration)
 	g.began = max(g.began, v.Relapse.Spread)
 	g.toFail = max(g.toFail, ttl+collapseTime+c.Monitor.DetectionTime(1))
 	g.toRecover = max(g.toRecover, toRecover)
+	g.skew = max(g.skew, c.Monitor.Interval+c.Monitor.Timeout)
 }
 
-// looksOverloaded reports whether a spread should start: no server has outlasted the arrival of its clients, and for at
-// least one of them it is time to try.
+// failedTogether reports whether all the servers last failed at once, and not in turn. They had their usual shares then,
+// so the cause is one that a spread cannot remove, such as a database that they share.
+func (g *chaseGroup) failedTogether() bool {
+	byFailure := func(a, b *policy.Verdict) int { return cmp.Compare(a.Relapse.Failed, b.Relapse.Failed) }
+	first, last := slices.MinFunc(g.verdicts, byFailure), slices.MaxFunc(g.verdicts, byFailure)
+	return elapsed(first.Relapse.Failed, last.Relapse.Failed) <= g.skew
+}
+
+// looksOverloaded reports whether a spread should start: the servers fail in turn, none has outlasted the arrival of its
+// clients, and for at least one of them it is time to try.
 func (g *chaseGroup) looksOverloaded() bool {
 	outlasts := func(v *policy.Verdict) bool {
 		return v.Relapse.Lasted > g.toFail || (passes(v) && elapsed(max(v.Relapse.Passed, v.Since), g.now) > g.toFail)
@@ -122,7 +136,7 @@ func (g *chaseGroup) looksOverloaded() bool {
 		r := v.Relapse
 		return r.Tries <= 0 || elapsed(r.Ended, g.now) >= firstPause<<min(r.Tries-1, maxDoublings)
 	}
-	return g.endpoints > 1 && !slices.ContainsFunc(g.verdicts, outlasts) && slices.ContainsFunc(g.verdicts, isDue)
+	return g.endpoints > 1 && !g.failedTogether() && !slices.ContainsFunc(g.verdicts, outlasts) && slices.ContainsFunc(g.verdicts, isDue)
 }
 
 // spread makes the group's servers part of a spread that began at some time. It keeps what another chase has planned.

@@ -68,7 +68,7 @@ func (w *world) isKnockedOut(p *pool, id string, m *moment) bool {
 	return m.second < s.backAt
 }
 
-// relapseKinds are the worlds whose servers fail because they have clients.
+// relapseKinds are the worlds whose servers fail because they have clients, or only seem to.
 var relapseKinds = []kind{
 	{name: "overload after a short failure", draw: func(w *world) {
 		w.collapseAt(w.tightCapacity())
@@ -106,12 +106,33 @@ var relapseKinds = []kind{
 			p.crash.until = 100 + w.IntN(200)
 		}
 	}},
+	{name: "two shared failures, and a pool stays dead", draw: func(w *world) {
+		w.divide()
+		w.failTwice(pick(w, 15, 30, 45))
+	}},
+	{name: "pools flap whatever their load", draw: func(w *world) {
+		w.divide()
+		for pool := range w.pools {
+			for from := w.IntN(60); from < w.seconds; from += 60 + w.IntN(40) {
+				w.fail(pool, 1, from, from+40)
+			}
+		}
+	}},
+}
+
+// failTwice makes all pools fail together twice, with some seconds in between. The first pool never recovers.
+func (w *world) failTwice(between int) {
+	for pool := range w.pools {
+		w.fail(pool, 1, 0, 40)
+		w.fail(pool, 1, 40+between, 80+between)
+	}
+	w.fail(0, 1, 40+between, forever)
 }
 
 // divide gives the world a tree that divides its clients among all pools.
 func (w *world) divide() {
 	w.tree = pick(w, "weighted", "nearest")
-	w.ttl = pick(w, 5, 5, 30)
+	w.ttl = pick(w, 5, 5, 30, 60)
 	w.resort = pick(w, policy.ResortAll, policy.ResortResponsive)
 }
 
@@ -145,25 +166,27 @@ func TestSpreadDoesNoHarm(t *testing.T) {
 
 	n := worldsPerKind()
 	for at, k := range slices.Concat(kinds, relapseKinds) {
-		var with, without, worst float64
-		for i := range n {
-			w := drawWorld(uint64(1000*at + i))
-			k.draw(w)
-			keys := []string{"", confirm, maxFailureRate, confirm + maxFailureRate}[i%4]
+		t.Run(k.name, func(t *testing.T) {
+			var with, without, worst float64
+			for i := range n {
+				w := drawWorld(uint64(1000*at + i))
+				k.draw(w)
+				keys := []string{"", confirm, maxFailureRate, confirm + maxFailureRate}[i%4]
 
-			a := w.run(t, keys, nil)
-			w.level = feature.Relapses - 1
-			b := w.run(t, keys, nil)
+				a := w.run(t, keys, nil)
+				w.level = feature.Relapses - 1
+				b := w.run(t, keys, nil)
 
-			with += a / float64(n)
-			without += b / float64(n)
-			worst = max(worst, a-b)
-		}
+				with += a / float64(n)
+				without += b / float64(n)
+				worst = max(worst, a-b)
+			}
 
-		t.Logf("%s: %.1f%% of the requests fail with spreads, and %.1f%% without; the worst world loses %.1f points", k.name, with, without, worst)
-		if with > without+allowedHarm() {
-			t.Errorf("%s: spreads fail %.1f percentage points more", k.name, with-without)
-		}
+			t.Logf("%s: %.1f%% of the requests fail with spreads, and %.1f%% without; the worst world loses %.1f points", k.name, with, without, worst)
+			if with > without+allowedHarm() {
+				t.Errorf("%s: spreads fail %.1f percentage points more", k.name, with-without)
+			}
+		})
 	}
 }
 
@@ -248,4 +271,19 @@ func TestUselessSpreadEndsAndIsTriedAgain(t *testing.T) {
 	if len(starts) < 2 || starts[1]-starts[0] < 120 || starts[len(starts)-1] < 250 {
 		t.Errorf("spreads began in the seconds %v, want a pause after the first, and one after the repair", starts)
 	}
+}
+
+func TestSharedFailuresStartNoSpread(t *testing.T) {
+	w := threeRegions(160)
+	w.ttl, w.faults = 60, nil
+	for _, p := range w.pools {
+		p.capacity, p.backlog = 0, 0
+	}
+
+	w.failTwice(20)
+	w.run(t, "", func(c *cluster, m moment) {
+		if c.isSpread() {
+			c.Fatalf("in second %d, the clients are spread over servers that failed together", m.second)
+		}
+	})
 }
