@@ -35,11 +35,11 @@ func (f *follower) targets() []string {
 		if f.isReused(target) {
 			trial := maps.Clone(vacated)
 			trial[target] = true
-			vacated[target] = isRenamed(target, f.successors(trial)[target])
+			vacated[target] = isRenamed(target, f.chooseHeirs(trial)[target])
 		}
 	}
 
-	successors := f.successors(vacated)
+	successors := f.chooseHeirs(vacated)
 	added := slices.Concat(slices.Collect(maps.Values(successors))...)
 	left := slices.DeleteFunc(slices.Clone(f.had), func(target string) bool {
 		return vacated[target] || (!f.targetExists(target) && (successors[target] != nil || f.isSuperseded(target)))
@@ -51,8 +51,9 @@ func (f *follower) targets() []string {
 	return f.had // it covers a new server
 }
 
-// successors returns the new targets that the control needs if some targets are vacated, by the one that they succeed.
-func (f *follower) successors(vacated map[string]bool) map[string][]string {
+// chooseHeirs sets kept and heirs for the case that some targets are vacated. It returns the new targets that the control
+// then needs, by the one that they succeed.
+func (f *follower) chooseHeirs(vacated map[string]bool) map[string][]string {
 	f.kept = slices.DeleteFunc(slices.Clone(f.had), func(target string) bool { return vacated[target] || !f.targetExists(target) })
 	f.heirs, f.fits = map[string]string{}, map[string]bool{}
 	for _, a := range f.related {
