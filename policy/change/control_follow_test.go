@@ -289,3 +289,15 @@ func TestSketchFollowsNoControls(t *testing.T) {
 	rename := Batch{Parts: []Part{{Body: configOf(t, edited(t, teamDocument, renameMain...))}}}
 	mustList(t, "the targets", Sketch(tm.s, Change{Body: rename}).Controls.Ref(id).Targets(), "pool/main")
 }
+
+func TestServersComeBackOneByOne(t *testing.T) {
+	none := edited(t, teamDocument, "- {name: main", "# ", "{pool: main}, ", "")
+	tm := newTeam(t, feature.Renames, teamDocument)
+	tm.drain("pool/main")
+
+	for _, back := range []string{"", ", " + server2, ", " + server2 + ", {name: s1, address: 192.0.2.1}"} {
+		tm.configure(edited(t, none, server9, server9+back))
+		tm.probe()
+		tm.mustServe("with "+server9+back, "[9]")
+	}
+}

@@ -124,7 +124,7 @@ func (f *follower) isSuperseded(target string) (superseded bool) {
 // that it stands for must have been covered, so that one that served never inherits.
 func (f *follower) inheritsFrom(a *Arrival) (from string) {
 	for _, back := range f.comebacks[a] {
-		if back.control.ID == f.id && slices.Contains(f.had, back.target) && !f.targetExists(back.target) {
+		if back.control.ID == f.id && !slices.Contains(f.kept, back.target) {
 			return back.target
 		}
 	}
