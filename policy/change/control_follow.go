@@ -29,7 +29,14 @@ func (tx *txn) followControls(before *policy.State) {
 		was := tx.Controls.Ref(c.ID).Targets()
 		tx.Controls.Set(c.ID, c)
 		tx.EmptiedDrains.Delete(c.ID)
-		if gained := slices.DeleteFunc(c.Targets(), func(t string) bool { return slices.Contains(was, t) }); len(gained) > 0 {
+
+		gained := slices.DeleteFunc(c.Targets(), func(t string) bool { return slices.Contains(was, t) })
+		switch {
+		case len(gained) == 0:
+		case coversNothing(tx.State, &c):
+			tx.warnCoded(message.ControlStays, "the %s %s of %s now covers nothing, because other servers have taken that name; to end it, run meridian lift %s",
+				c.Action, c.ID, was[0], c.ID)
+		default:
 			tx.warnCoded(message.ControlFollows, "the %s %s of %s follows its servers, and now covers %s", c.Action, c.ID, was[0], firstTargets(gained))
 		}
 	}

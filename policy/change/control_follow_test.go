@@ -301,3 +301,31 @@ func TestServersComeBackOneByOne(t *testing.T) {
 		tm.mustServe("with "+server9+back, "[9]")
 	}
 }
+
+func TestServingEndpointTakesADrainedName(t *testing.T) {
+	noPool := []string{"- {name: main", "# ", "{pool: main}, ", ""}
+	for target, c := range map[string]struct {
+		edit   []string
+		served string
+	}{
+		"endpoint/main/s1": {[]string{server1 + ", ", "", "s2", "s1"}, "[2]"},
+		"pool/main":        {append(noPool, "standby", "main"), "[9]"},
+		"region/us":        {append(noPool, "{name: us, provider: cloud, azs: [a]}, ", "", ": eu", ": us"), "[9]"},
+	} {
+		t.Run(target, func(t *testing.T) {
+			tm := newTeam(t, feature.Renames, teamDocument)
+			id := tm.drain(target)
+			warnings := tm.configure(edited(t, teamDocument, c.edit...))
+
+			tm.mustServe("after the change", c.served)
+			mustList(t, "the drained endpoints", tm.s.EndpointsOf(tm.s.Controls.Ref(id).Selection()))
+			mustEqual(t, "the right warning in "+warnings, strings.Contains(warnings, "now covers nothing"), true)
+			roundTrip(t, tm.s)
+
+			tm.later(2*time.Hour, configOf(t, teamDocument))
+			tm.probe()
+			tm.mustServe("after the reverse change", c.served)
+			mustList(t, "the targets", tm.s.Controls.Ref(id).Targets(), target)
+		})
+	}
+}

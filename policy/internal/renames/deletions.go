@@ -39,8 +39,12 @@ func (t *Transition) Deletions() map[string][]policy.DeletedServer {
 	return lists
 }
 
-// stillRemembered returns a new list of a control's recently deleted servers.
+// stillRemembered returns a new list of a control's recently deleted servers. A control that has lost its target's name
+// remembers them all, because nothing else would cover them after an undo.
 func (t *Transition) stillRemembered(c *policy.Control) []policy.DeletedServer {
+	if isPlaceholder(c.Target) {
+		return slices.Clone(c.Deleted)
+	}
 	return slices.DeleteFunc(slices.Clone(c.Deleted), func(d policy.DeletedServer) bool { return t.after.Clock-d.At > int64(deletionMemory) })
 }
 

@@ -12,6 +12,14 @@ import (
 // maxFormerly is how many former targets a control remembers, besides those that it has just lost.
 const maxFormerly = 16
 
+// placeholderSuffix is added to the target of a control whose servers are deleted, if serving endpoints take its name. No
+// valid name has it, so the control covers nothing until its own servers come back.
+const placeholderSuffix = "~deleted"
+
+func isPlaceholder(target string) bool {
+	return kindOf(target) != "label" && strings.HasSuffix(target, placeholderSuffix)
+}
+
 // A controlIndex holds controls by each of their targets.
 type controlIndex map[string][]*policy.Control
 
@@ -99,7 +107,10 @@ func (t *Transition) FollowedControls() (list []policy.Control) {
 	}
 
 	for id, c := range t.after.Controls.All {
-		if c.Outage != nil || (related[id] == nil && c.Also == nil) { // a simulated outage lists its own endpoints
+		if c.Outage != nil || !t.before.Controls.Has(id) { // a simulated outage lists its own endpoints
+			continue
+		}
+		if related[id] == nil && c.Also == nil && t.entrants()[c.Target] == nil {
 			continue
 		}
 
@@ -114,7 +125,7 @@ func (t *Transition) FollowedControls() (list []policy.Control) {
 // retarget returns a control with other targets, the first of which is its main one.
 func retarget(c policy.Control, targets []string) policy.Control {
 	older := c.Formerly[max(0, len(c.Formerly)-maxFormerly):]
-	c.Formerly = slices.DeleteFunc(slices.Concat(older, c.Targets()), func(old string) bool { return slices.Contains(targets, old) })
+	c.Formerly = slices.DeleteFunc(slices.Concat(older, c.Targets()), func(old string) bool { return slices.Contains(targets, old) || isPlaceholder(old) })
 
 	c.Target, c.Also = targets[0], nil
 	if len(targets) > 1 {

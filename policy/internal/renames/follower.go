@@ -30,9 +30,12 @@ func (f *follower) targets() []string {
 		}
 	}
 
-	// A name that now stands for other servers was renamed only if its own have a name of the same kind.
 	for _, target := range f.had {
-		if f.isReused(target) {
+		switch {
+		case f.isTaken(target):
+			vacated[target] = true
+		case len(f.related) > 0 && kindOf(target) != "endpoint" && f.isReused(target):
+			// It was renamed only if its own servers have a name of the same kind.
 			trial := maps.Clone(vacated)
 			trial[target] = true
 			vacated[target] = isRenamed(target, f.chooseHeirs(trial)[target])
@@ -42,13 +45,34 @@ func (f *follower) targets() []string {
 	successors := f.chooseHeirs(vacated)
 	added := slices.Concat(slices.Collect(maps.Values(successors))...)
 	left := slices.DeleteFunc(slices.Clone(f.had), func(target string) bool {
-		return vacated[target] || (!f.targetExists(target) && (successors[target] != nil || f.isSuperseded(target)))
+		return vacated[target] || isPlaceholder(target) || (!f.targetExists(target) && (successors[target] != nil || f.isSuperseded(target)))
 	})
 
 	if targets := slices.Concat(left, slices.Compact(slices.Sorted(slices.Values(added)))); len(targets) > 0 {
 		return targets
 	}
-	return f.had // it covers a new server
+	if rest := slices.DeleteFunc(slices.Clone(f.had), f.isTaken); len(rest) > 0 {
+		return rest // it covers a new server
+	}
+	return []string{f.had[0] + placeholderSuffix}
+}
+
+// isTaken reports whether the change gives a target's name to endpoints that were serving outside the control. Those that
+// merely move into a place or an empty pool join its controls, and so do those that return after an escape.
+func (f *follower) isTaken(target string) bool {
+	kind := kindOf(target)
+	isGone := func(other string) bool { return kindOf(other) == kind && !f.targetExists(other) }
+	hasEscaped := func(host string) bool { return slices.Contains(f.after.Controls.Ref(f.id).Escaped, host) }
+
+	for _, old := range f.entrants()[target] {
+		if coveredBy(old, f.had) != "" || !f.usedBefore()[old.Pool.Name] || slices.ContainsFunc(old.hosts(), hasEscaped) {
+			continue
+		}
+		if kind == "endpoint" || (kind == "pool" && hasEndpoints(f.before, target)) || slices.ContainsFunc(old.targets(), isGone) {
+			return f.isReused(target)
+		}
+	}
+	return false
 }
 
 // chooseHeirs sets kept and heirs for the case that some targets are vacated. It returns the new targets that the control
@@ -81,9 +105,9 @@ func isRenamed(target string, successors []string) bool {
 	return len(successors) > 0 && !slices.ContainsFunc(successors, func(s string) bool { return kindOf(s) != kindOf(target) })
 }
 
-// isReused reports whether the name of a pool or a place has servers after the change, but none of those that it had.
+// isReused reports whether the name of an endpoint, a pool or a place has servers after the change, but none that it had.
 func (f *follower) isReused(target string) (reused bool) {
-	if len(f.related) == 0 || !slices.Contains([]string{"pool", "az", "region", "provider"}, kindOf(target)) {
+	if !slices.Contains([]string{"endpoint", "pool", "az", "region", "provider"}, kindOf(target)) {
 		return false
 	}
 
@@ -184,10 +208,7 @@ func (f *follower) targetExists(target string) bool {
 	case "address":
 		exists = true
 	default:
-		for range f.after.CoveredEndpoints(t) {
-			exists = true
-			break
-		}
+		exists = hasEndpoints(f.after, target)
 	}
 
 	f.exists[target] = exists

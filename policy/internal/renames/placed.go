@@ -145,3 +145,11 @@ func endpointsUnder(s *policy.State, target string) iter.Seq[Placed] {
 		}
 	}
 }
+
+// hasEndpoints reports whether a target covers any endpoint.
+func hasEndpoints(s *policy.State, target string) bool {
+	for range endpointsUnder(s, target) {
+		return true
+	}
+	return false
+}

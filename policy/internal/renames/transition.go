@@ -35,6 +35,7 @@ type Transition struct {
 
 	departures []Placed // the endpoints whose servers it deletes
 	comebacks  map[*Arrival][]comeback
+	entrants   func() map[string][]Placed // see findEntrants
 
 	before, after         *policy.State
 	usedBefore, usedAfter func() map[string]bool
@@ -46,6 +47,7 @@ func TransitionOf(before, after *policy.State) *Transition {
 	t := &Transition{before: before, after: after}
 	t.usedBefore = sync.OnceValue(func() map[string]bool { return PoolsInUse(before) })
 	t.usedAfter = sync.OnceValue(func() map[string]bool { return PoolsInUse(after) })
+	t.entrants = sync.OnceValue(t.findEntrants)
 	if before.Pools.Len() == 0 {
 		return t
 	}
@@ -239,4 +241,20 @@ func (t *Transition) findReplaced(edited []string) {
 		}
 	}
 	t.departures = slices.DeleteFunc(t.departures, func(old Placed) bool { return claimed[old.ID()] })
+}
+
+// findEntrants returns, by target, the endpoints from before the change whose servers it brings under that target.
+func (t *Transition) findEntrants() map[string][]Placed {
+	found := map[string][]Placed{}
+	for _, a := range t.Arrivals {
+		for _, old := range a.origins() {
+			had := old.targets()
+			for _, target := range a.targets() {
+				if !slices.Contains(had, target) {
+					found[target] = append(found[target], old)
+				}
+			}
+		}
+	}
+	return found
 }
