@@ -210,11 +210,9 @@ func (tx *txn) repeatedDrain(c policy.Control) (policy.Control, bool) {
 	return policy.Control{}, false
 }
 
-// continueDrain returns a drain with the threshold of its repetition, and the later of their ends. The repetition is about
-// the target as it is now, and not about the servers that have left it.
+// continueDrain returns a drain with the threshold of its repetition, and the later of their ends.
 func continueDrain(c, repeat policy.Control) policy.Control {
 	c.UntilBelow, c.Floor = repeat.UntilBelow, repeat.Floor
-	c.Escaped, c.Deleted = nil, nil
 	if c.ExpiresAt != 0 && (repeat.ExpiresAt == 0 || repeat.ExpiresAt > c.ExpiresAt) {
 		c.ExpiresAt = repeat.ExpiresAt
 	}

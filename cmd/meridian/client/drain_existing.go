@@ -98,7 +98,7 @@ func checkStillDrains(v api.Control) error {
 		return fmt.Errorf("do not power off %s: its drain %s is being lifted, and the clients are returning", v.Target, v.Id)
 	case len(v.Escaped) > 0:
 		return fmt.Errorf("do not power off %s: a change has put %s in service outside the drain %s. Drain that too, or undo the change (meridian history). "+
-			"To wait for only what is left in %[1]s, drain it again", v.Target, cli.ShortList(v.Escaped), v.Id)
+			"To wait for only what is left in %[1]s, drain it with another --reason", v.Target, cli.ShortList(v.Escaped), v.Id)
 	}
 	return nil
 }

@@ -164,8 +164,7 @@ func TestDrainAfterAChange(t *testing.T) {
 
 	n := newTeamNode(t)
 	id := n.drain("region/us-east")
-	moved := strings.Replace(webtest.Document, "192.0.2.12, az: b", "192.0.2.12, region: eu-central", 1)
-	n.run("apply -f -", moved, 0, "192.0.2.12 escapes the drain "+id)
+	n.run("apply -f -", withMovedServer, 0, "192.0.2.12 escapes the drain "+id)
 	n.run("drain "+id+" --wait", "", 1, "a change has put b (192.0.2.12) in service outside the drain")
 	n.run("get controls", "", 0, "1 server escaped")
 
@@ -187,3 +186,16 @@ func TestSharesWithoutEffect(t *testing.T) {
 		t.Errorf("got the status\n%s\nwant it to say that no clients leave", out)
 	}
 }
+
+func TestRepeatedDrainRemembersEscapes(t *testing.T) {
+	t.Parallel()
+	const wait = "drain region/us-east --require-safe --timeout 1ms --reason "
+	n := newTeamNode(t)
+	n.drain("region/us-east")
+	n.run("apply -f -", withMovedServer, 0)
+
+	n.run(wait+"x", "", 1, "in service outside the drain")
+	n.run(wait+"another", "", 1, "stopped waiting after")
+}
+
+var withMovedServer = strings.Replace(webtest.Document, "192.0.2.12, az: b", "192.0.2.12, region: eu-central", 1)
