@@ -329,3 +329,30 @@ func TestServingEndpointTakesADrainedName(t *testing.T) {
 		})
 	}
 }
+
+// Each stack moves its endpoints to the new pool before the services get it.
+func TestDrainFollowsASharedPool(t *testing.T) {
+	pool := "- {name: web, region: us, monitor: m, endpoints: [" + server2 + "]}\n- {name: standby"
+	copied := edited(t, teamDocument, "- {name: standby", pool)
+	moved := edited(t, copied, ", "+server2, "")
+
+	for _, target := range []string{"pool/main", "endpoint/main/s2"} {
+		tm := newTeam(t, feature.Renames, teamDocument)
+		tm.drain(target)
+		for _, doc := range []string{copied, moved, edited(t, moved, "{pool: main}", "{pool: web}")} {
+			tm.configure(doc)
+			tm.probe()
+		}
+		tm.mustServe("under the drain of "+target, "[9]")
+	}
+}
+
+func TestOneAddressEscapes(t *testing.T) {
+	doc := edited(t, teamDocument, "address: 192.0.2.1,", "addresses: [192.0.2.1, '2001:db8::1'],", "address: 192.0.2.9", "addresses: [192.0.2.9, '2001:db8::9']")
+	tm := newTeam(t, feature.Renames, doc)
+	id := tm.drain("endpoint/main/s1")
+
+	tm.configure(edited(t, doc, ", '2001:db8::1'", "", "address: 192.0.2.2", "addresses: [192.0.2.2, '2001:db8::1']"))
+	mustList(t, "the escaped servers", tm.s.Controls.Ref(id).Escaped, "2001:db8::1")
+	tm.mustServe("afterwards", "[2]")
+}

@@ -48,7 +48,7 @@ func (t *Transition) stillRemembered(c *policy.Control) []policy.DeletedServer {
 	return slices.DeleteFunc(slices.Clone(c.Deleted), func(d policy.DeletedServer) bool { return t.after.Clock-d.At > int64(deletionMemory) })
 }
 
-// A comeback is a new endpoint whose server an earlier change deleted from a control.
+// A comeback is a server that an earlier change deleted from a control, and that is in a new endpoint or newly in service.
 type comeback struct {
 	control *policy.Control
 	target  string // the one that covered it
@@ -65,10 +65,15 @@ func (t *Transition) findComebacks() map[*Arrival][]comeback {
 		}
 	}
 
+	if len(byHost) == 0 {
+		return nil
+	}
+
 	found := map[*Arrival][]comeback{}
 	for i := range t.Arrivals {
-		if a := &t.Arrivals[i]; len(byHost) > 0 && len(a.origins()) == 0 {
-			for _, host := range a.hosts() {
+		a := &t.Arrivals[i]
+		for _, host := range a.hosts() {
+			if byHost[host] != nil && (len(a.origins()) == 0 || t.isNewInService(a, host)) {
 				found[a] = append(found[a], byHost[host]...)
 			}
 		}

@@ -12,7 +12,7 @@ type Escape struct {
 	Control  *policy.Control // as it is after the change
 	Endpoint string          // its ID
 	From     string          // the ID of the endpoint that the control covered; the same unless it is renamed or copied
-	Hosts    []string        // the endpoint's addresses and hostname
+	Hosts    []string        // those of its addresses and hostname that escape
 	Replaced bool            // it has the covered ID, but is another server
 }
 
@@ -52,7 +52,7 @@ func (t *Transition) Escapes() (list []Escape) {
 			e.Control = t.after.Controls.Ref(e.Control.ID)
 			stays := slices.ContainsFunc(has.covering(a.Placed), func(c *policy.Control) bool { return c.ID == e.Control.ID })
 			if !stays && e.Control.Phase != policy.Refused {
-				e.Endpoint, e.Hosts = a.ID(), a.hosts()
+				e.Endpoint = a.ID()
 				list = append(list, e)
 			}
 		}
@@ -113,40 +113,59 @@ func addCovers(list []cover, controls controlIndex, p Placed) []cover {
 // pastCovers returns an incomplete Escape for each control that an arrival should be under: one that covered what it stands
 // for, or its server if it is newly in service.
 func (t *Transition) pastCovers(a *Arrival, had controlIndex, covered map[server][]cover) (list []Escape) {
-	add := func(c *policy.Control, from Placed, replaced bool) {
+	add := func(c *policy.Control, from Placed, hosts []string, replaced bool) {
 		if !slices.ContainsFunc(list, func(e Escape) bool { return e.Control == c }) {
-			list = append(list, Escape{Control: c, From: from.ID(), Replaced: replaced})
+			list = append(list, Escape{Control: c, From: from.ID(), Hosts: hosts, Replaced: replaced})
 		}
 	}
 
 	for _, old := range a.origins() {
 		for _, c := range had.covering(old) {
-			add(c, old, false)
+			add(c, old, a.hosts(), false)
 		}
 	}
 
 	for _, back := range t.comebacks[a] {
-		add(back.control, a.Placed, false)
+		add(back.control, a.Placed, t.newHosts(a), false)
 	}
 
 	for s := range serversOf(a.Endpoint) {
 		for _, twin := range covered[s] {
-			if t.isNewInService(a) {
-				add(twin.control, twin.Placed, false)
+			if t.isNewInService(a, s.String()) {
+				add(twin.control, twin.Placed, t.newHosts(a), false)
 			}
 		}
 	}
 
 	if old, ok := a.namesake(t.before); ok && len(a.origins()) == 0 {
 		for _, c := range had.covering(old) {
-			add(c, old, true)
+			add(c, old, a.hosts(), true)
 		}
 	}
 	return list
 }
 
-// isNewInService reports whether a service uses an arrival, and none used what it stands for.
-func (t *Transition) isNewInService(a *Arrival) bool {
-	served := func(old Placed) bool { return t.usedBefore()[old.Pool.Name] }
-	return !slices.ContainsFunc(a.origins(), served) && t.usedAfter()[a.Pool.Name]
+// isNewInService reports whether a service uses an arrival, and the arrival did not serve one of its hosts before.
+func (t *Transition) isNewInService(a *Arrival, host string) bool {
+	return !t.servedHost(a, host) && t.usedAfter()[a.Pool.Name]
 }
+
+// newHosts returns those of an arrival's hosts that it did not serve before the change.
+func (t *Transition) newHosts(a *Arrival) []string {
+	return slices.DeleteFunc(a.hosts(), func(host string) bool { return t.servedHost(a, host) })
+}
+
+// servedHost reports whether an arrival stands for an endpoint that had a host, and that some service used.
+func (t *Transition) servedHost(a *Arrival, host string) bool {
+	for _, old := range a.origins() {
+		for s := range serversOf(old.Endpoint) {
+			if s.String() == host && t.wasUsed(old) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// wasUsed reports whether some service used an endpoint from before the change.
+func (t *Transition) wasUsed(old Placed) bool { return t.usedBefore()[old.Pool.Name] }

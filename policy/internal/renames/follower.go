@@ -65,7 +65,7 @@ func (f *follower) isTaken(target string) bool {
 	hasEscaped := func(host string) bool { return slices.Contains(f.after.Controls.Ref(f.id).Escaped, host) }
 
 	for _, old := range f.entrants()[target] {
-		if coveredBy(old, f.had) != "" || !f.usedBefore()[old.Pool.Name] || slices.ContainsFunc(old.hosts(), hasEscaped) {
+		if coveredBy(old, f.had) != "" || !f.wasUsed(old) || slices.ContainsFunc(old.hosts(), hasEscaped) {
 			continue
 		}
 		if kind == "endpoint" || (kind == "pool" && hasEndpoints(f.before, target)) || slices.ContainsFunc(old.targets(), isGone) {
@@ -148,7 +148,9 @@ func (f *follower) isSuperseded(target string) (superseded bool) {
 // that it stands for must have been covered, so that one that served never inherits.
 func (f *follower) inheritsFrom(a *Arrival) (from string) {
 	for _, back := range f.comebacks[a] {
-		if back.control.ID == f.id && !slices.Contains(f.kept, back.target) {
+		pool, isPool := strings.CutPrefix(back.target, "pool/")
+		replaced := !slices.Contains(f.kept, back.target) || (isPool && slices.Contains(f.Displaced[a.Pool.Name], pool))
+		if back.control.ID == f.id && replaced && !slices.ContainsFunc(a.origins(), f.wasUsed) {
 			return back.target
 		}
 	}
