@@ -194,6 +194,8 @@ func (tx *txn) applyChecked(b Body) error {
 	tx.dropFormerAddresses(before)
 	tx.dropOrphanRegistrants(before)
 	tx.followServerControls(before)
+	tx.warnOfLostHolds(before)
+	tx.warnOfEndedDrains(before)
 	if tx.Feature >= feature.Codes { // below it, warnings are hashed
 		for _, text := range ProbeNameWarnings(before, tx.State) {
 			tx.warnLimited(text)

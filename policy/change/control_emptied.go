@@ -3,9 +3,11 @@ package change
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/renames"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -164,6 +166,30 @@ func (tx *txn) restoreEndedDrains(before *policy.State) {
 		tx.EmptiedDrains.Delete(id)
 		tx.warnCoded(message.ControlBack, "the drain %s of %s by %s (%q) comes back with its server; if that is over, run meridian undrain %s",
 			id, c.Target, wording.Actor(tx.State, c.Actor), c.Reason, id)
+	}
+}
+
+// warnOfEndedDrains warns of the new endpoints whose servers were deleted recently, from a drain that has ended since. The
+// drain does not come back, because an autoscaler may have given the address to another machine.
+func (tx *txn) warnOfEndedDrains(before *policy.State) {
+	if tx.Feature < feature.Renames || before.Pools.Sum() == tx.Pools.Sum() {
+		return
+	}
+
+	servers := sync.OnceValue(func() map[string][]string { return serverTargets(tx.State, tx.Pools.Touched(before.Pools)) })
+	isNew := func(endpoint string) bool { return !endpointExists(before, endpoint) }
+	for id, d := range tx.EmptiedDrains.Refs {
+		if d.Ended == nil {
+			continue
+		}
+
+		for _, deleted := range renames.RecentlyDeleted(d.Ended, tx.Clock) {
+			if slices.ContainsFunc(servers()["address/"+deleted.Host], isNew) {
+				tx.warnCoded(message.ControlEscaped, "the drain %s of %s (%q) ended when %s was deleted; it gets clients whenever it is healthy, unless you run meridian drain %s",
+					id, d.Target, d.Ended.Reason, deleted.Host, deleted.Host)
+				break
+			}
+		}
 	}
 }
 

@@ -356,3 +356,24 @@ func TestOneAddressEscapes(t *testing.T) {
 	mustList(t, "the escaped servers", tm.s.Controls.Ref(id).Escaped, "2001:db8::1")
 	tm.mustServe("afterwards", "[2]")
 }
+
+func TestDeletionWarnsOfAHold(t *testing.T) {
+	tm := newTeam(t, feature.Renames, edited(t, teamDocument, "tcp: {port: 80}", "tcp: {port: 80}, resume: manual"))
+	tm.power(false, 1)
+	tm.power(true, 1)
+
+	warnings := strings.Join(tm.accept(DeleteEndpoint{Pool: "main", Name: "s1"}).Warnings, "\n")
+	mustEqual(t, "the right warning in "+warnings, strings.Contains(warnings, "ends its hold"), true)
+}
+
+func TestServerComesBackAfterItsDrainEnded(t *testing.T) {
+	for pause, want := range map[time.Duration]bool{time.Minute: true, 2 * time.Hour: false} {
+		tm := newTeam(t, feature.Renames, teamDocument)
+		id := tm.drain("endpoint/main/s1")
+		removal := tm.accept(DeleteEndpoint{Pool: "main", Name: "s1"})
+		tm.accept(EndDrains{Drains: map[string]uint64{id: removal.Index}})
+
+		warnings := strings.Join(tm.later(pause, configOf(t, edited(t, teamDocument, "s1", "first"))).Warnings, "\n")
+		mustEqual(t, "a warning of the drain in "+warnings, strings.Contains(warnings, "meridian drain 192.0.2.1"), want)
+	}
+}

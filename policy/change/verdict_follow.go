@@ -77,7 +77,7 @@ func (tx *txn) inheritVerdict(before *policy.State, a *renames.Arrival, name str
 		v := verdictBy(before, old, &m.Spec)
 		switch {
 		case v == nil:
-		case v.Status == policy.Down && m.Spec.Resume == monitor.ResumeManual && !v.Resumed && !(existed && tx.transition.Served(a)):
+		case isHeld(v, &m.Spec) && !(existed && tx.transition.Served(a)):
 			donor, from = v, &old
 		case donor == nil && !existed && old.Endpoint.ProbeHost(&m.Spec) == a.Endpoint.ProbeHost(&m.Spec):
 			donor, from = v, &old
@@ -88,6 +88,30 @@ func (tx *txn) inheritVerdict(before *policy.State, a *renames.Arrival, name str
 		tx.copyVerdicts(before, donor.Check, id)
 	}
 	return from
+}
+
+// isHeld reports whether a verdict stays down until an operator resumes it. v may be nil.
+func isHeld(v *policy.Verdict, m *monitor.Monitor) bool {
+	return v != nil && v.Status == policy.Down && m.Resume == monitor.ResumeManual && !v.Resumed
+}
+
+// warnOfLostHolds warns of the held endpoints that a change deletes, because it may be the first half of a rename.
+func (tx *txn) warnOfLostHolds(before *policy.State) {
+	if tx.Feature < feature.Renames || tx.transition == nil {
+		return
+	}
+
+	for _, old := range tx.transition.Departures {
+		holds := func(name string) bool {
+			m := before.Monitors.Ref(name)
+			return m != nil && isHeld(verdictBy(before, old, &m.Spec), &m.Spec)
+		}
+
+		names, _ := old.Pool.MonitorsOf(old.Endpoint).Names()
+		if slices.ContainsFunc(names, holds) && !endpointExists(tx.State, old.ID()) {
+			tx.warnLimited("deleting " + old.ID() + " ends its hold by resume: manual; as a new endpoint, its server gets clients as soon as it is healthy")
+		}
+	}
 }
 
 // verdictBy returns the verdict on an endpoint by a monitor, or by one that had another name but the same probe. It returns

@@ -16,19 +16,19 @@ const (
 
 // Deletions returns the new [policy.Control.Deleted] of each drain that loses servers, by its ID.
 func (t *Transition) Deletions() map[string][]policy.DeletedServer {
-	if len(t.departures) == 0 || t.after.Controls.Len() == 0 {
+	if len(t.Departures) == 0 || t.after.Controls.Len() == 0 {
 		return nil
 	}
 
 	index, lists := indexControls(t.before, t.after), map[string][]policy.DeletedServer{}
-	for _, old := range t.departures {
+	for _, old := range t.Departures {
 		for _, c := range index.covering(old) {
 			if !c.Removes() {
 				continue
 			}
 
 			if lists[c.ID] == nil {
-				earlier := t.stillRemembered(c)
+				earlier := RecentlyDeleted(c, t.after.Clock)
 				lists[c.ID] = earlier[max(0, len(earlier)-maxDeleted):]
 			}
 			for _, host := range old.hosts() {
@@ -39,13 +39,13 @@ func (t *Transition) Deletions() map[string][]policy.DeletedServer {
 	return lists
 }
 
-// stillRemembered returns a new list of a control's recently deleted servers. A control that has lost its target's name
+// RecentlyDeleted returns a new list of a control's recently deleted servers. A control that has lost its target's name
 // remembers them all, because nothing else would cover them after an undo.
-func (t *Transition) stillRemembered(c *policy.Control) []policy.DeletedServer {
+func RecentlyDeleted(c *policy.Control, now int64) []policy.DeletedServer {
 	if isPlaceholder(c.Target) {
 		return slices.Clone(c.Deleted)
 	}
-	return slices.DeleteFunc(slices.Clone(c.Deleted), func(d policy.DeletedServer) bool { return t.after.Clock-d.At > int64(deletionMemory) })
+	return slices.DeleteFunc(slices.Clone(c.Deleted), func(d policy.DeletedServer) bool { return now-d.At > int64(deletionMemory) })
 }
 
 // A comeback is a server that an earlier change deleted from a control, and that is in a new endpoint or newly in service.
@@ -58,7 +58,7 @@ type comeback struct {
 func (t *Transition) findComebacks() map[*Arrival][]comeback {
 	byHost := map[string][]comeback{}
 	for id, c := range t.before.Controls.Refs {
-		for _, d := range t.stillRemembered(c) {
+		for _, d := range RecentlyDeleted(c, t.after.Clock) {
 			if t.after.Controls.Has(id) {
 				byHost[d.Host] = append(byHost[d.Host], comeback{c, d.Target})
 			}

@@ -32,10 +32,11 @@ type Transition struct {
 	Displaced map[string][]string
 	// Ahead holds those of them that some service lists before a pool that it keeps.
 	Ahead map[string]bool
+	// Departures holds the endpoints whose servers it deletes.
+	Departures []Placed
 
-	departures []Placed // the endpoints whose servers it deletes
-	comebacks  map[*Arrival][]comeback
-	entrants   func() map[string][]Placed // see findEntrants
+	comebacks map[*Arrival][]comeback
+	entrants  func() map[string][]Placed // see findEntrants
 
 	before, after         *policy.State
 	usedBefore, usedAfter func() map[string]bool
@@ -222,7 +223,7 @@ func (t *Transition) findReplaced(edited []string) {
 				continue
 			}
 
-			t.departures = append(t.departures, old)
+			t.Departures = append(t.Departures, old)
 			for s := range serversOf(old.Endpoint) {
 				unplaced[s] = append(unplaced[s], old)
 			}
@@ -240,7 +241,7 @@ func (t *Transition) findReplaced(edited []string) {
 			claimed[old.ID()] = true
 		}
 	}
-	t.departures = slices.DeleteFunc(t.departures, func(old Placed) bool { return claimed[old.ID()] })
+	t.Departures = slices.DeleteFunc(t.Departures, func(old Placed) bool { return claimed[old.ID()] })
 }
 
 // findEntrants returns, by target, the endpoints from before the change whose servers it brings under that target.
