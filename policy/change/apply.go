@@ -190,6 +190,7 @@ func (tx *txn) applyChecked(b Body) error {
 	tx.resetNewAddresses(before)
 	tx.markNewPools(before)
 	tx.followVerdicts(before)
+	tx.followSources(before)
 	tx.keepDeadAddresses(before)
 	tx.dropFormerAddresses(before)
 	tx.dropOrphanRegistrants(before)

@@ -117,6 +117,7 @@ func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 		tx.followVerdicts(s)
 		tx.dropOrphanVerdicts()
 		tx.dropOrphanMeasured(s)
+		tx.followSources(s)
 		tx.dropOrphanNotified()
 	}
 	return tx.State

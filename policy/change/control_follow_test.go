@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 const (
@@ -376,4 +377,21 @@ func TestServerComesBackAfterItsDrainEnded(t *testing.T) {
 		warnings := strings.Join(tm.later(pause, configOf(t, edited(t, teamDocument, "s1", "first"))).Warnings, "\n")
 		mustEqual(t, "a warning of the drain in "+warnings, strings.Contains(warnings, "meridian drain 192.0.2.1"), want)
 	}
+}
+
+func TestSourcesFollowADrain(t *testing.T) {
+	tm := newTeam(t, feature.Renames, teamDocument)
+	tm.accept(RememberLogs{Logs: []feed.Source{{Target: "endpoint/main/s1", Log: "access"}}})
+	for _, target := range []string{"pool/main", "region/us", "pool/standby"} {
+		tm.s.Loads.Set(target, feed.Load{Target: target, Value: 5, At: tm.s.Clock})
+	}
+
+	tm.drain("region/us")
+	tm.configure(edited(t, teamDocument, "main", "web", ": us", ": east", "standby", "spare"))
+
+	var ids []string
+	for source := range tm.s.KnownSources {
+		ids = append(ids, source.ID())
+	}
+	mustList(t, "the sources", ids, "load/pool/web", "load/region/east", "log/endpoint/web/s1@access")
 }
