@@ -178,13 +178,23 @@ func (s *server) twinsOf(state *policy.State, v policy.Control) policy.Twins {
 	return state.TwinsWith(state.EndpointsOf(t), v.Escaped, s.endpointsByHost(state))
 }
 
-// escapedTwins returns the sorted IDs of the twins in use whose servers have escaped a drain.
+// escapedTwins returns the sorted IDs of the twins whose servers have escaped a drain, if they are in use, or are served
+// despite a drain of their own.
 func (s *server) escapedTwins(state *policy.State, v policy.Control, twins policy.Twins) (ids []string) {
+	drained := map[string]bool{}
 	for _, host := range v.Escaped {
 		for _, id := range s.endpointsByHost(state)[host] {
 			if _, inUse := slices.BinarySearch(twins.InUse, id); inUse {
 				ids = append(ids, id)
+			} else if twins.Drained[id] != "" {
+				drained[id] = true
 			}
+		}
+	}
+
+	if len(drained) > 0 {
+		if snap, err := s.cfg.Node.Snapshot(); err == nil {
+			snap.EachServing(drained, func(_ int32, _, id string, _ uint32) { ids = append(ids, id) })
 		}
 	}
 

@@ -199,3 +199,15 @@ func TestRepeatedDrainRemembersEscapes(t *testing.T) {
 }
 
 var withMovedServer = strings.Replace(webtest.Document, "192.0.2.12, az: b", "192.0.2.12, region: eu-central", 1)
+
+func TestEscapeIntoADrainThatGivesWay(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	id := n.drain("region/us-east")
+	n.run("apply -f -", withMovedServer, 0)
+	n.drain("192.0.2.12 --give-way")
+	n.run("drain "+id+" --wait", "", 0)
+
+	n.SetVerdict("web-eu/a@web", policy.Down)
+	n.run("drain "+id+" --wait", "", 1, "in service outside the drain")
+}
