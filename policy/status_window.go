@@ -32,8 +32,7 @@ type WindowQuery struct {
 	Endpoints   []string  `json:"endpoints"`       // "endpoint/web/a"
 	Hosts       []string  `json:"hosts,omitempty"` // addresses and host names, besides those that the endpoints have now
 	Services    []string  `json:"services,omitempty"`
-	By          []string  `json:"by,omitempty"`      // controls ("control/c17"); endpoints that they removed count too, even if no longer covered
-	Renamed     []string  `json:"renamed,omitempty"` // except those with these IDs, which may now stand for other servers
+	By          []string  `json:"by,omitempty"` // controls ("control/c17"); endpoints that they removed count too, even if no longer covered
 	DecidedAt   time.Time `json:"decidedAt,omitzero"`
 	CommittedAt time.Time `json:"committedAt,omitzero"` // if already known; otherwise the nodes are asked
 }
@@ -236,7 +235,7 @@ func (s *State) WindowOf(c Control, index uint64) WindowQuery {
 	}
 
 	q.Endpoints = append(q.Endpoints, s.EndpointsOf(t)...)
-	q.Hosts, q.Renamed = append(q.Hosts, c.Escaped...), c.Formerly
+	q.Hosts = append(q.Hosts, c.Escaped...)
 	return q
 }
 

@@ -37,6 +37,7 @@ type fileEntry struct {
 	Endpoint string        `json:"endpoint"`
 	Cause    string        `json:"cause,omitempty"`
 	By       string        `json:"by,omitempty"`
+	Hosts    []string      `json:"hosts,omitempty"`
 	Index    uint64        `json:"index"`
 	Decided  int64         `json:"decided,omitempty"`
 	Applied  time.Duration `json:"applied,omitempty"` // like the next three, an age in nanoseconds; 0 if unknown

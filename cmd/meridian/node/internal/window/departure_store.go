@@ -97,7 +97,7 @@ func (st *Store) load() error {
 	for _, e := range r.Departed {
 		own := expiry{e.TTL, now.Add(e.ToGo - since)}
 		t.list = append(t.list, Departure{
-			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, index: e.Index, decided: e.Decided,
+			service: e.Service, endpoint: e.Endpoint, cause: e.Cause, by: e.By, hosts: e.Hosts, index: e.Index, decided: e.Decided,
 			applied: ago(e.Applied), leftAt: now.Add(-e.Left - shown), lastAnswer: ago(e.Last), stillServed: e.Stays,
 			returnedAt: ago(e.Returned), expiry: own, window: expiry{max(e.TTL, e.WindowTTL), own.until.Add(e.Longer)},
 		})
@@ -223,7 +223,7 @@ func (st *Store) contents() (r fileContents, entries int) {
 
 	for i, e := range t.list {
 		r.Departed[i] = fileEntry{
-			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Index: e.index, Decided: e.decided,
+			Service: e.service, Endpoint: e.endpoint, Cause: e.cause, By: e.by, Hosts: e.hosts, Index: e.index, Decided: e.decided,
 			Applied: age(e.applied), Left: now.Sub(e.leftAt), Last: age(e.lastAnswer), TTL: e.ttl, ToGo: e.until.Sub(now), Stays: e.stillServed,
 			Returned: age(e.returnedAt),
 		}

@@ -356,3 +356,33 @@ func BenchmarkZoneImport(b *testing.B) {
 		}
 	})
 }
+
+func TestWindowAfterPoolsExchangeNames(t *testing.T) {
+	const doc = `regions: [{name: us}, {name: eu}]
+pools:
+- {name: blue, region: us, endpoints: [{name: a, address: 192.0.2.1}]}
+- {name: green, region: eu, endpoints: [{name: a, address: 192.0.2.2}]}
+services: [{name: www.example.com, ttl: 60, steer: {failover: [{pool: blue}, {pool: green}]}}]`
+
+	configOf := func(text string) change.PutConfig {
+		c, err := document.Decode([]byte(text), "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return change.PutConfig{Config: *c, Force: true}
+	}
+
+	for _, target := range []string{"endpoint/blue/a", "pool/blue", "region/us", "address/192.0.2.1"} {
+		w := newZoneFixture(t)
+		w.apply(configOf(doc))
+		w.do("drain "+target, "wait 10s")
+		w.apply(configOf(strings.NewReplacer("blue", "green", "green", "blue").Replace(doc)))
+
+		for _, c := range w.state.Controls.All {
+			got := w.tracker.cachedUntil(w.tracker.withRemoved(w.state.WindowOf(c, 0)))
+			if len(got.served) > 0 || !got.isOpen(w.now) {
+				t.Errorf("%s: served = %v, open = %v, want an open window with nothing served", target, got.served, got.isOpen(w.now))
+			}
+		}
+	}
+}

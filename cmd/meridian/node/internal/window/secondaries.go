@@ -88,7 +88,7 @@ func (t *tracker) withSecondaries(q policy.WindowQuery, w policy.Window) policy.
 		return w
 	}
 
-	q.Endpoints = slices.Concat(q.Endpoints, t.removedBy(q.By))
+	q = t.withRemoved(q)
 	hosts, now := snap.State.HostsOf(q.Endpoints), t.now()
 	published := cmp.Or(w.PublishedAt, now)
 	current := t.transferWindows(snap, s, q)

@@ -184,8 +184,7 @@ func (svc *Service) localWindow(ctx context.Context, q policy.WindowQuery) (t Re
 		return t
 	}
 
-	removed := slices.DeleteFunc(svc.Recorder.Tracker.removedBy(q.By), func(id string) bool { return slices.Contains(q.Renamed, id) })
-	q.Endpoints = slices.Concat(q.Endpoints, removed)
+	q = svc.Recorder.Tracker.withRemoved(q)
 	endpoints := setOf(q.Endpoints)
 
 	in, view := serviceFilter(q.Services), svc.DNS.View() // the current view may be newer than the tracker

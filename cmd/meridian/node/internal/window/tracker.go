@@ -3,7 +3,9 @@ package window
 import (
 	"context"
 	"iter"
+	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
@@ -21,6 +23,7 @@ const recordTimeout = 250 * time.Millisecond
 type Departure struct {
 	service, endpoint string
 	cause, by         string
+	hosts             []string // the endpoint's addresses and hostname, if a control removed it
 	index             uint64
 	decided           int64     // by the state's clock; 0 if unknown
 	applied           time.Time // when this node applied the change; zero if unknown
@@ -123,7 +126,8 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 	}
 
 	list := l.Next.DeparturesSince(l.Old)
-	before, windows := t.longestCached(list), t.windowsOfLeaving(l, list)
+	hosts := hostsOfLeaving(l.Old.State, list)
+	before, windows := t.longestCached(list), t.windowsOfLeaving(l, hosts)
 	var recorded [categories]int
 	for _, d := range list {
 		e := Departure{
@@ -132,6 +136,9 @@ func (t *tracker) Record(l publish.Swap) (gone []Departure) {
 		}
 		if !d.Stays {
 			e.cause, e.by, e.decided = departureCause(l.Old, l.Next, d.Services[0].ID, d.Endpoint)
+		}
+		if strings.HasPrefix(e.by, "control/") {
+			e.hosts = hosts[d.Endpoint]
 		}
 
 		early := !d.Stays && aheadOfPromotion(l.Next, d.Endpoint) && l.Next.WritersChanged(l.Old)
@@ -218,19 +225,23 @@ func (t *tracker) recordHosts(l publish.Swap, records recordChanges, missed miss
 	return removals
 }
 
-// windowsOfLeaving returns, by endpoint, this node's part of the windows of the addresses that leave in a swap.
-func (t *tracker) windowsOfLeaving(l publish.Swap, departures []snapshot.Departure) map[string]expiry {
+// hostsOfLeaving returns, by ID, the hosts in s of the endpoints that leave the answers.
+func hostsOfLeaving(s *policy.State, departures []snapshot.Departure) map[string][]string {
 	var endpoints []string
 	for _, d := range departures {
 		if !d.Stays {
 			endpoints = append(endpoints, d.Endpoint)
 		}
 	}
-	if len(endpoints) == 0 {
+	return s.HostsOf(endpoints)
+}
+
+// windowsOfLeaving returns, by endpoint, this node's part of the windows of the hosts that leave in a swap.
+func (t *tracker) windowsOfLeaving(l publish.Swap, hosts map[string][]string) map[string]expiry {
+	if len(hosts) == 0 {
 		return nil
 	}
 
-	hosts := l.Old.State.HostsOf(endpoints)
 	logged := windowsByHost(l.Next, t.hosts.entriesWith(flatten(hosts), nil, t.now()))
 
 	windows := make(map[string]expiry, len(hosts))
@@ -309,8 +320,35 @@ func (t *tracker) AwaitIndex(ctx context.Context, index uint64) bool {
 	}
 }
 
-// removedBy returns the endpoints that left the answers because of the given controls.
-func (t *tracker) removedBy(controls []string) (endpoints []string) {
+// withRemoved returns q with the endpoints that its controls have removed. If such an ID stands for another server now, the
+// hosts that it had take its place.
+func (t *tracker) withRemoved(q policy.WindowQuery) policy.WindowQuery {
+	removed := t.removedBy(q.By)
+	for _, id := range q.Endpoints {
+		delete(removed, id)
+	}
+
+	ids := slices.Sorted(maps.Keys(removed))
+	var current map[string][]string
+	if snap, _ := t.current(); snap != nil {
+		current = snap.State.HostsOf(ids)
+	}
+
+	q.Endpoints, q.Hosts = slices.Clip(q.Endpoints), slices.Clip(q.Hosts)
+	for _, id := range ids {
+		had, has := removed[id], current[id]
+		if len(had) > 0 && len(has) > 0 && !slices.ContainsFunc(had, func(host string) bool { return slices.Contains(has, host) }) {
+			q.Hosts = append(q.Hosts, had...)
+		} else {
+			q.Endpoints = append(q.Endpoints, id)
+		}
+	}
+	return q
+}
+
+// removedBy returns the endpoints that left the answers because of the given controls, with the hosts that they had when
+// they first did.
+func (t *tracker) removedBy(controls []string) map[string][]string {
 	if len(controls) == 0 {
 		return nil
 	}
@@ -318,10 +356,11 @@ func (t *tracker) removedBy(controls []string) (endpoints []string) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 
+	removed := map[string][]string{}
 	for i := range t.list {
-		if e := &t.list[i]; slices.Contains(controls, e.by) {
-			endpoints = append(endpoints, e.endpoint)
+		if e := &t.list[i]; slices.Contains(controls, e.by) && removed[e.endpoint] == nil {
+			removed[e.endpoint] = e.hosts
 		}
 	}
-	return endpoints
+	return removed
 }
