@@ -85,6 +85,8 @@ func pendingText(v api.Control) string {
 		return fmt.Sprintf("paused at %d %% of the clients: %s", *v.Kept, v.Problem)
 	case v.Code == message.NoDestination:
 		return "waiting: " + v.Problem
+	case v.Action == "drain" && v.Kept != nil && *v.Kept > 0 && len(v.Window.StillServed) > 0: // as after a restore
+		return fmt.Sprintf("stopped at %d %% of the clients, with no steps left; %s somebody drains %s fully", *v.Kept, needsAction, v.Target)
 	}
 	return ""
 }

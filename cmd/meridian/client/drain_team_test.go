@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
 
@@ -210,4 +211,13 @@ func TestEscapeIntoADrainThatGivesWay(t *testing.T) {
 
 	n.SetVerdict("web-eu/a@web", policy.Down)
 	n.run("drain "+id+" --wait", "", 1, "in service outside the drain")
+}
+
+func TestFrozenDrainNeedsAction(t *testing.T) {
+	t.Parallel()
+	frozen := api.Control{Target: "pool/web", Action: "drain", Phase: api.ControlPhaseInForce, Kept: new(50), Ramp: &api.Ramp{Steps: []int{50}, Done: 1}}
+	frozen.Window.StillServed = []string{"endpoint/web/a"}
+	if got := pendingText(frozen); !strings.Contains(got, needsAction) {
+		t.Errorf("pendingText = %q, want it to contain %q", got, needsAction)
+	}
 }
