@@ -68,7 +68,7 @@ func firstTargets(targets []string) string {
 	return strings.Join(targets, ", ")
 }
 
-// recordLosses notes in each drain the servers that have escaped it, so that no wait for it succeeds while they are served.
+// recordLosses notes in each active drain the servers that have escaped it, so that no wait for it succeeds while they are served.
 // It also notes those that are deleted, because the next change may add them under new names.
 func (tx *txn) recordLosses(escapes []renames.Escape) {
 	if tx.Feature < feature.Renames {
@@ -77,7 +77,7 @@ func (tx *txn) recordLosses(escapes []renames.Escape) {
 
 	hosts := map[string][]string{} // by control
 	for _, e := range escapes {
-		if !e.Replaced && e.Control.Removes() {
+		if !e.Replaced && e.Control.Active() && e.Control.Removes() {
 			hosts[e.Control.ID] = append(hosts[e.Control.ID], e.Hosts...)
 		}
 	}

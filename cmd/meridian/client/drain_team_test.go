@@ -221,3 +221,13 @@ func TestFrozenDrainNeedsAction(t *testing.T) {
 		t.Errorf("pendingText = %q, want it to contain %q", got, needsAction)
 	}
 }
+
+func TestServerLeavesBeforeADrainStarts(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	id := n.drain("region/us-east --in 5s")
+	n.run("apply -f -", withMovedServer, 0, "escapes the scheduled drain", "unless you schedule a drain of 192.0.2.12")
+
+	n.lead()
+	n.run("drain "+id+" --wait --timeout 1ms", "", 0)
+}

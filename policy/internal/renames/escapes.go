@@ -32,8 +32,13 @@ func (e Escape) String() string {
 	if e.From != e.Endpoint {
 		text += fmt.Sprintf(": %s has the address of %s, but its %s does not cover the new name", e.Endpoint, e.From, c.Action)
 	}
-	if c.Removes() {
+
+	switch {
+	case !c.Removes():
+	case c.Active():
 		text += "; it gets clients whenever it is healthy, unless you run meridian drain " + subject
+	default:
+		text += "; it will keep its clients, unless you schedule a drain of " + subject
 	}
 	return text
 }

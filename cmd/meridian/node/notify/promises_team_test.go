@@ -164,6 +164,21 @@ func (tm *team) move() {
 	regions := tm.state.Config().Regions
 	from, to := oneOf(tm.generator, regions...), oneOf(tm.generator, regions...)
 	tm.edit("move from "+from.Name+" to "+to.Name, strings.Replace(tm.doc, `"region":"`+from.Name+`"`, `"region":"`+to.Name+`"`, 1))
+
+	for id, c := range tm.state.Controls.Refs {
+		if !c.Active() { // it is meant for the servers that it has at its start
+			tm.covers[id] = tm.serversUnder(c)
+		}
+	}
+}
+
+// serversUnder returns the servers that a control covers now, by endpoint.
+func (tm *team) serversUnder(c *policy.Control) map[string]int {
+	servers := map[string]int{}
+	for _, target := range c.Targets() {
+		maps.Copy(servers, tm.covered(target))
+	}
+	return servers
 }
 
 // lead has the leader start and advance the drains that are due.
