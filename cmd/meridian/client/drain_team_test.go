@@ -231,3 +231,17 @@ func TestServerLeavesBeforeADrainStarts(t *testing.T) {
 	n.lead()
 	n.run("drain "+id+" --wait --timeout 1ms", "", 0)
 }
+
+func TestUndrainNamesEveryTarget(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.drain("pool/web-us-east")
+	split := strings.NewReplacer(
+		"name: web-us-east", "name: left",
+		"      - {name: b,", "  - name: right\n    region: us-east\n    monitor: web\n    endpoints:\n      - {name: b,",
+		"{pool: web-us-east}", "{failover: [{pool: left}, {pool: right}]}",
+	)
+
+	n.run("apply -f - --prune --yes", split.Replace(webtest.Document), 0)
+	n.run("undrain pool/right", "", 0, "Lifted drain of pool/left, pool/right")
+}

@@ -253,8 +253,14 @@ func gradualLiftParams(over string) (*api.DeleteControlParams, error) {
 	return &api.DeleteControlParams{Over: d}, err
 }
 
-// targetText returns a control's target, with the server and its pool in place of an endpoint's ID.
+// targetList names the targets of a control.
+func targetList(v api.Control) string { return cli.ShortList(append([]string{v.Target}, v.Also...)) }
+
+// targetText returns a control's targets, with the server and its pool in place of a single endpoint's ID.
 func targetText(v api.Control) string {
+	if len(v.Also) > 0 {
+		return targetList(v)
+	}
 	if !isEndpointID(v.Target) || v.Covers == nil || len(v.Covers.Endpoints) == 0 || v.Covers.Endpoints[0].Server == "" {
 		return v.Target
 	}

@@ -37,7 +37,7 @@ func confirmLift(cmd *cobra.Command, conn *cli.Connection, found []api.Control, 
 			continue
 		}
 
-		warnings = append(warnings, fmt.Sprintf("warning: this %s %s of %s: %s, by %s, for %q", what, v.Action, v.Target, v.Id, owner, v.Reason))
+		warnings = append(warnings, fmt.Sprintf("warning: this %s %s of %s: %s, by %s, for %q", what, v.Action, targetList(v), v.Id, owner, v.Reason))
 		asks = asks || v.Action == "drain"
 	}
 
