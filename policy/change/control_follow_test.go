@@ -395,3 +395,17 @@ func TestSourcesFollowADrain(t *testing.T) {
 	}
 	mustList(t, "the sources", ids, "load/pool/web", "load/region/east", "log/endpoint/web/s1@access")
 }
+
+func TestDrainPassesToNoUnrelatedLabel(t *testing.T) {
+	doc := edited(t, teamDocument, "rack: r1", "disk: ssd, rack: r1")
+	for labels, want := range map[string]string{
+		"os: bsd, rack: one": "label/rack=one",
+		"shelf: r1":          "label/shelf=r1",
+		"os: bsd":            "endpoint/main/s1",
+	} {
+		tm := newTeam(t, feature.Renames, doc)
+		id := tm.drain("label/rack=r1")
+		tm.configure(edited(t, doc, "rack: r1", labels))
+		mustList(t, "the targets with "+labels, tm.s.Controls.Ref(id).Targets(), want)
+	}
+}

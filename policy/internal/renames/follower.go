@@ -222,7 +222,7 @@ func (f *follower) targetExists(target string) bool {
 func (f *follower) successor(a *Arrival, from string) string {
 	kind := kindOf(from)
 	for _, target := range a.targets() {
-		if kindOf(target) == kind && f.targetFits(target, from) {
+		if kindOf(target) == kind && (kind != "label" || isRenamedLabel(a, from, target)) && f.targetFits(target, from) {
 			return target
 		}
 	}
@@ -231,6 +231,15 @@ func (f *follower) successor(a *Arrival, from string) string {
 		return pool
 	}
 	return a.ID()
+}
+
+// isRenamedLabel reports whether a label is new to an arrival, and has the key or the value of a former one.
+func isRenamedLabel(a *Arrival, former, label string) bool {
+	was, _ := policy.ParseTarget(former)
+	is, _ := policy.ParseTarget(label)
+	had := func(old Placed) bool { return slices.Contains(old.targets(), label) }
+
+	return (was.Name == is.Name || was.Sub == is.Sub) && !slices.ContainsFunc(a.origins(), had)
 }
 
 // targetFits reports whether a target can succeed another: it covers only heirs, and what is covered anyway. It may cover
