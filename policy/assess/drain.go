@@ -225,6 +225,34 @@ func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
 			facts.Caveats = append(facts.Caveats, text+" (see meridian status)")
 		}
 	}
+
+	if a.hasLastIPv6(endpoints) {
+		facts.Notes = append(facts.Notes, "IPv6 clients return whenever a drained server passes its probes, because their service has no other IPv6 address")
+	}
+}
+
+// hasLastIPv6 reports whether one of some endpoints is down, and has an IPv6 address of a service that has no undrained one.
+func (a *Assessment) hasLastIPv6(endpoints []string) bool {
+	drained := map[string]bool{}
+	for _, id := range endpoints {
+		drained[id] = true
+	}
+
+	isDown := func(m steer.Member) bool {
+		return m.Status == policy.Down && m.Has[policy.IPv6] && !m.Alias && drained[m.ID]
+	}
+	isSpare := func(m steer.Member) bool { return m.Has[policy.IPv6] && m.Drained == "" }
+	hasDown := func(p *steer.Pool) bool { return slices.ContainsFunc(p.Members, isDown) }
+	hasSpare := func(p *steer.Pool) bool { return slices.ContainsFunc(p.Members, isSpare) }
+
+	seen := map[*atomic.Value]bool{} // identically steered services share it
+	for _, svc := range a.snap.Services.All() {
+		if !seen[svc.Common] && slices.ContainsFunc(svc.Pools(), hasDown) && !slices.ContainsFunc(svc.Pools(), hasSpare) {
+			return true
+		}
+		seen[svc.Common] = true
+	}
+	return false
 }
 
 // Endpoints returns the IDs of the endpoints whose clients a control sends elsewhere. A control on a service has none,

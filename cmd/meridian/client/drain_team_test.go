@@ -245,3 +245,12 @@ func TestUndrainNamesEveryTarget(t *testing.T) {
 	n.run("apply -f - --prune --yes", split.Replace(webtest.Document), 0)
 	n.run("undrain pool/right", "", 0, "Lifted drain of pool/left, pool/right")
 }
+
+func TestVerdictOnTheLastIPv6Server(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.run("apply -f -", strings.Replace(webtest.Document, "address: "+repaired, "addresses: ["+repaired+", '2001:db8::1']", 1), 0)
+	n.SetVerdict("web-us-east/a@web", policy.Down)
+	n.drain(repaired)
+	n.run("drain az/us-east/a --reason x --require-safe --timeout 1ms", "", 0, "IPv6 clients return")
+}
