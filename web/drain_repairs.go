@@ -89,6 +89,21 @@ func (t measuredTraffic) flowing(limit tail.Limit) map[string]bool {
 	return endpoints
 }
 
+// withoutRepeats returns off without the drains that have a control's target, actor and reason. Running a command twice is
+// no evidence of a repair.
+func (off switchedOff) withoutRepeats(state *policy.State, c policy.Control) switchedOff {
+	repeats := func(id string) bool {
+		other := state.Controls.Ref(id)
+		return other.Target == c.Target && other.Actor == c.Actor && other.Reason == c.Reason
+	}
+
+	rest := switchedOff{}
+	for endpoint, drains := range off {
+		rest[endpoint] = slices.DeleteFunc(slices.Clone(drains), repeats)
+	}
+	return rest
+}
+
 // byOther returns a drain other than one under which an endpoint is switched off, or "".
 func (off switchedOff) byOther(endpoint, control string) string {
 	if i := slices.IndexFunc(off[endpoint], func(id string) bool { return id != control }); i >= 0 {

@@ -73,6 +73,7 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		return
 	}
 
+	off = off.withoutRepeats(state, v)
 	traffic, skipped := s.skipSwitchedOff(ctx, traffic, off, v.ID, limit)
 	a.Tail = renderTail(traffic.curve)
 

@@ -254,3 +254,14 @@ func TestVerdictOnTheLastIPv6Server(t *testing.T) {
 	n.drain(repaired)
 	n.run("drain az/us-east/a --reason x --require-safe --timeout 1ms", "", 0, "IPv6 clients return")
 }
+
+func TestRepeatedDrainIsNoRepair(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.SetVerdict("web-us-east/a@web", policy.Down)
+	for _, id := range []string{n.drain(repaired), n.drain(repaired)} {
+		n.run("drain "+id+" --require-safe --timeout 1ms", "", 1, "traffic not measured")
+	}
+
+	n.run("drain "+repaired+" --reason reboot --require-safe --timeout 1ms", "", 0)
+}
