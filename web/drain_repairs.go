@@ -15,10 +15,15 @@ import (
 // traffic, and the drain is full, does not give way, and has a closed TTL window. No wait for another control waits for them.
 type switchedOff map[string][]string
 
-// findSwitchedOff returns the endpoints that are switched off under the drains other than one.
-func (s *server) findSwitchedOff(ctx context.Context, state *policy.State, except string) switchedOff {
-	down := downUnderDrains(state)
-	delete(down, except)
+// findSwitchedOff returns the endpoints that are switched off under other drains, in the pools of a control and its twins.
+func (s *server) findSwitchedOff(ctx context.Context, state *policy.State, v policy.Control) switchedOff {
+	if state.Controls.Len() < 2 {
+		return nil
+	}
+
+	endpoints := slices.AppendSeq(state.EndpointsOf(v.Selection()), maps.Keys(s.twinsOf(state, v).Drained))
+	down := downUnderDrains(state, poolsOfEndpoints(endpoints))
+	delete(down, v.ID)
 	if len(down) == 0 {
 		return nil
 	}
@@ -27,14 +32,25 @@ func (s *server) findSwitchedOff(ctx context.Context, state *policy.State, excep
 	for _, id := range slices.Sorted(maps.Keys(down)) {
 		drains = append(drains, *state.Controls.Ref(id))
 	}
-	return switchedOffBy(state, drains, s.controlWindows(ctx, state, drains), s.measureTraffic(ctx, state, drains...))
+	return switchedOffBy(state, down, drains, s.controlWindows(ctx, state, drains), s.measureTraffic(ctx, state, drains...))
 }
 
-// downUnderDrains returns, by ID, the endpoints that are down under each full drain that does not give way.
-func downUnderDrains(state *policy.State) map[string][]string {
+// poolsOfEndpoints returns the sorted names of the pools of some endpoints.
+func poolsOfEndpoints(ids []string) (pools []string) {
+	for _, id := range ids {
+		t, _ := policy.ParseTarget(id)
+		pools = append(pools, t.Name)
+	}
+
+	slices.Sort(pools)
+	return slices.Compact(pools)
+}
+
+// downUnderDrains returns, by ID, the endpoints of some pools that are down under each full drain that does not give way.
+func downUnderDrains(state *policy.State, pools []string) map[string][]string {
 	down := map[string][]string{}
 	controls := state.ActiveControls("")
-	for _, name := range poolsWithFailures(state) {
+	for _, name := range pools {
 		for pool, e := range state.CoveredEndpoints(policy.Target{Kind: "pool", Name: name}) {
 			for _, c := range controls.Removing(pool, e) {
 				if c.Action == policy.Drain && c.Phase == policy.InForce && !c.GivesWay() && state.Health(pool, e, nil).Status == policy.Down {
@@ -61,8 +77,9 @@ func poolsWithFailures(state *policy.State) (pools []string) {
 }
 
 // switchedOffBy returns the endpoints that are switched off under some controls, given their windows and their traffic.
-func switchedOffBy(state *policy.State, controls []policy.Control, windows []policy.Window, traffic map[string]measuredTraffic) switchedOff {
-	off, down := switchedOff{}, downUnderDrains(state)
+// down is a result of downUnderDrains.
+func switchedOffBy(state *policy.State, down map[string][]string, controls []policy.Control, windows []policy.Window, traffic map[string]measuredTraffic) switchedOff {
+	off := switchedOff{}
 	for i, c := range controls {
 		if windows[i].State != policy.WindowDrained {
 			continue

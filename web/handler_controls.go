@@ -171,7 +171,7 @@ func (s *server) ListControls(c *gin.Context) {
 	windows := s.controlWindows(c.Request.Context(), state, controls)
 	shared := sharedAddresses(state, controls...)
 	traffic := s.measureTraffic(c.Request.Context(), state, controls...)
-	off := switchedOffBy(state, controls, windows, traffic)
+	off := switchedOffBy(state, downUnderDrains(state, poolsWithFailures(state)), controls, windows, traffic)
 	for i, v := range controls {
 		a := s.renderControl(v, windows[i])
 		a.SwitchedOff = off.renderOf(state, v.ID)
@@ -238,7 +238,7 @@ func (s *server) GetControl(c *gin.Context, _ string) {
 	s.addEffect(&a, &v)
 
 	ctx := c.Request.Context()
-	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, id), state.LimitOf(v))
+	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, v), state.LimitOf(v))
 	s.writeJSON(c, http.StatusOK, a)
 }
 

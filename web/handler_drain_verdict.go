@@ -52,7 +52,7 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 	a := api.Control{Id: id, Handovers: s.controlHandovers(state, id), Covers: &api.Coverage{SharedWith: sharedAddresses(state, v)[id]}}
 	w := s.controlWindow(ctx, state, v)
 	s.addOutages(&a, state)
-	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, id), limit)
+	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, v), limit)
 	if a.Verdict == nil {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s has no verdict, because it is not a drain that is in effect", id))
 		return
