@@ -27,6 +27,8 @@ test.each<[Partial<Control>, string]>([
   [{ action: 'share', share: 0 }, 'Keep it running for 0:52'],
   [{ window: closed }, 'DNS caches have expired; traffic not measured'],
   [judged('safe'), 'Safe to power off'],
+  [{ ...judged('safe'), tail: undefined }, 'Safe to power off'],
+  [{ ...judged('unknown'), tail: undefined }, 'DNS caches have expired; traffic not measured'],
   [judged('quiet'), 'Traffic has left'],
   [judged('unsafe'), 'Not safe to power off'],
   [judged('unknown'), 'Not safe to power off'],

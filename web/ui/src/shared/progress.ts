@@ -102,7 +102,7 @@ function drainProgress(c: Control, now: number, goal: string): Progress {
 /** Once DNS caches have expired, the node's verdict decides. */
 function afterWindow({ tail, verdict, giveWay }: Control, goal: string): Progress {
   const returns = giveWay ? 'Meridian sends clients here again if all other servers are down.' : undefined
-  if (!tail || !verdict) {
+  if (!verdict || (!tail && verdict.result !== 'safe' && verdict.result !== 'quiet')) {
     const found = 'DNS caches have expired; traffic not measured'
     if (goal === safe) return { state: 'drained', text: found, detail: returns }
     return { state: 'up', text: goal, detail: returns ? `${found}. ${returns}` : `${found}.` }
