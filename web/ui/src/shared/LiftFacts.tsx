@@ -13,7 +13,10 @@ import { Time } from './Time'
 export default function LiftFacts({ controls }: { controls: Control[] }) {
   const servers = useServers()
   const config = useQuery(get('/config')).data?.body
-  const services = useMemo(() => servicesAt(config ?? {}, ...controls.map((c) => c.target)), [config, controls])
+  const services = useMemo(
+    () => servicesAt(config ?? {}, ...controls.flatMap((c) => [c.target, ...(c.also ?? [])])),
+    [config, controls],
+  )
   const [first] = controls
   if (!first) return null
 

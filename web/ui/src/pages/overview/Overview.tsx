@@ -61,7 +61,7 @@ export default function Overview() {
       ...(loads
         ? { share: loadOf.get(region.name)?.share ?? 0, shareText: loadOf.get(region.name)?.text ?? '' }
         : { share: shares.get(region.name) ?? 0, shareText: texts.get(region.name) ?? '0 %' }),
-      control: controls.data?.body.items.find((c) => c.target === `region/${region.name}`),
+      control: controls.data?.body.items.find((c) => [c.target, ...(c.also ?? [])].includes(`region/${region.name}`)),
     }))
   }, [regions.data, loads, standings, shares, texts, color, controls.data, partly])
   const marks = useMemo(() => markers(points, standings, shares, color, partly), [points, standings, shares, color, partly])
