@@ -114,6 +114,7 @@ func (t *CanaryCache) overlay(s *policy.State) *policy.State {
 
 	if t.after.ConfigRevision != s.ConfigRevision {
 		tx.transition = t.transition
+		tx.markNewPools(s)
 		tx.followVerdicts(s)
 		tx.dropOrphanVerdicts()
 		tx.dropOrphanMeasured(s)

@@ -409,3 +409,14 @@ func TestDrainPassesToNoUnrelatedLabel(t *testing.T) {
 		mustList(t, "the targets with "+labels, tm.s.Controls.Ref(id).Targets(), want)
 	}
 }
+
+func TestCanaryKeepsClientsFromTheStandby(t *testing.T) {
+	tm := newTeam(t, feature.Renames, teamDocument)
+	replacement := configOf(t, edited(t, teamDocument, "main", "web", "2.1,", "2.3,", "2.2}", "2.4}"))
+	id := tm.accept(PutDraft{Title: "x", Body: mustEncodeBody(t, Batch{Parts: []Part{{Body: replacement}}})}).Made
+
+	var cache CanaryCache
+	cache.refresh(tm.s, *tm.s.Drafts.Ref(id))
+	tm.s = cache.overlay(tm.s)
+	tm.mustServe("on the canary", "[3 4]")
+}
