@@ -40,7 +40,7 @@ func TestPromisesToATeam(t *testing.T) {
 
 			tm := &team{world: w, doc: jsonOf(doc), covers: map[string]map[string]int{}, seen: seen}
 			for range 12 {
-				oneOf(tm.generator, tm.drain, tm.drain, tm.drain, tm.lift, tm.rename, tm.rename, tm.exchange, tm.move, tm.switchOff, tm.loseRest, tm.switchOn, tm.lead, tm.lead)()
+				oneOf(tm.generator, tm.drain, tm.drain, tm.drain, tm.lift, tm.rename, tm.rename, tm.exchange, tm.remove, tm.move, tm.switchOff, tm.loseRest, tm.switchOn, tm.lead, tm.lead)()
 				tm.checkWaits()
 			}
 		})
@@ -156,6 +156,36 @@ func (tm *team) replaceNames(oldNew ...string) {
 	}
 	if tm.state.Services.Ref(www).Spec.Sticky == nil && !strings.Contains(tm.doc, "cdn") { // those hash the names
 		tm.require(tm.got.sameServers(before.got), "a rename changes no answer")
+	}
+}
+
+// remove deletes a server. The later ones in its pool may each take the name of the one before, as in a numbered list.
+func (tm *team) remove() {
+	var doc object
+	if err := json.Unmarshal([]byte(tm.doc), &doc); err != nil {
+		tm.Fatal(err)
+	}
+
+	pool := oneOf(tm.generator, doc["pools"].([]any)...).(map[string]any)
+	endpoints := pool["endpoints"].([]any)
+	if len(endpoints) < 2 {
+		return
+	}
+
+	at, renumbers := tm.IntN(len(endpoints)), tm.IntN(3) > 0
+	for i := len(endpoints) - 1; renumbers && i > at; i-- {
+		endpoints[i].(map[string]any)["name"] = endpoints[i-1].(map[string]any)["name"]
+	}
+	pool["endpoints"] = slices.Delete(endpoints, at, at+1)
+
+	before := *tm
+	tm.edit(fmt.Sprint("delete endpoint ", at, " of ", pool["name"], ", renumbering: ", renumbers), jsonOf(doc))
+
+	for id, c := range tm.state.Controls.Refs {
+		wasCovered := among(before.serversUnder(before.state.Controls.Ref(id)))
+		for _, server := range tm.serversUnder(c) {
+			tm.require(wasCovered(server) || !before.got.has(func(s int) bool { return s == server }), "no serving endpoint inherits a drain: "+id)
+		}
 	}
 }
 
