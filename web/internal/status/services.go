@@ -76,6 +76,10 @@ func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 	if len(o.Detail.Holding) > 0 {
 		c := o.Detail.Holding[0]
 		p.Next = targetName(v.servers, c.Target) + " works, but is held back. To use it"
+		if o.Detail.GaveWay && c.GivesWay() {
+			p.Next = "Repair the others; " + targetName(v.servers, c.Target) + " has their clients until then. To cancel its drain"
+		}
+
 		p.Command = liftCommand(c)
 		p.held = true
 	}
