@@ -1,6 +1,7 @@
 package web
 
 import (
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -12,7 +13,7 @@ import (
 // renderControl converts a control and its TTL window to their API form.
 func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	a := api.Control{
-		Id: v.ID, Target: v.Target, Also: v.Also, Formerly: v.Formerly, Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
+		Id: v.ID, Target: v.Target, Also: v.Also, Formerly: s.formerTargets(v), Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
 		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
 	}
 	if v.Local() { // a break-glass drain is served before its creation returns
@@ -49,6 +50,28 @@ func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 		a.ExpiresAt = time.Unix(0, v.ExpiresAt).UTC()
 	}
 	return a
+}
+
+// formerTargets returns the former targets of a control, without those that stand for other servers now. A lift by such a
+// name would return the wrong servers to service.
+func (s *server) formerTargets(v policy.Control) (list []string) {
+	if len(v.Formerly) == 0 {
+		return nil
+	}
+
+	state := s.cfg.Node.State()
+	covered := map[string]bool{}
+	for _, id := range state.EndpointsOf(v.Selection()) {
+		covered[id] = true
+	}
+
+	for _, target := range v.Formerly {
+		t, _ := policy.ParseTarget(target) // it was valid as a target
+		if !slices.ContainsFunc(state.EndpointsOf(t), func(id string) bool { return !covered[id] }) {
+			list = append(list, target)
+		}
+	}
+	return list
 }
 
 // addEffect says in a if a share or a step does not have its effect on this node's answers.

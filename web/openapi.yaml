@@ -6717,7 +6717,7 @@ components:
         id: {type: string, examples: [c17], description: The control ID.}
         target: {type: string, description: 'The target of the control. From feature level 17, it follows a change that renames or replaces it.'}
         also: {type: array, items: {type: string}, description: 'Further targets, if such a change has spread its servers over several.'}
-        formerly: {type: array, items: {type: string}, description: The targets that it had before such changes.}
+        formerly: {type: array, items: {type: string}, description: 'The targets that it had before such changes, unless they now stand for other servers.'}
         action: {type: string, description: 'drain, force-up, force-down or share.'}
         share: {type: integer, x-go-type: '*int', description: 'For the share action: the final percentage of its usual clients that the target keeps.'}
         kept: {type: integer, x-go-type: '*int', description: The percentage of its usual clients that the target keeps now. For active drains and shares only.}

@@ -1758,7 +1758,7 @@ type Control struct {
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
-	// Formerly The targets that it had before such changes.
+	// Formerly The targets that it had before such changes, unless they now stand for other servers.
 	Formerly []string `json:"formerly,omitempty,omitzero"`
 
 	// GaveWay The drain has given way, so the target gets clients.
@@ -1890,7 +1890,7 @@ type ControlCreated struct {
 	// ExpiresAt The expiry time, by the cluster's clock. Absent if it never expires.
 	ExpiresAt time.Time `json:"expiresAt,omitempty,omitzero"`
 
-	// Formerly The targets that it had before such changes.
+	// Formerly The targets that it had before such changes, unless they now stand for other servers.
 	Formerly []string `json:"formerly,omitempty,omitzero"`
 
 	// GaveWay The drain has given way, so the target gets clients.

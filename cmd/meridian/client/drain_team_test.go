@@ -265,3 +265,25 @@ func TestRepeatedDrainIsNoRepair(t *testing.T) {
 
 	n.run("drain "+repaired+" --reason reboot --require-safe --timeout 1ms", "", 0)
 }
+
+func TestFormerNameOfAnotherServerLiftsNothing(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	id := n.drain("endpoint/web-us-east/a")
+	exchanged := strings.NewReplacer("192.0.2.11", "192.0.2.12", "192.0.2.12", "192.0.2.11").Replace(webtest.Document)
+	n.run("apply -f - --prune --yes", exchanged, 0, "now covers endpoint/web-us-east/b")
+
+	n.run("undrain endpoint/web-us-east/a", "", 1, "nothing to lift", id+" (endpoint/web-us-east/b)")
+}
+
+func TestStatusWhileADrainGivesWay(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.drain("region/us-east --in 3s")
+	n.SetVerdict("web-eu/a@web", policy.Down)
+	n.lead()
+
+	if out, _ := runLine(t, n.addr, "status", ""); !strings.Contains(out, "has their clients") || strings.Contains(out, "held back") {
+		t.Errorf("got the status\n%s\nwant it to say that the drained region has the clients", out)
+	}
+}
