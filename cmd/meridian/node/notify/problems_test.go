@@ -64,6 +64,17 @@ func TestAlarmsMustLast(t *testing.T) {
 	}
 }
 
+func TestLostChangesPageAtOnce(t *testing.T) {
+	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	lost := policy.Alarm{Code: "changes-lost", Severity: policy.SeverityCritical, Text: "ns1: a drain", Members: []string{"ns1"}}
+
+	n.ObserveProblems(Problems{Alarms: []policy.Alarm{lost}}, time.Unix(1, 0))
+	n.ObserveProblems(Problems{}, time.Unix(2, 0)) // as while the node restarts
+	if got := noticesOf(n, "alarm/changes-lost"); len(got) != 1 {
+		t.Errorf("got %+v, want one notice that stays open", got)
+	}
+}
+
 func TestSharedCertificateWarnsOnce(t *testing.T) {
 	n := newTestCluster(t, 2, webhookTo(newFakeReceiver(t))).addNotifier()
 	now := time.Unix(1000, 0)
