@@ -288,7 +288,7 @@ func TestAlarm(t *testing.T) {
 		want   string
 	}{
 		{largePool("one"), ""},
-		{zone("example.net", "$GENERATE 1-12000 h$ A 192.0.2.1"), "will soon be refused"},
+		{zone("example.net", "$GENERATE 1-12000 h$ A 192.0.2.1"), "a change that adds more than"},
 		{largePool("two"), "are refused; "},
 		{largePool("three"), "may crash"},
 	} {

@@ -64,7 +64,7 @@ func (u Usage) addAlarm(a *policy.Alarms) {
 		return
 	}
 
-	consequence := "changes that add to them will soon be refused"
+	consequence := fmt.Sprintf("a change that adds more than %d MiB is refused", (u.Limit()-u.Bytes())>>20)
 	if u.Bytes() > u.Limit() {
 		consequence = "changes that add to them are refused"
 	}
