@@ -38,7 +38,9 @@ func (a *Assessment) addControls(o *Outage, service string, offer *snapshot.Offe
 	}
 
 	if o.Down() {
-		for _, m := range membersWith(a.snap.LastResorts(offer), func(m *steer.Member) bool { return m.Has[offer.Kind] && works(m) }) {
+		// A last resort that passes its probes would be served even if its failure domain counts as down.
+		usable := func(m *steer.Member) bool { return m.Has[offer.Kind] && (works(m) || m.Measured != policy.Down) }
+		for _, m := range membersWith(a.snap.LastResorts(offer), usable) {
 			o.addRemoving(controls.Removing(a.spec(m.pool, m.index)), m.Member)
 		}
 	}

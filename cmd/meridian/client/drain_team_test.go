@@ -287,3 +287,26 @@ func TestStatusWhileADrainGivesWay(t *testing.T) {
 		t.Errorf("got the status\n%s\nwant it to say that the drained region has the clients", out)
 	}
 }
+
+// A last resort keeps its clients although its provider counts as down, so a drain takes them from a working server.
+func TestDrainOfALastResortInAFailedDomain(t *testing.T) {
+	t.Parallel()
+	n := newTeamNode(t)
+	n.run("apply -f - --yes", `
+providers: [{name: cloud, downWhen: 50%}]
+regions: [{name: west, place: {iata: SFO}, provider: cloud}, {name: north, place: {iata: ARN}, provider: cloud}]
+pools:
+  - {name: main, region: west, monitor: web, endpoints: [{name: a, address: 192.0.2.101}]}
+  - {name: sorry, region: north, monitor: web, endpoints: [{name: a, address: 192.0.2.102}]}
+services: [{name: shop.example.com, steer: {pool: main}, lastResort: {pool: sorry}}]
+`, 0)
+	n.SetVerdict("sorry/a@web", policy.Up)
+	n.SetVerdict("main/a@web", policy.Down)
+
+	gradual := n.drain("pool/sorry --steps 50,0 --every 2s")
+	n.lead()
+	n.run("drain "+gradual+" --wait --timeout 1ms", "", 1, "paused")
+	n.run("undrain "+gradual, "", 0)
+
+	n.run("drain pool/sorry --reason x --wait", "", 1, "shop.example.com")
+}
