@@ -1,7 +1,6 @@
 package health
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -80,7 +79,7 @@ type chaseGroup struct {
 
 	toFail    units.Duration // the longest time from an answer that overloads a server to its verdict
 	toRecover units.Duration // likewise, from an answer that relieves it
-	skew      units.Duration // the longest time between the verdicts on servers that fail at once
+	skew      units.Duration // the longest time between the verdicts on servers that fail or recover at once
 }
 
 func newChaseGroup(s *policy.State, checks []policy.Check, c Chase, now int64) *chaseGroup {
@@ -118,12 +117,23 @@ func (g *chaseGroup) add(v *policy.Verdict, c *policy.Check, ttl units.Duration)
 	g.skew = max(g.skew, c.Monitor.Interval+c.Monitor.Timeout)
 }
 
-// failedTogether reports whether all the servers last failed at once, and not in turn. They had their usual shares then,
-// so the cause is one that a spread cannot remove, such as a database that they share.
-func (g *chaseGroup) failedTogether() bool {
-	byFailure := func(a, b *policy.Verdict) int { return cmp.Compare(a.Relapse.Failed, b.Relapse.Failed) }
-	first, last := slices.MinFunc(g.verdicts, byFailure), slices.MaxFunc(g.verdicts, byFailure)
-	return elapsed(first.Relapse.Failed, last.Relapse.Failed) <= g.skew
+// takeTurns reports whether the servers have last failed, and last recovered, at different times. Otherwise they failed with
+// their usual shares, so the cause is one that a spread cannot remove, such as a database that they share.
+func (g *chaseGroup) takeTurns() bool {
+	var failures, recoveries []int64
+	for _, v := range g.verdicts {
+		r := v.Relapse
+		recovered := r.Failed - int64(r.Lasted)
+		if passes(v) {
+			recovered = max(r.Passed, v.Since)
+		}
+
+		failures = append(failures, r.Failed)
+		recoveries = append(recoveries, recovered)
+	}
+
+	differ := func(times []int64) bool { return elapsed(slices.Min(times), slices.Max(times)) > g.skew }
+	return differ(failures) && differ(recoveries)
 }
 
 // looksOverloaded reports whether a spread should start: the servers fail in turn, none has outlasted the arrival of its
@@ -136,7 +146,7 @@ func (g *chaseGroup) looksOverloaded() bool {
 		r := v.Relapse
 		return r.Tries <= 0 || elapsed(r.Ended, g.now) >= firstPause<<min(r.Tries-1, maxDoublings)
 	}
-	return g.endpoints > 1 && !g.failedTogether() && !slices.ContainsFunc(g.verdicts, outlasts) && slices.ContainsFunc(g.verdicts, isDue)
+	return g.endpoints > 1 && g.takeTurns() && !slices.ContainsFunc(g.verdicts, outlasts) && slices.ContainsFunc(g.verdicts, isDue)
 }
 
 // spread makes the group's servers part of a spread that began at some time. It keeps what another chase has planned.
