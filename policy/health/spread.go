@@ -17,8 +17,8 @@ const (
 	collapseTime = units.Duration(2 * time.Second)
 	// backlogTime is how long it may take to pass them again once its load has fallen.
 	backlogTime = units.Duration(30 * time.Second)
-	// maxMoveTime is the most of a TTL that counts. Caches expire evenly, so the load shifts long before the last has, and a
-	// dead server must not keep its share for minutes.
+	// maxMoveTime caps the TTL in a spread's deadlines. The load begins to shift long before the last cache expires, and
+	// a dead server must not keep its share for minutes.
 	maxMoveTime = units.Duration(30 * time.Second)
 
 	// firstPause is the wait after a spread that did not help. It doubles with each further one, at most maxDoublings times.

@@ -57,7 +57,7 @@ func (w *watched) hold() time.Duration {
 	if w.What == memberLost {
 		return 0
 	}
-	if w.Key == "alarm/changes-lost" && !w.Firing { // it cannot pass by itself, and drained servers have clients meanwhile
+	if w.Key == "alarm/changes-lost" && !w.Firing { // it is never transient, and drained servers have clients meanwhile
 		return 0
 	}
 	if k, ok := findingKind(w.Notice); ok {
