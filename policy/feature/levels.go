@@ -102,6 +102,14 @@ const (
 	Repairs      = 17 // an audit entry lists the endpoints that were down when its change altered their probes
 	Relapses     = 17 // verdicts record relapses, and clients are spread over destinations that fail in turn
 	Memory       = 17 // nodes announce their memory
+
+	Promotions = 17 // the leader adopts the promotions that nodes followed without it
+
+	Witnesses = 17 // a member can be a witness, and the state records which nodes have stopped
+
+	Failovers = 17 // a plan can be run as a real failover, and drills run beside the controls that agree with them
+
+	Bypasses = 17 // the state records which names have led to a service, and a restore elsewhere pauses scheduled drills
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
