@@ -156,6 +156,9 @@ type Primary struct {
 
 	// BeforeStale is true until Before has been seen as a replica. From feature.DivergedRivals.
 	BeforeStale bool `json:"beforeStale,omitempty"`
+	// Adopted is set with BeforeStale if nodes followed the promotion without a leader, so that Before is known to lack
+	// writes. From feature.Promotions.
+	Adopted bool `json:"adopted,omitempty"`
 }
 
 // Claims returns all endpoints that currently claim to be the primary.
@@ -283,6 +286,7 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 
 	next.BeforeStale = s.Feature >= feature.DivergedRivals && next.Before != "" &&
 		(was.BeforeStale || next.Endpoint != was.Endpoint) && !slices.Contains(replicas, next.Before)
+	next.Adopted = was.Adopted && next.BeforeStale && next.Endpoint == was.Endpoint
 
 	next.setRivals(merged, winner, now)
 	next.Alarmed = next.Alarmed || s.conflictAlarmDue(pool, &next, now)
@@ -291,11 +295,14 @@ func (s *State) UpdatedPrimary(pool *Pool, now int64) (next Primary, ok bool) {
 
 // hasDiverged reports whether a rival lacks writes of the primary p: it is a replaced primary that came back without
 // replicating, or a member that runs alone beside its cluster. The two must have been seen together for longer than their
-// verdicts can overlap in a quick failover.
+// verdicts can overlap in a quick failover, unless the promotion was adopted.
 func (s *State) hasDiverged(pool *Pool, p *Primary, name string, st *ReplicationStatus, now int64) bool {
 	suspect := p.BeforeStale && name == p.Before
 	if st.MultiPrimary {
 		suspect = st.Cluster == 0 && p.Cluster != 0
+	}
+	if suspect && p.Adopted && name == p.Before {
+		return true
 	}
 	return suspect && slices.Contains(p.Rivals, name) && cmp.Or(p.Lost, now)-p.Contested > int64(s.longestProbeCycle(pool))
 }
@@ -441,7 +448,7 @@ func (p *Primary) Advice() string {
 		return fmt.Sprintf("%s is not in the Galera cluster of %s. Find the side with the latest writes, and restart the other so that it joins", rivals, p.Endpoint)
 	case len(p.Claims()) == 1:
 		return fmt.Sprintf("Keep %s running, as no other server takes writes. It counts as the primary once the cluster manager names it, or you remove %s from the pool. It may lack the latest writes of %[2]s", rivals, p.Endpoint)
-	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm):
+	case p.Lost == 0 && (p.Settled == ByManager || p.Settled == ByTerm || (p.Adopted && rivals == p.Before)):
 		return fmt.Sprintf("Stop %s: DNS cannot fence a server, and clients may still be connected. Save any writes that %s lacks, and rebuild %[1]s as a replica", rivals, p.Endpoint)
 	}
 	return "Nothing shows which is right. Find the server with the latest writes and stop the rest: DNS cannot fence them"

@@ -19,7 +19,12 @@ func (s *server) ListPrimaries(c *gin.Context) {
 	state := s.cfg.Node.State()
 	list := api.PrimaryList{Items: []api.Primary{}}
 	writersOf := s.writerFinder()
+	snap, err := s.cfg.Node.Snapshot()
 	for pool, v := range state.Primaries.All {
+		if err == nil && snap.OverridesPrimary(pool) {
+			v = snap.Primary(pool)
+		}
+
 		p := api.Primary{
 			Pool: pool, Endpoint: v.Endpoint, Since: clockTime(v.Since), Before: v.Before, LostAt: clockTime(v.Lost), Rivals: v.Rivals, ContestedAt: clockTime(v.Contested), Settled: api.PrimarySettled(v.Settled),
 			Peers: v.Peers, Assumed: v.Assumed,

@@ -161,10 +161,10 @@ func (a *Assessment) nameOutage(svc *snapshot.Service, reached map[dnszone.Name]
 
 // lostPrimary returns since when a database pool has had no primary, or 0.
 func (a *Assessment) lostPrimary(p *steer.Pool) int64 {
-	if primary := a.state.Primaries.Ref(p.Name); primary != nil {
-		return primary.Lost
+	if !a.state.Primaries.Has(p.Name) {
+		return 0
 	}
-	return 0
+	return a.snap.Primary(p.Name).Lost
 }
 
 // steeringOutage returns the worst outage among a service's answers, or nil.

@@ -24,7 +24,7 @@ type Writers struct {
 
 // Writers returns where the writers of a pool are sent. Other pools count only if the answers have none of its own servers.
 func (a *Assessment) Writers(pool string) (w Writers) {
-	w.primary, _ = a.state.Primaries.Get(pool)
+	w.primary = a.snap.Primary(pool)
 
 	var ids []string
 	own := policy.EndpointID(pool, "")

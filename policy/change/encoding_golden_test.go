@@ -114,6 +114,7 @@ func sampleChanges(t testingT) []Change {
 		with(&DeleteControl{ID: "c17"}),
 		{Body: &ExpireControls{}},
 		with(&RecordVerdicts{[]policy.VerdictChange{edge}}),
+		with(&AdoptPromotions{[]policy.Promotion{{Pool: "db", Endpoint: "b", Standing: policy.ReplicationStatus{Role: "primary"}, Replaces: 7}}, []policy.VerdictChange{edge}}),
 		with(&PutSecret{secrets.Secret{Name: "token", Sealed: []byte{0, 255}}}),
 		with(&DeleteSecret{"token"}),
 		with(&StageChunk{ID: "s-1", Seq: 300, Data: []byte{0, 1, 2}}),

@@ -70,6 +70,7 @@ var kinds = []kind{
 	{"control.delete", 1, func() Body { return new(DeleteControl) }},
 	{"control.expire", 1, func() Body { return new(ExpireControls) }},
 	{"verdicts.record", 1, func() Body { return new(RecordVerdicts) }},
+	{"promotions.adopt", 1, func() Body { return new(AdoptPromotions) }},
 	{"secret.put", 1, func() Body { return new(PutSecret) }},
 	{"secret.delete", 1, func() Body { return new(DeleteSecret) }},
 	{"tsig.put", 1, func() Body { return new(PutTSIGKey) }},

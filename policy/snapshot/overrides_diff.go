@@ -18,8 +18,8 @@ func (s *Snapshot) WritersChanged(other *Snapshot) bool {
 	return !maps.Equal(s.local.Writers, other.local.Writers)
 }
 
-// OverridesPrimary reports whether this node departs from the replicated primary of a pool, because the cluster manager
-// names another server or confirms none.
+// OverridesPrimary reports whether this node departs from the replicated primary of a pool, because it follows a
+// promotion or no cluster manager confirms a primary.
 func (s *Snapshot) OverridesPrimary(pool string) bool {
 	return s.local.Writers[pool] != steer.Writers{}
 }

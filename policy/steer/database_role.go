@@ -147,8 +147,9 @@ func (n *Node) whyNotInRole(m *Member) string {
 
 // Writers holds a node's own view of a pool's primary, which supplements the replicated state.
 type Writers struct {
-	Primary     string // the endpoint that the cluster manager has named; "" for the one in the state
+	Primary     string // the endpoint whose promotion the node follows; "" for the one in the state
 	Unconfirmed bool   // the node has no leader, and no manager names a primary now
+	Since       int64  // state clock at which the node began to follow Primary
 }
 
 // refusesWriters reports whether clients that the tree sends to a pool are refused. Only writers are: a tree that also

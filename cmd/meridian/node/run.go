@@ -263,6 +263,7 @@ func (n *Node) newDuties(term *leader.Term) *leader.Duties {
 		Term: term, Reports: n.vantage.Reports, Checks: n.vantage.Checks, Promote: n.members.ReconcileVoters,
 		Upgrade: &n.upgradeTimer, RollCookies: roller.Roll, Validated: &n.validated, Published: n.publisher.Snapshot,
 		Adoptable: n.island.Adoptable, ReplaceFailing: n.hostnames.ReplaceFailing, Windows: n.Windows,
+		Promotions: n.island.Promotions,
 		HandOver: func(ctx context.Context, id string) error {
 			_, _, err := n.members.StepDown(ctx, n.id.Get(), id)
 			return err

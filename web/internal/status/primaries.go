@@ -36,7 +36,8 @@ func (v *survey) addToConflicts(svc *snapshot.Service) {
 // to be replaced.
 func (v *survey) primaryProblems() (list []problem) {
 	s := v.snap.State
-	for pool, primary := range s.Primaries.Refs {
+	for pool := range s.Primaries.Refs {
+		primary := new(v.snap.Primary(pool))
 		handover, _ := s.Handovers.Get(pool)
 		lost := primary.Lost != 0 && (primary.Endpoint != "" || primary.Before != "")
 		writers := v.stranded[pool]
@@ -152,7 +153,7 @@ func (v *survey) describeHandover(pool string, h policy.Handover, sent assess.Wr
 // disputedPools returns the pools whose writers have no primary although some servers claim to be it, sorted.
 func (v *survey) disputedPools() (list []string) {
 	for pool := range v.stranded {
-		if primary, _ := v.snap.State.Primaries.Get(pool); len(primary.Rivals) > 0 {
+		if primary := v.snap.Primary(pool); len(primary.Rivals) > 0 {
 			list = append(list, "pool "+pool)
 		}
 	}
@@ -165,7 +166,7 @@ func (v *survey) disputedPools() (list []string) {
 // otherwise returns "".
 func (v *survey) rejoinAdvice(f *finding) string {
 	for _, pool := range slices.Sorted(maps.Keys(f.Pools)) {
-		switch primary, _ := v.snap.State.Primaries.Get(pool); {
+		switch primary := v.snap.Primary(pool); {
 		case primary.Endpoint == "" || primary.Lost != 0 || f.Members[policy.EndpointID(pool, primary.Endpoint)] != nil:
 		case primary.MultiPrimary:
 		case primary.Assumed:

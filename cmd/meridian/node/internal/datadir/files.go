@@ -37,6 +37,7 @@ const (
 	BreakGlassDrainsFile = "breakglass.json"    // local drains in force
 	SuspendedDrainsFile  = "suspended.json"     // the cluster's drains that do not apply on this node
 	IslandFile           = "island.json"        // the failures that this node found in island mode
+	PromotionsFile       = "promotions.json"    // the database promotions that this node follows before the cluster does
 	TemporaryCertFile    = "acme-temporary.crt" // the self-signed certificate that is served until ACME issues one
 
 	GeoDir       = "geo" // the last good copies of the geolocation files

@@ -22,14 +22,14 @@ type localView struct {
 
 // newLocalView returns a view that overrides verdicts after the node has been behind for grace.
 func newLocalView(grace time.Duration) *localView {
-	return &localView{island: newIsland(grace), writers: writerGuard{grace: grace}}
+	i := newIsland(grace)
+	return &localView{island: i, writers: writerGuard{grace: grace, island: i}}
 }
 
 // step updates the view, and reports whether it changed.
 func (v *localView) step(in *inputs) bool {
 	v.island.step(in)
-	v.writers.self = in.self
-	moved := v.writers.step(in.state, in.list, in.reports, in.lag, in.now)
+	moved := v.writers.step(in)
 
 	was := v.local
 	v.local = v.island.result

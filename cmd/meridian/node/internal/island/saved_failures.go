@@ -1,16 +1,14 @@
 package island
 
 import (
-	"context"
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// Load restores the failures that the previous process had found. stored is the state that it left, or nil. A damaged
-// file never stops the node from starting.
-func (w *Watcher) Load(stored *policy.State) {
+// loadFailures restores the failures that the previous process had found. stored is the state that it left, or nil.
+func (w *Watcher) loadFailures(stored *policy.State) {
 	var saved []ownVerdict
 	data, err := w.Dir.Read(datadir.IslandFile)
 	if data != nil {
@@ -39,21 +37,14 @@ func (w *Watcher) Load(stored *policy.State) {
 	}
 }
 
-// Save writes this node's failures to disk if they have changed. A hung disk holds up only its caller.
-func (w *Watcher) Save(context.Context) {
+// saveFailures writes this node's failures to disk if they have changed.
+func (w *Watcher) saveFailures() {
 	list, changed := w.takeUnsaved()
 	if !changed {
 		return
 	}
 
-	data, err := json.Marshal(list)
-	switch {
-	case len(list) == 0:
-		err = w.Dir.Remove(datadir.IslandFile)
-	case err == nil:
-		err = w.Dir.Write(datadir.IslandFile, data)
-	}
-
+	err := w.writeList(datadir.IslandFile, list, len(list))
 	if err != nil && !w.saveFailed {
 		w.Log.Error("cannot save the failures that this node found in island mode; a restart would forget them", "error", err)
 	}

@@ -13,12 +13,20 @@ import (
 // Call is the call in which two nodes exchange a Message. Earlier releases do not know it.
 const Call = "island"
 
-// A Message tells another node of the failures that the sender found in island mode, and answers those of that node.
+// A Message tells another node of the failures and promotions that the sender found in island mode, and answers those
+// of that node.
 type Message struct {
 	Failures []Failure `json:"failures,omitempty"`
 	// SawUp holds, for the key of each of the recipient's failures, whether a vantage saw the endpoint up meanwhile.
 	// The sender leaves out a check that it has yet to probe, which may show that only the recipient cannot reach it.
 	SawUp map[uint64]bool `json:"sawUp,omitempty"`
+
+	Moves []Move `json:"moves,omitempty"`
+	// SawWritable holds, for the pool of each of the recipient's moves, whether the old primary took the sender's writers
+	// meanwhile.
+	SawWritable map[string]bool `json:"sawWritable,omitempty"`
+
+	Leaderless bool `json:"leaderless,omitempty"` // the sender has no leader
 }
 
 // A Failure is a node's own verdict that a check is down. Its times are ages, so clocks need not agree.
@@ -89,10 +97,18 @@ func (i *island) failures(in *inputs) (list []Failure) {
 
 // answered reports whether the other nodes have answered a failure, except for those that have had their time.
 func (i *island) answered(in *inputs, others []policy.Member, key uint64) bool {
+	return i.allReplied(in, others, func(reply *Message) bool {
+		_, ok := reply.SawUp[key]
+		return ok
+	})
+}
+
+// allReplied reports whether the message of each other node has an answer, except for silent nodes that have had their time.
+func (i *island) allReplied(in *inputs, others []policy.Member, hasAnswer func(*Message) bool) bool {
 	for _, m := range others {
 		answered := in.now.Sub(i.behindAt) > LeaderReturnGrace
 		if p := i.peers[m.ID]; p.fresh(in) {
-			_, answered = p.SawUp[key]
+			answered = hasAnswer(&p.Message)
 		}
 		if !answered {
 			return false

@@ -2,6 +2,7 @@ package island
 
 import (
 	"context"
+	"encoding/json"
 	"log/slog"
 	"sync"
 	"time"
@@ -20,8 +21,11 @@ import (
 // countdowns.
 type Watcher struct {
 	Deps
-	poller     rpc.Poller
-	saveFailed bool // owned by Save
+	poller rpc.Poller
+
+	// Save owns these.
+	saveFailed, movesFailed bool
+	savedMoves              map[string]move
 
 	mu        sync.Mutex
 	view      *localView
@@ -53,6 +57,32 @@ type Publisher interface {
 // NewWatcher returns a Watcher that starts by following the cluster's verdicts.
 func NewWatcher(cfg Deps) *Watcher {
 	return &Watcher{Deps: cfg, view: newLocalView(cfg.Grace)}
+}
+
+// Load restores the failures and promotions that the previous process had found. stored is the state that it left, or
+// nil. A damaged file never stops the node from starting.
+func (w *Watcher) Load(stored *policy.State) {
+	w.loadFailures(stored)
+	w.loadMoves(stored)
+}
+
+// Save writes what Load restores, if it has changed. A hung disk holds up only its caller.
+func (w *Watcher) Save(context.Context) {
+	w.saveMoves()
+	w.saveFailures()
+}
+
+// writeList writes a list of the given length to a file as JSON, or removes the file if the list is empty.
+func (w *Watcher) writeList(file string, list any, length int) error {
+	if length == 0 {
+		return w.Dir.Remove(file)
+	}
+
+	data, err := json.Marshal(list)
+	if err != nil {
+		return err
+	}
+	return w.Dir.Write(file, data)
 }
 
 // pausePerCheck spaces out the updates of a node that decides health by itself, each of which visits every check.
@@ -150,7 +180,38 @@ func (w *Watcher) messageFor(id string) Message {
 	if w.last == nil {
 		return Message{}
 	}
-	return w.view.island.messageFor(w.last, id)
+
+	m := w.view.island.messageFor(w.last, id)
+	m.Leaderless = w.last.lag.Leaderless > 0
+	w.view.writers.addTo(&m, w.last, id)
+	return m
+}
+
+// VoterLacksLeader reports whether another voter, which this node hears from, has no leader.
+func (w *Watcher) VoterLacksLeader() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	for id, p := range w.view.island.peers {
+		if m, _ := w.last.state.Members.Get(id); m.Voter && p.Leaderless && p.fresh(w.last) {
+			return true
+		}
+	}
+	return false
+}
+
+// Promotions returns the promotions that a leader with the given state adopts from the nodes that followed them.
+func (w *Watcher) Promotions(s *policy.State) []policy.Promotion {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	if w.last == nil || len(w.view.writers.byPool) == 0 {
+		return nil
+	}
+
+	in := *w.last
+	in.state = s
+	return w.view.writers.adoptable(&in)
 }
 
 // Adoptable returns, by check ID, the verdicts with which a leader with the given state and clock adopts the failures

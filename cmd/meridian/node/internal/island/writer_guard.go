@@ -2,7 +2,6 @@ package island
 
 import (
 	"cmp"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
@@ -12,61 +11,65 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
-// writersInterval is how often a node with a leader compares the replicated primaries with what the managers say.
+// writersInterval is how often a node with a leader compares the replicated primaries with what the vantages see.
 const writersInterval = time.Second
 
-// writerGuard keeps a node from sending writers to a deposed primary while no verdict can reach it. It follows the
-// cluster manager as the reachable vantages see it, and records where no manager confirms a primary.
+// writerGuard keeps a node from sending writers to a deposed primary while no verdict can reach it. It makes the leader's
+// choice from what the reachable vantages see, and records where no cluster manager confirms a primary.
 type writerGuard struct {
 	grace  time.Duration
-	self   string                   // this node's member ID
+	island *island                  // has the other nodes' messages
 	byPool map[string]steer.Writers // as in snapshot.Local; replaced, never changed
 
 	list  *vantage.CheckList // the list that pools was built from
-	pools []*rolePool
+	pools map[string]*rolePool
 	until time.Time // LeaderReturnGrace from when the node last missed verdicts
 	next  time.Time
+
+	// storedWritable holds, by pool, until when the primary took writes according to the state on disk at the start.
+	storedWritable map[string]int64
 }
 
 // rolePool is a pool whose monitor observes roles.
 type rolePool struct {
-	name     string
-	checks   []int        // positions in the check list
-	followed primaryClaim // overrides the replicated primary; zero if it does not
-	behind   time.Time    // since when the leader has missed a promotion
+	move     move            // overrides the replicated primary; zero if nothing does
+	replicas map[string]bool // the servers that have replicated since they last were a primary or a rival
+	writable writableSpan    // of the replicated primary, while this node sent writers to it
+	behind   time.Time       // since when the leader has missed a manager's promotion
 }
 
-// primaryClaim is an endpoint, by name, that is seen as the primary.
-type primaryClaim struct {
-	endpoint string
-	policy.ReplicationStatus
-}
-
-// sameCluster reports whether the terms of two claims tell which is newer.
-func (c primaryClaim) sameCluster(other primaryClaim) bool {
-	return c.Term != 0 && other.Term != 0 && c.Cluster != 0 && c.Cluster == other.Cluster
+// A move is a promotion that this node follows before the cluster has recorded it.
+type move struct {
+	policy.Promotion
+	Since    int64 `json:"since"`              // on the state's clock
+	Disputed bool  `json:"disputed,omitempty"` // another node went on sending writers to the old primary, which took writes
 }
 
 // step recomputes the writers of each pool, and reports whether they changed.
-func (g *writerGuard) step(s *policy.State, list *vantage.CheckList, opinions []health.VantageReport, lag freshness.Lag, now time.Time) bool {
-	if g.missesVerdicts(lag) {
-		g.until = now.Add(LeaderReturnGrace)
+func (g *writerGuard) step(in *inputs) bool {
+	if g.missesVerdicts(in.lag) {
+		g.until = in.now.Add(LeaderReturnGrace)
 	}
-	if now.After(g.until) && len(g.byPool) == 0 && now.Before(g.next) {
+
+	offers := g.offers(in)
+	if !g.isolated(in) && len(g.byPool)+len(offers) == 0 && in.now.Before(g.next) {
 		return false
 	}
 
-	g.next = now.Add(writersInterval)
-	g.indexPools(list)
+	g.next = in.now.Add(writersInterval)
+	g.indexPools(in.list)
+
 	of := map[string]steer.Writers{}
-	for _, p := range g.pools {
-		if w := g.decide(s, p, opinions, lag, now); w != (steer.Writers{}) {
-			of[p.name] = w
+	for name, p := range g.pools {
+		o := in.state.Pools.Ref(name)
+		if o == nil || in.state.HasRouters(&o.Spec) {
+			*p = rolePool{}
+		} else if w := g.decide(in, p, in.rolesIn(&o.Spec), offers[name]); w != (steer.Writers{}) {
+			of[name] = w
 		}
 	}
 
@@ -83,174 +86,155 @@ func (g *writerGuard) missesVerdicts(lag freshness.Lag) bool {
 	return lag.Leaderless > 0 || lag.For >= g.grace
 }
 
+// isolated reports whether the node misses verdicts, or did so too recently for the leader to have decided.
+func (g *writerGuard) isolated(in *inputs) bool { return !in.now.After(g.until) }
+
 // indexPools finds the pools with roles in a list of checks.
 func (g *writerGuard) indexPools(list *vantage.CheckList) {
-	if list == g.list {
+	if list == g.list || list.Postponed {
 		return
 	}
 
-	old := map[string]*rolePool{}
-	for _, p := range g.pools {
-		old[p.name], p.checks = p, nil
-	}
-
-	g.list, g.pools = list, nil
+	pools := map[string]*rolePool{}
 	for at := range list.Checks {
-		if !list.Checks[at].Monitor.ObservesRoles() {
-			continue
+		if c := &list.Checks[at]; c.Monitor.ObservesRoles() {
+			name, _, _ := strings.Cut(c.ID, "/")
+			pools[name] = cmp.Or(g.pools[name], &rolePool{})
 		}
-		name, _, _ := strings.Cut(list.Checks[at].ID, "/")
-		if len(g.pools) == 0 || g.pools[len(g.pools)-1].name != name {
-			g.pools = append(g.pools, cmp.Or(old[name], &rolePool{name: name}))
-		}
-		p := g.pools[len(g.pools)-1]
-		p.checks = append(p.checks, at)
 	}
+	g.list, g.pools = list, pools
 }
 
-// decide returns where this node sends the writers of a pool.
-func (g *writerGuard) decide(s *policy.State, p *rolePool, opinions []health.VantageReport, lag freshness.Lag, now time.Time) steer.Writers {
-	spec := s.Pools.Ref(p.name)
-	if spec == nil || s.HasRouters(&spec.Spec) {
-		return steer.Writers{}
+// decide returns where this node sends the writers of a pool. offer is another node's move, or zero.
+func (g *writerGuard) decide(in *inputs, p *rolePool, seen *roles, offer move) steer.Writers {
+	pool := seen.spec.Name
+	agreed, _ := in.state.Primaries.Get(pool)
+	p.writable.update(p.move.Endpoint == "" && seen.takesWrites(agreed.Endpoint), in.clock)
+
+	p.move = cmp.Or(p.move, offer)
+	p.move.Disputed = p.move.Disputed || g.disputed(in, pool)
+	if !g.stands(in, p.move, seen, agreed) {
+		p.move = move{}
 	}
 
-	known, _ := s.Primaries.Get(p.name)
-	agreed := primaryClaim{known.Endpoint, policy.ReplicationStatus{Term: known.Term, Cluster: known.Cluster}}
-	newer := func(c primaryClaim) bool { return c.sameCluster(agreed) && c.Term > agreed.Term }
-	isolated := !now.After(g.until) // it is behind, or the leader may not have decided yet
-	if f := p.followed; f.endpoint == agreed.endpoint || find.PoolEndpoint(&spec.Spec, f.endpoint) == nil || (!isolated && !newer(f)) {
-		p.followed = primaryClaim{}
+	current := agreed
+	if p.move.Endpoint != "" {
+		current = p.move.After(agreed, p.move.Since)
+	}
+	p.noteReplicas(seen, current)
+
+	if p.move.Endpoint == "" && !g.isolated(in) && len(seen.writable) == 1 && seen.takesWrites(agreed.Endpoint) {
+		p.behind = in.now
+		return steer.Writers{} // the usual case needs no choice
 	}
 
-	seen := g.observe(p, opinions)
-	seen.claimants = slices.DeleteFunc(seen.claimants, func(name string) bool { return slices.Contains(known.Peers, name) })
-	named, confirmed := seen.managerPrimary(cmp.Or(p.followed, agreed))
-	missed := confirmed && named.endpoint != agreed.endpoint && newer(named)
-	if !missed || p.behind.IsZero() {
-		p.behind = now
+	choice := seen.choose(current)
+	confirmed := choice.Lost == 0 && seen.writable[choice.Endpoint].Decided && choice.Settled != policy.ByIncumbency
+	if g.followsManager(in, p, seen, choice, confirmed) || (!confirmed && g.followsProbes(in, p, seen, current, choice)) {
+		p.moveTo(choice.Endpoint, seen, agreed)
 	}
 
+	w := steer.Writers{Primary: p.move.Endpoint, Since: p.move.Since}
+	undisputed := choice.Lost == 0 && len(choice.Rivals) == 0
 	switch {
-	case !confirmed:
-	case named.endpoint == agreed.endpoint:
-		p.followed = primaryClaim{}
-	case g.missesVerdicts(lag), missed && (isolated || p.followed.endpoint != "" || now.Sub(p.behind) >= LeaderReturnGrace):
-		p.followed = named
-	}
-
-	w := steer.Writers{Primary: p.followed.endpoint}
-	switch {
-	case confirmed || !seen.probed:
-	case lag.Leaderless >= g.grace:
+	case confirmed:
+	case w.Primary != "" && !p.move.Standing.Decided:
 		w.Unconfirmed = true
-	case lag.For >= g.grace:
-		w.Unconfirmed = !slices.Equal(seen.claimants, []string{cmp.Or(p.followed, agreed).endpoint})
-	case isolated && g.byPool[p.name].Unconfirmed: // until the state is seen to be right
-		w.Unconfirmed = !slices.Equal(seen.claimants, []string{agreed.endpoint})
+	case !seen.probed:
+	case in.lag.Leaderless >= g.grace:
+		w.Unconfirmed = true
+	case in.lag.For >= g.grace:
+		w.Unconfirmed = !undisputed || !seen.takesWrites(current.Endpoint)
+	case g.isolated(in) && g.byPool[pool].Unconfirmed: // until the state is seen to be right
+		w.Unconfirmed = !undisputed || !seen.takesWrites(agreed.Endpoint)
 	}
 	return w
 }
 
-// poolObservation summarizes what the reachable vantages see of a pool's roles.
-type poolObservation struct {
-	decided   []primaryClaim  // claims that a cluster manager backs
-	claimants []string        // all endpoints that take writes
-	gone      map[string]bool // endpoints that are down or replicas
-	probed    bool            // this node has a result for each of its own checks
-}
-
-// observe collects the fresh opinions of a pool's endpoints.
-func (g *writerGuard) observe(p *rolePool, opinions []health.VantageReport) poolObservation {
-	seen := poolObservation{gone: map[string]bool{}}
-	for _, v := range opinions {
-		if v.Age > health.DefaultFreshFor {
-			continue
-		}
-
-		waiting := false
-		for _, at := range p.checks {
-			if at >= len(v.Opinions) {
-				continue
-			}
-			o := &v.Opinions[at]
-			name := strings.TrimPrefix(g.list.Checks[at].Endpoint, "endpoint/"+p.name+"/")
-			seen.add(name, o)
-			waiting = waiting || (o.Status == policy.Unknown && o.Cause == monitor.CauseNone && g.assigned(at))
-		}
-		seen.probed = seen.probed || (v.Vantage == g.self && !waiting)
-	}
-
-	return seen
-}
-
-// assigned reports whether this node probes a check.
-func (g *writerGuard) assigned(check int) bool { return g.list.AssignedTo(check, g.self) }
-
-// add merges in one opinion of an endpoint.
-func (obs *poolObservation) add(endpoint string, o *policy.Opinion) {
-	if o.Standing.Role != monitor.RolePrimary {
-		obs.gone[endpoint] = obs.gone[endpoint] || o.Standing.Role == monitor.RoleReplica || o.Status == policy.Down
-		return
-	}
-	if !slices.Contains(obs.claimants, endpoint) {
-		obs.claimants = append(obs.claimants, endpoint)
-	}
-
-	at := slices.IndexFunc(obs.decided, func(c primaryClaim) bool { return c.endpoint == endpoint })
+// stands reports whether a move still overrides the replicated primary.
+func (g *writerGuard) stands(in *inputs, m move, seen *roles, agreed policy.Primary) bool {
 	switch {
-	case !o.Standing.Decided:
-	case at < 0:
-		obs.decided = append(obs.decided, primaryClaim{endpoint, o.Standing})
-	case o.Standing.Term > obs.decided[at].Term:
-		obs.decided[at].ReplicationStatus = o.Standing
+	case m.Endpoint == agreed.Endpoint, find.PoolEndpoint(seen.spec, m.Endpoint) == nil:
+		return false
+	case in.lag.For > 0, awaitsAdoption(in.state, m):
+		return true
+	case m.Standing.Decided:
+		return g.isolated(in) || promotedLater(m.Standing, agreed)
 	}
+
+	// The leader decides between competing primaries. There is no need to wait for it if its primary is going to stay.
+	choice := seen.choose(agreed)
+	return g.isolated(in) && (choice.Endpoint != agreed.Endpoint || choice.Lost != 0)
 }
 
-// managerPrimary returns the primary that the manager names, given the last one. A claim from before that one's
-// promotion is stale, unless the promotion is seen to have failed.
-func (obs *poolObservation) managerPrimary(last primaryClaim) (named primaryClaim, ok bool) {
-	var claims []primaryClaim
-	var standings []policy.ReplicationStatus
-	for _, c := range obs.decided {
-		if c.endpoint == last.endpoint || !c.sameCluster(last) || c.Term >= last.Term || obs.gone[last.endpoint] {
-			claims, standings = append(claims, c), append(standings, c.ReplicationStatus)
-		}
+// followsManager reports whether writers go to the chosen primary on the word of a cluster manager. A node that has a
+// leader first gives that the time to decide.
+func (g *writerGuard) followsManager(in *inputs, p *rolePool, seen *roles, choice policy.Primary, confirmed bool) bool {
+	agreed, _ := in.state.Primaries.Get(seen.spec.Name)
+	missed := confirmed && choice.Endpoint != agreed.Endpoint && promotedLater(seen.writable[choice.Endpoint], agreed)
+	if !missed || p.behind.IsZero() {
+		p.behind = in.now
 	}
 
-	at, _ := policy.ChoosePrimary(standings, -1)
-	if at < 0 {
-		return primaryClaim{}, false
-	}
-	return claims[at], true
+	overdue := g.isolated(in) || p.move.Endpoint != "" || in.now.Sub(p.behind) >= LeaderReturnGrace
+	return confirmed && (choice.Endpoint == agreed.Endpoint || g.missesVerdicts(in.lag) || (missed && overdue))
 }
 
-// describeWriters describes where this node sends the writers of a pool.
-func describeWriters(s *policy.State, pool string, w steer.Writers) string {
-	known, _ := s.Primaries.Get(pool)
-	spec := s.Pools.Ref(pool)
-	const silent = "pool %s: this node is behind the cluster, and no cluster manager confirms a primary, so "
+// followsProbes reports whether writers leave the current primary for the chosen one, which no cluster manager names.
+// This takes more than the leader asks for, because the current one may only be out of this node's reach: somebody must
+// have promoted the other.
+func (g *writerGuard) followsProbes(in *inputs, p *rolePool, seen *roles, current, choice policy.Primary) bool {
+	from, to := current.Endpoint, choice.Endpoint
 	switch {
-	case !w.Unconfirmed && w.Primary == "":
-		return fmt.Sprintf("pool %s: this node follows the cluster's primary again", pool)
-	case !w.Unconfirmed:
-		return fmt.Sprintf("pool %s: this node treats %s as the primary, because the cluster manager names it, although no verdict says so yet", pool, w.Primary)
-	case spec != nil && spec.Spec.Unconfirmed == policy.UnconfirmedRefuse:
-		return fmt.Sprintf(silent+"it answers writers with SERVFAIL (unconfirmed: refuse); restore its connection to the other nodes", pool)
+	case in.lag.For < g.grace && p.move.Endpoint == "", in.abstaining, !seen.probed:
+		return false
+	case to == from, choice.Lost != 0, len(choice.Rivals) > 0, choice.Assumed:
+		return false
+	case seen.demoted[from] && p.move.Endpoint != "" && to == current.Before: // the promotion has been undone
+		return true
+	case from != "" && !seen.down[from] && !seen.demoted[from]:
+		return false
 	}
 
-	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; restore its connection to the other nodes, and consider unconfirmed: refuse",
-		pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"))
+	isPeer := current.MultiPrimary && choice.MultiPrimary && choice.Cluster != 0 && choice.Cluster == current.Cluster
+	return p.replicas[to] || promotedLater(seen.writable[to], current) || isPeer
 }
 
-// AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the
-// manager.
-func AddWriterAlarms(a *policy.Alarms, s *policy.State, of map[string]steer.Writers) {
-	for _, pool := range slices.Sorted(maps.Keys(of)) {
-		add := a.RaiseWarning
-		if of[pool].Unconfirmed {
-			add = a.RaiseCritical
-		}
-		add("primary-unconfirmed", "%s", describeWriters(s, pool, of[pool]))
+// promotedLater reports whether a server's term shows that it was promoted after a primary.
+func promotedLater(s policy.ReplicationStatus, p policy.Primary) bool {
+	return s.Cluster != 0 && s.Cluster == p.Cluster && p.Term != 0 && s.Term > p.Term
+}
+
+// moveTo sends the writers to a server.
+func (p *rolePool) moveTo(server string, seen *roles, agreed policy.Primary) {
+	switch server {
+	case agreed.Endpoint:
+		p.move = move{}
+	case p.move.Endpoint:
+		p.move.Standing = seen.writable[server]
+	default:
+		promotion := policy.Promotion{Pool: seen.spec.Name, Endpoint: server, Standing: seen.writable[server], Replaces: agreed.Since}
+		p.move = move{Promotion: promotion, Since: seen.in.clock}
 	}
+}
+
+// noteReplicas updates the servers that can be promoted. A server that has taken writes all along is not among them.
+func (p *rolePool) noteReplicas(seen *roles, current policy.Primary) {
+	replicas := map[string]bool{}
+	for i := range seen.spec.Endpoints {
+		e := &seen.spec.Endpoints[i]
+		verdict := seen.in.state.ReplicationStatusOf(seen.spec, e)
+
+		switch {
+		case e.Name == current.Endpoint:
+		case seen.replicas[e.Name]:
+			replicas[e.Name] = true
+		case seen.in.lag.For == 0 && slices.Contains(current.Rivals, e.Name):
+		case p.move.Endpoint == "" && verdict != nil && verdict.Role == monitor.RoleReplica:
+			replicas[e.Name] = true
+		default:
+			replicas[e.Name] = p.replicas[e.Name]
+		}
+	}
+	p.replicas = replicas
 }

@@ -34,25 +34,28 @@ func TestWriterGuard(t *testing.T) {
 		want              steer.Writers
 	}
 
-	follows, unconfirmed := steer.Writers{Primary: "b"}, steer.Writers{Unconfirmed: true}
+	follows, unconfirmed := steer.Writers{Primary: "b", Since: 1}, steer.Writers{Unconfirmed: true}
 	for name, moments := range map[string][]moment{
 		"the manager confirms":  {{0, grace, named(1), replica, steer.Writers{}}},
 		"it names another":      {{0, time.Second, claims, named(2), follows}},
 		"it is silent":          {{0, grace - 1, claims, lost, steer.Writers{}}, {0, grace, claims, lost, unconfirmed}},
 		"not probed yet":        {{0, grace, none, replica, steer.Writers{}}},
-		"the new one is kept":   {{0, grace, claims, named(2), follows}, {0, grace, named(1), lost, steer.Writers{Primary: "b", Unconfirmed: true}}},
+		"the new one is kept":   {{0, grace, claims, named(2), follows}, {0, grace, named(1), lost, steer.Writers{Primary: "b", Since: 1, Unconfirmed: true}}},
 		"a promotion fails":     {{0, grace, claims, named(2), follows}, {0, grace, named(1), replica, steer.Writers{}}},
 		"back, but behind":      {{0, grace, claims, named(2), follows}, {time.Minute, 0, claims, lost, follows}},
 		"back, with two claims": {{0, grace, claims, lost, unconfirmed}, {time.Second, 0, claims, claims, unconfirmed}, {0, 0, claims, replica, steer.Writers{}}},
 		"the leader misses it":  {{0, 0, claims, named(2), steer.Writers{}}, {LeaderReturnGrace, 0, claims, named(2), follows}},
 	} {
-		g := writerGuard{grace: grace, self: "m1"}
+		g := &newLocalView(grace).writers
 		list := vantage.NewCheckList(s)
 		now := time.Now()
 
 		for i, m := range moments {
 			now = now.Add(m.after)
-			g.step(s, list, []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}, freshness.Lag{For: m.leaderless, Leaderless: m.leaderless}, now)
+			reports := []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{m.a, m.b, lost}}}
+			lag := freshness.Lag{For: m.leaderless, Leaderless: m.leaderless}
+			g.step(&inputs{state: s, list: list, reports: reports, self: "m1", lag: lag, now: now, clock: 1})
+
 			var alarms policy.Alarms
 			AddWriterAlarms(&alarms, s, g.byPool)
 			if g.byPool["web"] != m.want || (len(alarms.Critical) > 0) != m.want.Unconfirmed {
@@ -77,9 +80,9 @@ func TestWritersOnLaggingNode(t *testing.T) {
 		"there are two":               {primary, primary, true},
 		"there is another":            {replica, primary, true},
 	} {
-		g := writerGuard{grace: grace, self: "m1"}
+		g := &newLocalView(grace).writers
 		reports := []health.VantageReport{{Vantage: "m1", Opinions: []policy.Opinion{c.a, c.b, replica}}}
-		g.step(s, vantage.NewCheckList(s), reports, freshness.Lag{For: grace}, time.Now())
+		g.step(&inputs{state: s, list: vantage.NewCheckList(s), reports: reports, self: "m1", lag: freshness.Lag{For: grace}, now: time.Now(), clock: 1})
 		if got := g.byPool["web"].Unconfirmed; got != c.unconfirmed {
 			t.Errorf("%s: unconfirmed is %v, want %v", name, got, c.unconfirmed)
 		}

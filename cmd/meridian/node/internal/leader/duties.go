@@ -38,6 +38,8 @@ type Duties struct {
 	Published   func() *snapshot.Snapshot // may be nil
 	// Adoptable returns, by check ID, the verdicts that adopt failures which nodes found in island mode. It may be nil.
 	Adoptable func(s *policy.State, clock int64) map[string]policy.VerdictChange
+	// Promotions returns the undisputed promotions that nodes followed without a leader. It may be nil.
+	Promotions func(s *policy.State) []policy.Promotion
 	// ReplaceFailing commits new addresses for hostnames whose stored ones fail, and reports whether it did. It may be nil.
 	ReplaceFailing func(context.Context, *Term, *vantage.CheckList, []health.VantageReport) bool
 	// Windows asks the nodes for TTL windows. It may be nil.

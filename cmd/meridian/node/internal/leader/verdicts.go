@@ -6,10 +6,12 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
 // DecideVerdicts counts the vantages' opinions, proposes the verdict changes, and reports whether there were any. The
@@ -35,10 +37,47 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 	if d.Adoptable != nil {
 		edges = withAdopted(edges, d.Adoptable(s, d.Clock()))
 	}
-	if len(edges) > 0 {
-		d.TryCommit(ctx, change.RecordVerdicts{Edges: limitToOneEntry(edges)})
+
+	edges = limitToOneEntry(edges)
+	promotions := d.duePromotions(s, edges)
+	switch {
+	case len(promotions) > 0:
+		d.TryCommit(ctx, change.AdoptPromotions{Promotions: promotions, Edges: edges})
+	case len(edges) > 0:
+		d.TryCommit(ctx, change.RecordVerdicts{Edges: edges})
 	}
-	return d.detectOutage(ctx, s, list) || len(edges) > 0
+	return d.detectOutage(ctx, s, list) || len(edges)+len(promotions) > 0
+}
+
+// maxEntryPromotions limits the promotions in one log entry.
+const maxEntryPromotions = 100
+
+// duePromotions returns the promotions to adopt together with some edges. One waits while the verdict on its server still
+// says that it is a replica, which would count as a failed promotion. The nodes follow it by themselves meanwhile.
+func (d *Duties) duePromotions(s *policy.State, edges []policy.VerdictChange) (list []policy.Promotion) {
+	if d.Promotions != nil {
+		list = d.Promotions(s)
+	}
+	if len(list) == 0 {
+		return nil
+	}
+
+	next := *s
+	next.Verdicts = s.Verdicts.Copy()
+	for _, e := range edges {
+		next.Verdicts.Set(e.Check, e.Verdict)
+	}
+
+	list = slices.DeleteFunc(list, func(p policy.Promotion) bool {
+		pool, server, err := find.Endpoint(s, policy.EndpointID(p.Pool, p.Endpoint))
+		if err != nil {
+			return true
+		}
+
+		standing := next.ReplicationStatusOf(pool, server)
+		return standing != nil && standing.Role == monitor.RoleReplica
+	})
+	return list[:min(len(list), maxEntryPromotions)]
 }
 
 // detectOutage counts the votes in a simulated outage, proposes the endpoints that they newly find down, and reports

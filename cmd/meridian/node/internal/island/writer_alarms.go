@@ -1,0 +1,45 @@
+package island
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/steer"
+)
+
+// describeWriters describes where this node sends the writers of a pool.
+func describeWriters(s *policy.State, pool string, w steer.Writers) string {
+	known, _ := s.Primaries.Get(pool)
+	spec := s.Pools.Ref(pool)
+	const silent = "pool %s: this node is behind the cluster, and no cluster manager confirms a primary, so "
+	switch {
+	case !w.Unconfirmed && w.Primary == "":
+		return fmt.Sprintf("pool %s: this node follows the cluster's primary again", pool)
+	case !w.Unconfirmed:
+		return fmt.Sprintf("pool %s: this node treats %s as the primary, because the cluster manager names it, although no verdict says so yet", pool, w.Primary)
+	case spec != nil && spec.Spec.Unconfirmed == policy.UnconfirmedRefuse:
+		return fmt.Sprintf(silent+"it answers writers with SERVFAIL (unconfirmed: refuse); restore its connection to the other nodes", pool)
+	case w.Primary != "":
+		return fmt.Sprintf("pool %s: this node sends writers to %s, which was promoted while no leader could confirm it; make sure that %s takes no writes",
+			pool, w.Primary, cmp.Or(known.Endpoint, "the former primary"))
+	}
+
+	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; "+
+		"if that server is dead, promote one replica, and otherwise restore the connection to the other nodes",
+		pool, cmp.Or(known.Endpoint, "the first endpoint"))
+}
+
+// AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the
+// manager.
+func AddWriterAlarms(a *policy.Alarms, s *policy.State, of map[string]steer.Writers) {
+	for _, pool := range slices.Sorted(maps.Keys(of)) {
+		add := a.RaiseWarning
+		if of[pool].Unconfirmed {
+			add = a.RaiseCritical
+		}
+		add("primary-unconfirmed", "%s", describeWriters(s, pool, of[pool]))
+	}
+}
