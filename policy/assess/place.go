@@ -88,8 +88,9 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 	for i := range p.Members {
 		m, condition := &p.Members[i], a.Endpoint(p, i)
 		e := Place{Target: m.ID, Since: m.Since, Planned: a.inMaintenance(p, i), Pools: pool.Pools, Incident: a.incident(p, i)}
+		measured := a.measuredHere(p, i)
 		e.Flaps = m.Measured == policy.Down && a.flaps(p, i, e.Incident)
-		e.Down = m.Measured == policy.Down && condition != Standby && !e.Flaps
+		e.Down = measured == policy.Down && condition != Standby && !e.Flaps
 		if e.Down {
 			spec, endpoint := a.spec(p, i)
 			e.Verdict, _ = a.state.DecisiveVerdict(spec, endpoint, nil)
@@ -98,7 +99,7 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 			e.Tie = pool.Tie
 		}
 
-		e.Up = m.Measured == policy.Up || condition == Standby
+		e.Up = measured == policy.Up || condition == Standby
 		monitored := m.Measured != policy.Unknown || a.monitored(p, i)
 		pool.add(&e, condition == Standby, monitored)
 		if m.Region != "" && !slices.Contains(pool.Regions, m.Region) {
@@ -136,6 +137,16 @@ func (a *Assessment) visitPool(p *steer.Pool, regions map[string]*Place, visit f
 		pool.Planned = !slices.ContainsFunc(p.Members, func(m steer.Member) bool { return m.Drained == "" })
 	}
 	return pool
+}
+
+// measuredHere returns a member's measured status, with the failures that this node has found in island mode.
+func (a *Assessment) measuredHere(p *steer.Pool, i int) policy.Status {
+	if len(a.snap.LocallyDown()) == 0 {
+		return p.Members[i].Measured
+	}
+
+	spec, endpoint := a.spec(p, i)
+	return a.state.Health(spec, endpoint, a.snap.LocallyDown()).Status
 }
 
 // deadAfter is how long an unreliable endpoint that passes no probes must be down before that is more than chance.

@@ -11,7 +11,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -21,55 +20,13 @@ const leaderlessKey = "no-leader"
 // rejoinTime is how long a node may take to find its leader once its network is back.
 const rejoinTime = 10 * time.Second
 
-// maxListBytes limits each list in the text of that notice.
-const maxListBytes = 250
-
-// A View is what a node without a leader finds wrong for its clients.
-type View struct {
-	Down       []string         // services
-	Overloaded []string         // pools and regions, as targets, in addition to those in Findings
-	Findings   []assess.Finding // from [assess.Assessment.Detected]
-}
-
-// describe returns further sentences that list the services that are down and the critical findings, and their extent.
-func (v View) describe() (string, paging.Extent) {
-	targets := map[assess.Code][]string{assess.Overloaded: slices.Clone(v.Overloaded)}
-	for _, f := range v.Findings {
-		if f.Severity == policy.SeverityCritical && !f.Planned {
-			targets[f.Code] = append(targets[f.Code], f.Target)
-		}
-	}
-
-	extent := paging.Extent{Severity: notification.Critical, Services: v.Down}
-	text := listSentence("Services that are down in its view", v.Down)
-	for _, k := range assess.Kinds() {
-		title := "These " + k.Plural
-		if k.Code == assess.Overloaded { // loads cannot be reported without a leader
-			title = "Overloaded at the last load report"
-		}
-
-		text += listSentence(title, targets[k.Code])
-		for _, target := range targets[k.Code] {
-			extent.Parts = append(extent.Parts, string(k.Code)+" "+target)
-		}
-	}
-	return text, extent
-}
-
-// listSentence returns a further sentence that lists some names, or "" if there are none.
-func listSentence(title string, names []string) string {
-	if len(names) == 0 {
-		return ""
-	}
-	return ". " + title + ": " + paging.Abridge(names, maxListBytes)
-}
-
 // Leaderless speaks for a node that has no leader to deliver its notices. It is not safe for concurrent use.
 type Leaderless struct {
 	n      *Notifier
 	notice notification.Notice // the latest
 	extent paging.Extent       // of that notice, if it fires
 	told   map[string]*told    // by receiver that has been sent the problem, and not yet its end
+	outage localOutage         // in the latest view
 }
 
 // told is what a receiver knows of the missing leader.
@@ -104,11 +61,11 @@ func (l *Leaderless) Open() []string {
 // open alerts to Alertmanager. Call it every few seconds for as long as that lasts.
 func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 	s := l.n.cfg.State()
-	details, extent := view.describe()
-	text := l.n.cfg.Node + " has no leader, so it takes no changes and sends no other notifications; see meridian status on that node" + details
+	text, extent := l.describe(view)
 
+	age := now.Sub(l.notice.At)
 	differs := text != l.notice.Text || !slices.Equal(view.Down, l.notice.Services)
-	if v := l.notice; !v.Firing || (differs && now.Sub(v.At) >= holdFor) {
+	if v := l.notice; !v.Firing || (differs && age >= holdFor) || (extent.Exceeds(l.extent) && age >= pageTiming.Update) {
 		v.What, v.Firing, v.Resolves = "lost", true, false
 		v.Services, v.Text = view.Down, text
 		l.replace(stampNotice(s, v, now.UnixNano()), extent)
@@ -122,7 +79,23 @@ func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 	l.deliver(ctx, s, now)
 }
 
-// Found resolves what Lost opened. Call it every few seconds while there is a leader.
+// describe returns the text and the extent of the notice for a view.
+func (l *Leaderless) describe(view View) (string, paging.Extent) {
+	if view.Served == nil {
+		l.outage = localOutage{}
+	} else if view.Served.Position != l.outage.of {
+		l.outage = findLocalOutage(view.Served, l.n.cfg.Log)
+	}
+
+	details, extent := view.describe()
+	extent.Parts = append(extent.Parts, l.outage.parts...)
+
+	const limits = ". It takes no changes and sends no other notifications; see meridian status on that node"
+	return l.n.cfg.Node + " has no leader" + l.outage.text + details + limits, extent
+}
+
+// Found resolves what Lost opened, once no voter that this node reaches lacks a leader: they all share one page. Call it
+// every few seconds while there is a leader.
 func (l *Leaderless) Found(ctx context.Context, now time.Time) {
 	s := l.n.cfg.State()
 	if !l.notice.Resolves {
@@ -130,8 +103,18 @@ func (l *Leaderless) Found(ctx context.Context, now time.Time) {
 	}
 
 	maps.DeleteFunc(l.told, func(_ string, t *told) bool { return !t.arrived })
+	if len(l.told) > 0 && l.n.voterLacksLeader() {
+		l.notice.At = now // the outage has not ended yet
+		return
+	}
+
 	l.deliver(ctx, s, now)
 	maps.DeleteFunc(l.told, func(name string, t *told) bool { return t.id == l.notice.ID || !s.Receivers.Has(name) })
+}
+
+// voterLacksLeader reports whether another voter is known to have no leader.
+func (n *Notifier) voterLacksLeader() bool {
+	return n.cfg.VoterLacksLeader != nil && n.cfg.VoterLacksLeader()
 }
 
 // wantedBy reports whether a receiver gets the notice. One that hears of a lost member also hears of a lost majority.
@@ -148,6 +131,9 @@ func (l *Leaderless) replace(v notification.Notice, extent paging.Extent) {
 		t.until = time.Time{}
 		if v.Firing && !extent.Exceeds(t.accepted) {
 			t.id = v.ID
+		}
+		if v.Resolves { // the page stays open for a while, but whatever fails next is news
+			t.accepted = paging.Extent{Severity: t.accepted.Severity}
 		}
 	}
 }

@@ -50,7 +50,7 @@ func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.N
 		return n.chatMessages(r, &r.Discord.URL, discordBody(list, link))
 	case r.PagerDuty != nil:
 		key, err := n.secret(&r.PagerDuty.RoutingKey)
-		return pagerDutyMessages(r, key, list, cluster, link), err
+		return n.pagerDutyMessages(r, key, list, cluster, link), err
 	case r.Alertmanager != nil:
 		authorization, err := n.secret(r.Alertmanager.Authorization)
 		messages := alertmanagerMessages(r, list, cluster, time.Now())

@@ -48,6 +48,8 @@ type Config struct {
 	Link func(notification.Notice) string
 	// Relay has another node make a request for which this one could not connect, and returns its result. It may be nil.
 	Relay func(context.Context, RelayRequest) (RelayReply, error)
+	// VoterLacksLeader reports whether another voter that this node reaches has no leader. It may be nil.
+	VoterLacksLeader func() bool
 }
 
 // Notifier derives notices on every node, and delivers them on the leader.

@@ -16,7 +16,7 @@ import (
 const maxDetailServices = 1000
 
 // pagerDutyMessages encodes notices as PagerDuty triggers and resolves. It leaves out those that are neither.
-func pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster, link string) (messages []message) {
+func (n *Notifier) pagerDutyMessages(r *notification.Receiver, key string, list []notification.Notice, cluster, link string) (messages []message) {
 	_, url := r.URL()
 	add := func(action, page string, v notification.Notice) {
 		body := map[string]any{"routing_key": key, "event_action": action, "dedup_key": dedupKey(cluster, page), "client": "Meridian"}
@@ -35,7 +35,7 @@ func pagerDutyMessages(r *notification.Receiver, key string, list []notification
 	}
 
 	for _, v := range list {
-		if v.What == memberRemoved { // it may have been switched off while it had no leader
+		if v.What == memberRemoved && !n.voterLacksLeader() { // it may have been switched off while it had no leader
 			add("resolve", leaderlessKey, v)
 		}
 

@@ -61,7 +61,7 @@ func (w *Watcher) saveLeaderless(lists <-chan []string) {
 	}
 }
 
-// ownView returns what is wrong for this node's clients. It calls no service down if it distrusts its own probes.
+// ownView returns what is wrong for this node's clients. It calls nothing down if it distrusts its own probes.
 func (w *Watcher) ownView() (view notify.View) {
 	snap := w.Publisher.Snapshot()
 	if snap == nil {
@@ -74,6 +74,7 @@ func (w *Watcher) ownView() (view notify.View) {
 		return view
 	}
 
+	view.Served = snap
 	for _, o := range a.Outages() {
 		if o.Down() && !o.Planned {
 			view.Down = append(view.Down, o.Detail.Service)

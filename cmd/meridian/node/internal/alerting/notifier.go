@@ -50,7 +50,8 @@ func NewNotifier(d NotifierDeps) *notify.Notifier {
 	return notify.New(notify.Config{
 		Node: d.Config.Node, State: d.State, Secret: d.Secret, Log: d.Log, Allow: allow, Check: guard.Check,
 		Failed: failures.Inc, Yield: d.Yield, Proxy: d.Config.Proxy, Link: d.pageLink,
-		Compile: func(s *policy.State) (*snapshot.Snapshot, error) { return d.Watcher().Compile(s) },
+		Compile:          func(s *policy.State) (*snapshot.Snapshot, error) { return d.Watcher().Compile(s) },
+		VoterLacksLeader: func() bool { return d.Watcher().VoterLacksLeader() },
 		Relay: func(ctx context.Context, req notify.RelayRequest) (notify.RelayReply, error) {
 			return d.Watcher().Relay(ctx, req)
 		},

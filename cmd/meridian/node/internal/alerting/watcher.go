@@ -50,6 +50,8 @@ type Watcher struct {
 	Certificates  func() []policy.SeenCertificate            // that this node sees
 	Logs          func() assess.Logs
 	ProberStalled func() bool
+
+	VoterLacksLeader func() bool // reports whether another voter that this node reaches has no leader
 }
 
 // Run watches until ctx is done.
