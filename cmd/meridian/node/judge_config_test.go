@@ -38,6 +38,7 @@ type simConfig struct {
 
 	database         *simPool // nil if there is none
 	managed, refuses bool     // it has a cluster manager; it has unconfirmed: refuse
+	byHand           bool     // only the schedule promotes and demotes its servers
 
 	probing time.Duration // the longest that a vantage takes to change its opinion
 	ttl     time.Duration // the largest, negative ones included
@@ -130,12 +131,7 @@ func (d *simDraw) sometimes(n int, text ...string) string {
 func drawSimConfig(r *rand.Rand) *simConfig {
 	c := &simConfig{regions: simPick(r, 2, 3, 3, 3, 4), references: r.IntN(2) == 0, grace: simPick(r, 3*time.Second, 10*time.Second), ttl: simHostTTL}
 	d := simDraw{c, r, map[string][]string{}}
-	for i, airport := range []string{"IAD", "FRA", "SIN", "GRU"}[:c.regions] {
-		when := d.sometimes(20, "downWhen: {region: 50%}")
-		c.providers, c.downWhen = append(c.providers, r.IntN(3)), append(c.downWhen, when != "")
-		d.add("regions", "name: r%d, provider: p%d, place: {iata: %s}%s", i, c.providers[i], airport, when)
-		d.add("places", "cidr: %s, place: {iata: %s}", netip.PrefixFrom(simClient(i), 24).Masked(), airport)
-	}
+	d.drawRegions()
 
 	for i := range simPick(r, 1, 1, 2, 3, 3, 3, 3, 4, 5) {
 		c.nodes = append(c.nodes, i%c.regions)
@@ -167,6 +163,15 @@ func drawSimConfig(r *rand.Rand) *simConfig {
 
 	d.writeDocument()
 	return c
+}
+
+func (d *simDraw) drawRegions() {
+	for i, airport := range []string{"IAD", "FRA", "SIN", "GRU"}[:d.regions] {
+		when := d.sometimes(20, "downWhen: {region: 50%}")
+		d.providers, d.downWhen = append(d.providers, d.IntN(3)), append(d.downWhen, when != "")
+		d.add("regions", "name: r%d, provider: p%d, place: {iata: %s}%s", i, d.providers[i], airport, when)
+		d.add("places", "cidr: %s, place: {iata: %s}", netip.PrefixFrom(simClient(i), 24).Masked(), airport)
+	}
 }
 
 // writeDocument joins the sections into the document.

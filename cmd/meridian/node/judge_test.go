@@ -44,6 +44,13 @@ func TestSimulationOfClients(t *testing.T) {
 			})
 		}
 
+		if seed%10 == 2 {
+			t.Run(fmt.Sprint("sites,seed=", seed), func(t *testing.T) {
+				t.Parallel()
+				synctest.Test(t, func(t *testing.T) { withJudge(t, uint64(seed), drawSitesConfig, (*simJudge).siteTrouble) })
+			})
+		}
+
 		if seed%4 == 1 {
 			t.Run(fmt.Sprint("nodes,seed=", seed), func(t *testing.T) {
 				t.Parallel()
@@ -230,7 +237,7 @@ func (j *simJudge) run(d time.Duration) {
 func (j *simJudge) tick() {
 	time.Sleep(simTick)
 	synctest.Wait()
-	if j.database != nil {
+	if j.database != nil && !j.byHand {
 		j.manage()
 	}
 
