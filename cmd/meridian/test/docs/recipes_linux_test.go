@@ -36,6 +36,7 @@ const (
 
 var (
 	documentationAddr = regexp.MustCompile(`\b(192\.0\.2|198\.51\.100|203\.0\.113)\.\d+`)
+	privateServer     = regexp.MustCompile(`address: (10\.[\d.]+)`)
 	cloudHostname     = regexp.MustCompile(`[\w.-]+\.amazonaws\.com`)
 	quiet             = log.New(io.Discard, "", 0)
 )
@@ -63,20 +64,28 @@ type recipe struct {
 	oceans    *oceans  // nil for a single node on loopback
 }
 
-// runRecipe calls test in a network namespace that has the page's addresses, so that its configuration needs no edits.
-// To put the test's own sockets and servers there too, it runs the test again in a child process.
+// runRecipe is like inRecipeNetwork, but first starts a cluster.
 func runRecipe(t *testing.T, page string, programs []string, test func(*recipe)) {
+	inRecipeNetwork(t, page, programs, func(r *recipe) {
+		r.startCluster()
+		test(r)
+	})
+}
+
+// inRecipeNetwork calls test in a network namespace that has the page's addresses, so that its configuration needs no
+// edits. To put the test's own sockets and servers there too, it runs the test again in a child process.
+func inRecipeNetwork(t *testing.T, page string, programs []string, test func(*recipe)) {
 	t.Parallel()
 	text := harness.ReadRepoFile(t, "docs/recipes/"+page)
 	if os.Getenv(recipeEnv) != "" {
-		test(startRecipe(t, text))
+		test(newRecipe(t, text))
 		return
 	}
 
 	for _, program := range programs {
 		peertest.Program(t, program, "/usr/lib/postgresql/*/bin")
 	}
-	addrs := documentationAddr.FindAllString(text, -1)
+	addrs := serverAddrs(text)
 	slices.Sort(addrs)
 	network := harness.NewNamespace(t, t.Name(), slices.Compact(addrs)...)
 
@@ -102,10 +111,24 @@ func runRecipe(t *testing.T, page string, programs []string, test func(*recipe))
 	}
 }
 
-func startRecipe(t *testing.T, text string) *recipe {
+func newRecipe(t *testing.T, text string) *recipe {
 	r := &recipe{t: t, text: text, dir: t.TempDir()}
-	hosts := slices.Concat([]string{"example.com", "*.example.com"}, documentationAddr.FindAllString(text, -1), cloudHostname.FindAllString(text, -1))
+	hosts := slices.Concat([]string{"example.com", "*.example.com"}, serverAddrs(text), cloudHostname.FindAllString(text, -1))
 	r.cert, r.key = (&harness.Cluster{T: t, Dir: r.dir}).WriteSelfSignedCert(hosts...)
+	return r
+}
+
+// serverAddrs returns the addresses of a page's servers.
+func serverAddrs(text string) []string {
+	addrs := documentationAddr.FindAllString(text, -1)
+	for _, m := range privateServer.FindAllStringSubmatch(text, -1) {
+		addrs = append(addrs, m[1])
+	}
+	return addrs
+}
+
+// startCluster starts the nodes, and imports the zone.
+func (r *recipe) startCluster() {
 	r.write("example.com.zone", string(harness.DemoZone))
 
 	if os.Getenv(oceansEnv) != "" {
@@ -113,11 +136,10 @@ func startRecipe(t *testing.T, text string) *recipe {
 	} else {
 		r.nodes = []string{"127.0.0.1"}
 		r.write("node.yaml", "node: ns1\ndataDir: "+r.dir+"/data\ndns: {listen: [\"127.0.0.1:53\"]}\ncluster: {listen: \"127.0.0.1:7300\", bootstrap: true}\n")
-		peertest.Start(t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
+		peertest.Start(r.t, r.command("exec meridian serve --config node.yaml"), os.Interrupt)
 	}
 
-	retryCommand(t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })
-	return r
+	retryCommand(r.t, time.Minute, "the zone is imported", func() error { return r.command("meridian zone import example.com.zone").Run() })
 }
 
 func (r *recipe) write(name, text string) string {
