@@ -134,6 +134,8 @@ func TestMoveSurvivesRestart(t *testing.T) {
 	}
 
 	n.see(1, grace, "DPR")
+	n.expectWriters("before the move is on disk", "a")
+
 	restart()
 	n.expectWriters("before the first probe", "b")
 

@@ -21,11 +21,8 @@ import (
 // countdowns.
 type Watcher struct {
 	Deps
-	poller rpc.Poller
-
-	// Save owns these.
-	saveFailed, movesFailed bool
-	savedMoves              map[string]move
+	poller                  rpc.Poller
+	saveFailed, movesFailed bool // owned by Save
 
 	mu        sync.Mutex
 	view      *localView

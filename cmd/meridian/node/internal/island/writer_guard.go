@@ -30,6 +30,7 @@ type writerGuard struct {
 	until time.Time // LeaderReturnGrace from when the node last missed verdicts
 	next  time.Time
 
+	saved map[string]move // the moves on disk, by pool
 	// storedWritable holds, by pool, until when the primary took writes according to the state on disk at the start.
 	storedWritable map[string]int64
 }
@@ -68,7 +69,14 @@ func (g *writerGuard) step(in *inputs) bool {
 		o := in.state.Pools.Ref(name)
 		if o == nil || in.state.HasRouters(&o.Spec) {
 			*p = rolePool{}
-		} else if w := g.decide(in, p, in.rolesIn(&o.Spec), offers[name]); w != (steer.Writers{}) {
+			continue
+		}
+
+		w := g.decide(in, p, in.rolesIn(&o.Spec), offers[name])
+		if g.awaitsDisk(in, p.move) {
+			w.Primary, w.Since = g.byPool[name].Primary, g.byPool[name].Since
+		}
+		if w != (steer.Writers{}) {
 			of[name] = w
 		}
 	}
