@@ -222,6 +222,6 @@ func (a *Assessment) depletion(p *steer.Pool, served func(string) bool) (f Findi
 
 // Disputed reports whether a pool has competing primaries. A promotion also makes two, but only for a moment.
 func (a *Assessment) Disputed(pool string) bool {
-	primary := a.state.Primaries.Ref(pool)
-	return primary != nil && primary.Alarmed && len(primary.Rivals) > 0
+	primary := a.snap.Primary(pool)
+	return primary.Alarmed && len(primary.Rivals) > 0
 }

@@ -36,6 +36,9 @@ func (v HealthView) Endpoint(pool *policy.Pool, e *policy.Endpoint, checks []pol
 		primary, _ := v.State.Primaries.Get(pool.Name)
 		h.Role = st.Role
 		h.Lagging = st.Lagging
+		if v.Served != nil && v.Served.OverridesPrimary(pool.Name) {
+			primary = v.Served.Primary(pool.Name)
+		}
 		h.Writers = primary.Endpoint == e.Name
 	}
 

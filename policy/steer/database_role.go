@@ -150,6 +150,12 @@ type Writers struct {
 	Primary     string // the endpoint whose promotion the node follows; "" for the one in the state
 	Unconfirmed bool   // the node has no leader, and no manager names a primary now
 	Since       int64  // state clock at which the node began to follow Primary
+
+	// The fields below say what the node sees of an unconfirmed primary, as in [policy.Primary]. They change no answer.
+	Observed bool // the others are set
+	Lost     int64
+	Rivals   string // separated by spaces, so that Writers can be compared
+	Assumed  bool
 }
 
 // refusesWriters reports whether clients that the tree sends to a pool are refused. Only writers are: a tree that also

@@ -45,6 +45,39 @@ func (j *simJudge) siteTrouble() {
 		j.restoreNetwork(0)
 		j.holdWriters()
 	}
+
+	if j.regions == 2 {
+		j.splitBrain()
+	}
+}
+
+// splitBrain promotes a replica while the link is cut and the primary works. Once the link is back, nothing shows which is
+// right, so the cluster's primary must keep the writers, with an alarm.
+func (j *simJudge) splitBrain() {
+	j.isolate(0)
+	j.holdWriters()
+
+	old := j.truth.Load().primary
+	rival := j.database.endpoints[1-old.region]
+	j.alter(func(t *simTruth) { t.deposed[rival.index] = true }, "%s is promoted beside %s", rival, old)
+	for !j.stableFor(j.grace) {
+		j.tick()
+	}
+
+	decided, _ := j.state().Primaries.Get("db") // the rival, if its site has the majority
+	j.restoreNetwork(0)
+	for !j.stableFor(j.grace) {
+		j.tick()
+	}
+
+	if got, _ := j.state().Primaries.Get("db"); got.Endpoint != decided.Endpoint || !got.Alarmed {
+		j.fault("split brain", "the primary is %+v, want %s with an alarm", got, decided.Endpoint)
+	}
+	for _, v := range j.servers {
+		if w := v.publisher.LocalInputs().Writers["db"]; w.Primary != "" {
+			j.fault("split brain", "%s goes on sending writers to %s by itself", v.name, w.Primary)
+		}
+	}
 }
 
 // loseSite switches a site off, promotes a replica if the site had the primary, and switches it on again. The old primary

@@ -83,15 +83,20 @@ func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 func (l *Leaderless) describe(view View) (string, paging.Extent) {
 	if view.Served == nil {
 		l.outage = localOutage{}
-	} else if view.Served.Position != l.outage.of {
-		l.outage = findLocalOutage(view.Served, l.n.cfg.Log)
+	} else if view.Served.Position != l.outage.of || view.Silent != l.outage.silent {
+		l.outage = findLocalOutage(view, l.n.cfg.Log)
 	}
 
 	details, extent := view.describe()
 	extent.Parts = append(extent.Parts, l.outage.parts...)
 
+	text := l.n.cfg.Node + " has no leader"
+	if view.Remark != "" {
+		text += ", " + view.Remark
+	}
+
 	const limits = ". It takes no changes and sends no other notifications; see meridian status on that node"
-	return l.n.cfg.Node + " has no leader" + l.outage.text + details + limits, extent
+	return text + l.outage.text + details + limits, extent
 }
 
 // Found resolves what Lost opened, once no voter that this node reaches lacks a leader: they all share one page. Call it

@@ -57,11 +57,18 @@ func newSurvivor(t *testing.T) *survivor {
 func (s *survivor) finds(promoted string, down ...string) {
 	s.now = s.now.Add(10 * time.Second)
 	local := snapshot.Local{Down: map[string]bool{}, DownSince: map[string]int64{}, Generation: uint64(s.now.Unix())}
-	local.Writers = map[string]steer.Writers{"db": {Primary: promoted, Unconfirmed: true}}
 	for _, check := range down {
 		local.Down[check] = true
 		local.DownSince[check] = s.State().Clock
 	}
+
+	w := steer.Writers{Primary: promoted, Unconfirmed: true, Observed: true}
+	if promoted == "" {
+		w.Lost = local.DownSince["db/a@db"]
+	} else if !local.Down["db/a@db"] {
+		w.Rivals = "a"
+	}
+	local.Writers = map[string]steer.Writers{"db": w}
 
 	snap, err := snapshot.Compile(nil, s.State(), local)
 	if err != nil {
@@ -97,13 +104,16 @@ func TestLeaderlessPageSaysWhatHappened(t *testing.T) {
 	s.expect(1, "ns1 has no leader. It takes no changes")
 
 	s.finds("", "us0/e0@web", "db/a@db")
-	s.expect(2, "down: region us, pool us0; their clients went to eu", "dead address until a replica is promoted: pool db (server a)")
+	s.expect(2, "down: region us, pool us0; their clients went to eu", "dead address: pool db (server a); this may be only a cut link")
 
 	s.finds("b", "us0/e0@web", "db/a@db")
 	s.expect(2)
 
 	s.finds("b", "us0/e0@web", "db/a@db", "eu/a@web")
 	s.expect(3, "pool eu", "followed a promotion: pool db (server b)")
+
+	s.finds("b")
+	s.expect(4, "disputed: pool db (b and a claim to be the primary; writers are sent to b)")
 }
 
 func TestSiteLostSoonAfterCutLinkIsNews(t *testing.T) {

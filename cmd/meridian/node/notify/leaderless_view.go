@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"fmt"
 	"log/slog"
 	"slices"
 	"strings"
@@ -23,6 +24,10 @@ type View struct {
 
 	// Served holds the node's answers, with its own verdicts. It is nil if the node distrusts its probes.
 	Served *snapshot.Snapshot
+	// Silent is true if the node answers no queries, and so has no clients.
+	Silent bool
+	// Remark qualifies that the node has no leader, as a clause. It may be empty.
+	Remark string
 }
 
 // describe returns further sentences that list the services that are down and the critical findings, and their extent.
@@ -60,21 +65,25 @@ func listSentence(title string, names []string) string {
 
 // A localOutage is what a node's own answers show of failed places and of database writers.
 type localOutage struct {
-	of    policy.Position // of the snapshot
-	text  string          // further sentences
-	parts []string        // as in [paging.Extent]
+	of     policy.Position // of the snapshot
+	silent bool            // as in View
+	text   string          // further sentences
+	parts  []string        // as in [paging.Extent]
 }
 
-// findLocalOutage evaluates a snapshot as the leader evaluates a state.
-func findLocalOutage(snap *snapshot.Snapshot, log *slog.Logger) (o localOutage) {
-	o.of = snap.Position
+// findLocalOutage evaluates a view's snapshot as the leader evaluates a state.
+func findLocalOutage(view View, log *slog.Logger) (o localOutage) {
+	snap := view.Served
+	o.of, o.silent = snap.Position, view.Silent
 	f := facts{state: snap.State, log: log}
 	defer f.survive()
 
 	f.evaluation = evaluate(snap, nil)
 	f.conds = f.evaluation.conds
 	o.addPlaces(f)
-	o.addWriters(snap, f.evaluation.assessment)
+	if !o.silent {
+		o.addWriters(snap, f.evaluation.assessment)
+	}
 	return o
 }
 
@@ -97,14 +106,14 @@ func (o *localOutage) addPlaces(f facts) {
 	}
 
 	o.text += listSentence("It finds these down", names)
-	if to := f.Destinations(places); to != "" {
+	if to := f.Destinations(places); to != "" && !o.silent {
 		o.text += "; their clients went to " + to
 	}
 }
 
 // addWriters adds the database pools whose writers cannot write, or have followed a promotion.
 func (o *localOutage) addWriters(snap *snapshot.Snapshot, a *assess.Assessment) {
-	var dead, refused, moved []string
+	var dead, contested, refused, moved []string
 	for _, p := range snap.Pools() {
 		agreed, known := snap.State.Primaries.Get(p.Name)
 		if !known {
@@ -114,6 +123,8 @@ func (o *localOutage) addWriters(snap *snapshot.Snapshot, a *assess.Assessment) 
 		primary := snap.Primary(p.Name)
 		name := "pool " + p.Name + " (server " + primary.Endpoint + ")"
 		switch {
+		case a.Disputed(p.Name):
+			contested = append(contested, fmt.Sprintf("pool %s (%s; %s)", p.Name, primary.DescribeClaims(), a.Writers(p.Name)))
 		case p.Refuses:
 			refused = append(refused, "pool "+p.Name)
 		case primary.Lost == 0 && primary.Endpoint != agreed.Endpoint:
@@ -123,8 +134,13 @@ func (o *localOutage) addWriters(snap *snapshot.Snapshot, a *assess.Assessment) 
 		}
 	}
 
-	o.text += listSentence("Writers get a dead address until a replica is promoted", dead)
+	o.text += listSentence("Writers get a dead address", dead)
+	if len(dead) > 0 {
+		o.text += "; this may be only a cut link, so make sure that the primary is off before you promote a replica"
+	}
+
+	o.text += listSentence("The primary is disputed", contested)
 	o.text += listSentence("Writers get SERVFAIL, because of unconfirmed: refuse", refused)
 	o.text += listSentence("Writers have followed a promotion", moved)
-	o.parts = slices.Concat(o.parts, dead, refused)
+	o.parts = slices.Concat(o.parts, dead, contested, refused)
 }

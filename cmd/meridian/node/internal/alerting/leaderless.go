@@ -71,6 +71,7 @@ func (w *Watcher) ownView() (view notify.View) {
 	a := assess.WithLogs(snap, w.Clock.Now(), w.Logs())
 	view.Findings = a.Detected()
 	if w.ProberStalled() || w.Vantage.References.Abstaining() {
+		view.Remark = "and moves no clients by its own probes, because they have stalled or its network seems broken"
 		return view
 	}
 

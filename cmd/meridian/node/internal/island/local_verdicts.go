@@ -107,8 +107,8 @@ func (v *localView) events(in *inputs, was snapshot.Local) (list []notification.
 	pools := slices.AppendSeq(slices.Collect(maps.Keys(was.Writers)), maps.Keys(v.local.Writers))
 	slices.Sort(pools)
 	for _, pool := range slices.Compact(pools) {
-		if w := v.local.Writers[pool]; w != was.Writers[pool] {
-			list = append(list, notification.Event{Type: "island", Index: s.Index, Object: "pool/" + pool, Text: describeWriters(s, pool, w)})
+		if text := describeWriters(s, pool, v.local.Writers[pool]); text != describeWriters(s, pool, was.Writers[pool]) {
+			list = append(list, notification.Event{Type: "island", Index: s.Index, Object: "pool/" + pool, Text: text})
 		}
 	}
 	return list

@@ -143,7 +143,7 @@ func TestMoveSurvivesRestart(t *testing.T) {
 	restart()
 	n.expectWriters("after the promotion was undone", "a")
 
-	if err := n.Dir.Write(datadir.PromotionsFile, []byte(`{"web":{"endpoint":"b","since":"x"}}`)); err != nil {
+	if err := n.Dir.Write(datadir.PromotionsFile, []byte(`{"moves":{"web":{"endpoint":"b","since":"x"}}}`)); err != nil {
 		t.Fatal(err)
 	}
 	restart()
@@ -163,6 +163,11 @@ func TestSitesMeetAgain(t *testing.T) {
 		"east was back long before the link": {feature.Promotions, func(n *testNode) {
 			n.pause(50 * time.Second)
 			n.see(50, 0, "PDD")
+		}, "a"},
+		"east restarts without a leader": {feature.Promotions, func(n *testNode) {
+			n.see(100, grace, "PDD")
+			n.Save(t.Context())
+			n.Load(n.in.state)
 		}, "a"},
 		"east restarts after committing": {feature.Promotions, func(n *testNode) {
 			n.pause(100 * time.Second)
@@ -213,5 +218,24 @@ func TestVoterLacksLeader(t *testing.T) {
 	n.see(10, 0, "PRR")
 	if n.VoterLacksLeader() {
 		t.Error("a voter that has gone silent still counts")
+	}
+}
+
+func TestLostAndCompetingPrimariesAreObserved(t *testing.T) {
+	for seen, want := range map[string]struct {
+		lost   bool
+		rivals string
+	}{
+		"PRR": {}, "fPR": {}, "DPR": {}, "DRR PRR": {},
+		"DRR": {true, ""}, "RRR": {true, ""}, "DPP": {true, "b c"}, "DPR PPR": {false, "a"},
+	} {
+		n := newTestNode(t, "m1", databaseState("PRR"))
+		for opinions := range strings.FieldsSeq(seen) {
+			n.see(2, grace, opinions)
+		}
+
+		if got := n.view.local.Writers["web"]; !got.Observed || (got.Lost != 0) != want.lost || got.Rivals != want.rivals {
+			t.Errorf("after %s: got %+v, want %+v", seen, got, want)
+		}
 	}
 }

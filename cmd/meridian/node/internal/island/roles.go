@@ -1,9 +1,14 @@
 package island
 
 import (
+	"cmp"
+	"slices"
+	"strings"
+
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
 // roles holds what the reachable vantages see of the servers of a database pool. Servers are given by name.
@@ -111,4 +116,32 @@ func (r *roles) choose(last policy.Primary) policy.Primary {
 
 	next, _ := s.UpdatedPrimary(r.spec, r.in.clock)
 	return next
+}
+
+// addObservations records in w whether a primary is lost or has rivals. lostAt is when it was first missed, or 0.
+func (r *roles) addObservations(w *steer.Writers, primary string, lostAt int64) {
+	w.Observed = true
+	own, works := r.writable[primary]
+	if !works && (lostAt != 0 || r.down[primary] || r.demoted[primary]) {
+		w.Lost = cmp.Or(lostAt, r.in.clock)
+	}
+	if !works && w.Lost == 0 {
+		return // it has only just failed, so the other may be its successor
+	}
+
+	var rivals []string
+	for server, standing := range r.writable {
+		w.Assumed = w.Assumed || standing.Assumed
+		if server != primary && !arePeers(standing, own) {
+			rivals = append(rivals, server)
+		}
+	}
+
+	slices.Sort(rivals)
+	w.Rivals = strings.Join(rivals, " ")
+}
+
+// arePeers reports whether two servers take writes as members of one multi-primary cluster.
+func arePeers(a, b policy.ReplicationStatus) bool {
+	return a.MultiPrimary && b.MultiPrimary && a.Cluster != 0 && a.Cluster == b.Cluster
 }

@@ -90,7 +90,6 @@ func (g *writerGuard) sawWritable(in *inputs, pool string, since int64) bool {
 		delay = max(delay, 2*probeCycle(&in.list.Checks[at])) // one timeout keeps the role
 	}
 
-	// A restart loses the span. But a cluster that went on committing would have recorded the loss of its primary.
 	return p.writable.after(since, delay) || g.storedWritable[pool] > since+int64(delay)
 }
 

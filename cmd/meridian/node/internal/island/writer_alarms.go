@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -22,13 +23,16 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 		return fmt.Sprintf("pool %s: this node treats %s as the primary, because the cluster manager names it, although no verdict says so yet", pool, w.Primary)
 	case spec != nil && spec.Spec.Unconfirmed == policy.UnconfirmedRefuse:
 		return fmt.Sprintf(silent+"it answers writers with SERVFAIL (unconfirmed: refuse); restore its connection to the other nodes", pool)
+	case w.Rivals != "":
+		return fmt.Sprintf(silent+"it treats %s as the primary, although writes are accepted by %s; see meridian status on this node",
+			pool, cmp.Or(w.Primary, known.Endpoint, "the first endpoint"), strings.ReplaceAll(w.Rivals, " ", " and "))
 	case w.Primary != "":
 		return fmt.Sprintf("pool %s: this node sends writers to %s, which was promoted while no leader could confirm it; make sure that %s takes no writes",
 			pool, w.Primary, cmp.Or(known.Endpoint, "the former primary"))
 	}
 
 	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; "+
-		"if that server is dead, promote one replica, and otherwise restore the connection to the other nodes",
+		"restore its connection to the other nodes, or make sure that this server is off and promote one replica",
 		pool, cmp.Or(known.Endpoint, "the first endpoint"))
 }
 

@@ -30,8 +30,8 @@ type writerGuard struct {
 	until time.Time // LeaderReturnGrace from when the node last missed verdicts
 	next  time.Time
 
-	saved map[string]move // the moves on disk, by pool
-	// storedWritable holds, by pool, until when the primary took writes according to the state on disk at the start.
+	saved savedWriters // what is on disk
+	// storedWritable holds, by pool, until when the primary took writes according to the disk at the start.
 	storedWritable map[string]int64
 }
 
@@ -74,7 +74,8 @@ func (g *writerGuard) step(in *inputs) bool {
 
 		w := g.decide(in, p, in.rolesIn(&o.Spec), offers[name])
 		if g.awaitsDisk(in, p.move) {
-			w.Primary, w.Since = g.byPool[name].Primary, g.byPool[name].Since
+			w = g.byPool[name]
+			w.Unconfirmed = true
 		}
 		if w != (steer.Writers{}) {
 			of[name] = w
@@ -119,7 +120,9 @@ func (g *writerGuard) decide(in *inputs, p *rolePool, seen *roles, offer move) s
 	agreed, _ := in.state.Primaries.Get(pool)
 	p.writable.update(p.move.Endpoint == "" && seen.takesWrites(agreed.Endpoint), in.clock)
 
-	p.move = cmp.Or(p.move, offer)
+	if !seen.replicas[offer.Endpoint] {
+		p.move = cmp.Or(p.move, offer)
+	}
 	p.move.Disputed = p.move.Disputed || g.disputed(in, pool)
 	if !g.stands(in, p.move, seen, agreed) {
 		p.move = move{}
@@ -156,6 +159,10 @@ func (g *writerGuard) decide(in *inputs, p *rolePool, seen *roles, offer move) s
 	case g.isolated(in) && g.byPool[pool].Unconfirmed: // until the state is seen to be right
 		w.Unconfirmed = !undisputed || !seen.takesWrites(agreed.Endpoint)
 	}
+
+	if w.Unconfirmed && seen.probed && !in.abstaining {
+		seen.addObservations(&w, cmp.Or(w.Primary, agreed.Endpoint), cmp.Or(g.byPool[pool].Lost, current.Lost))
+	}
 	return w
 }
 
@@ -190,7 +197,7 @@ func (g *writerGuard) followsManager(in *inputs, p *rolePool, seen *roles, choic
 
 // followsProbes reports whether writers leave the current primary for the chosen one, which no cluster manager names.
 // This takes more than the leader asks for, because the current one may only be out of this node's reach: somebody must
-// have promoted the other.
+// have promoted the other, unless both are members of one multi-primary cluster.
 func (g *writerGuard) followsProbes(in *inputs, p *rolePool, seen *roles, current, choice policy.Primary) bool {
 	from, to := current.Endpoint, choice.Endpoint
 	switch {
@@ -204,7 +211,7 @@ func (g *writerGuard) followsProbes(in *inputs, p *rolePool, seen *roles, curren
 		return false
 	}
 
-	isPeer := current.MultiPrimary && choice.MultiPrimary && choice.Cluster != 0 && choice.Cluster == current.Cluster
+	isPeer := arePeers(seen.writable[to], policy.ReplicationStatus{MultiPrimary: current.MultiPrimary, Cluster: current.Cluster})
 	return p.replicas[to] || promotedLater(seen.writable[to], current) || isPeer
 }
 

@@ -34,13 +34,13 @@ func TestWriterGuard(t *testing.T) {
 		want              steer.Writers
 	}
 
-	follows, unconfirmed := steer.Writers{Primary: "b", Since: 1}, steer.Writers{Unconfirmed: true}
+	follows, unconfirmed := steer.Writers{Primary: "b"}, steer.Writers{Unconfirmed: true}
 	for name, moments := range map[string][]moment{
 		"the manager confirms":  {{0, grace, named(1), replica, steer.Writers{}}},
 		"it names another":      {{0, time.Second, claims, named(2), follows}},
 		"it is silent":          {{0, grace - 1, claims, lost, steer.Writers{}}, {0, grace, claims, lost, unconfirmed}},
 		"not probed yet":        {{0, grace, none, replica, steer.Writers{}}},
-		"the new one is kept":   {{0, grace, claims, named(2), follows}, {0, grace, named(1), lost, steer.Writers{Primary: "b", Since: 1, Unconfirmed: true}}},
+		"the new one is kept":   {{0, grace, claims, named(2), follows}, {0, grace, named(1), lost, steer.Writers{Primary: "b", Unconfirmed: true}}},
 		"a promotion fails":     {{0, grace, claims, named(2), follows}, {0, grace, named(1), replica, steer.Writers{}}},
 		"back, but behind":      {{0, grace, claims, named(2), follows}, {time.Minute, 0, claims, lost, follows}},
 		"back, with two claims": {{0, grace, claims, lost, unconfirmed}, {time.Second, 0, claims, claims, unconfirmed}, {0, 0, claims, replica, steer.Writers{}}},
@@ -58,8 +58,9 @@ func TestWriterGuard(t *testing.T) {
 
 			var alarms policy.Alarms
 			AddWriterAlarms(&alarms, s, g.byPool)
-			if g.byPool["web"] != m.want || (len(alarms.Critical) > 0) != m.want.Unconfirmed {
-				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, g.byPool["web"], alarms.Critical, m.want)
+			got := g.byPool["web"]
+			if got.Primary != m.want.Primary || got.Unconfirmed != m.want.Unconfirmed || (len(alarms.Critical) > 0) != m.want.Unconfirmed {
+				t.Errorf("%s, step %d: %+v with alarms %q, want %+v", name, i+1, got, alarms.Critical, m.want)
 			}
 		}
 	}

@@ -52,8 +52,8 @@ func (d *Duties) DecideVerdicts(ctx context.Context) bool {
 // maxEntryPromotions limits the promotions in one log entry.
 const maxEntryPromotions = 100
 
-// duePromotions returns the promotions to adopt together with some edges. One waits while the verdict on its server still
-// says that it is a replica, which would count as a failed promotion. The nodes follow it by themselves meanwhile.
+// duePromotions returns the promotions to adopt together with some edges. It leaves out a server whose verdict still says
+// that it is a replica, because the promotion would seem to have failed. The nodes follow it by themselves meanwhile.
 func (d *Duties) duePromotions(s *policy.State, edges []policy.VerdictChange) (list []policy.Promotion) {
 	if d.Promotions != nil {
 		list = d.Promotions(s)

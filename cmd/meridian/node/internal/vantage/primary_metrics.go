@@ -39,6 +39,10 @@ func (m primaryMetrics) Collect(ch chan<- prometheus.Metric) {
 			continue
 		}
 
+		if v.snap != nil && v.snap.OverridesPrimary(pool) {
+			is = v.snap.Primary(pool)
+		}
+
 		missing := 0.0
 		if is.Lost != 0 {
 			missing = time.Duration(max(0, v.now-is.Lost)).Seconds()
