@@ -21,6 +21,7 @@ type Opinion struct {
 	Latency uint32        // of the last success, in microseconds; capped at math.MaxUint32
 
 	Failures FailureOpinion
+	Lookup   ProbeLookup // of the last probe
 
 	Roles    bool              // the monitor observes database roles
 	Standing ReplicationStatus // with Roles: from the last sample
@@ -45,6 +46,8 @@ type Report struct {
 	Roles bool
 	// Failures is true if it includes failure rates, which nodes below feature.FailureRates cannot decode.
 	Failures bool
+	// Lookups is true if it includes lookups, which nodes below feature.Lookups cannot decode.
+	Lookups bool
 }
 
 // MaxOpinions is the maximum number of opinions in a report. That many fit in one call between nodes (16 MiB).
@@ -68,7 +71,8 @@ const (
 // The header is: version 1, flags 1, length of the vantage 1, vantage, boot 8, seq 8, number of opinions 4. Each
 // opinion follows as: key 8, status 1, against 1, cause 1, detail 2, latency 4. With flagFailures, each opinion then
 // has: vote 1, rate 1, pool's rate 1. In version 2, each opinion whose monitor observes roles then has, whatever its
-// status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8, cluster 8.
+// status: its index 4, role 1, flags 1, lag in milliseconds 4, term 8, cluster 8. With flagLookups, the lookups come
+// between the header and the opinions.
 const (
 	reportHeaderSize = 3 + 8 + 8 + 4
 	opinionSize      = 17
@@ -76,6 +80,7 @@ const (
 	failuresSize     = 3
 	flagAbstains     = 1
 	flagFailures     = 2
+	flagLookups      = 4
 
 	flagDecided      = 1
 	flagLagging      = 2
@@ -105,6 +110,9 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	if r.Failures && len(r.Opinions) <= maxFailureOpinions {
 		flags |= flagFailures
 	}
+	if r.Lookups && len(r.Opinions) <= maxLookupOpinions {
+		flags |= flagLookups
+	}
 
 	version := byte(reportVersion)
 	if r.Roles {
@@ -117,6 +125,10 @@ func (r *Report) AppendBinary(b []byte) ([]byte, error) {
 	b = order.AppendUint64(b, r.Boot)
 	b = order.AppendUint64(b, r.Seq)
 	b = order.AppendUint32(b, uint32(len(r.Opinions)))
+	if flags&flagLookups != 0 {
+		b = appendLookups(b, r.Opinions)
+	}
+
 	for i := range r.Opinions {
 		o := &r.Opinions[i]
 		b = order.AppendUint64(b, o.Key)
@@ -211,6 +223,9 @@ func (r *Report) MarshalBinary() ([]byte, error) {
 	if r.Roles {
 		n += replicationSize * min(len(r.Opinions), MaxReplicationStatuses)
 	}
+	if r.Lookups {
+		n += 4 // their number, which is usually 0
+	}
 	return r.AppendBinary(make([]byte, 0, n))
 }
 
@@ -226,7 +241,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	if len(b) < 3 || len(b) < reportHeaderSize+int(b[2]) {
 		return apierr.Errorf(apierr.Invalid, "a health report of %d bytes is cut short; check that all nodes and agents run the same release", len(b))
 	}
-	if b[1]&^(flagAbstains|flagFailures) != 0 {
+	if b[1]&^(flagAbstains|flagFailures|flagLookups) != 0 {
 		return apierr.Errorf(apierr.Invalid, "a health report has unknown flags %#x; check that all nodes and agents run the same release", b[1])
 	}
 
@@ -234,6 +249,7 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 	body := b[3+int(b[2]):]
 	got := Report{Vantage: string(b[3 : whole-len(body)]), Abstaining: b[1]&flagAbstains != 0, Roles: b[0] == reportRoles}
 	got.Failures = b[1]&flagFailures != 0
+	got.Lookups = b[1]&flagLookups != 0
 	b = body
 	got.Boot, got.Seq = order.Uint64(b), order.Uint64(b[8:])
 	n := int(order.Uint32(b[16:]))
@@ -241,6 +257,14 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 
 	if n > MaxOpinions {
 		return apierr.Errorf(apierr.Invalid, "a received health report has results for %d checks, but one report can hold at most %d; check that all nodes and agents run the same release", n, MaxOpinions)
+	}
+
+	var lookups []byte
+	if got.Lookups {
+		var err error
+		if lookups, b, err = cutLookups(b); err != nil {
+			return err
+		}
 	}
 
 	roles := len(b) - n*opinionSize
@@ -281,6 +305,10 @@ func (r *Report) UnmarshalBinary(b []byte) error {
 		if err := readReplication(b[4:], &got.Opinions[i]); err != nil {
 			return err
 		}
+	}
+
+	if err := readLookups(lookups, got.Opinions); err != nil {
+		return err
 	}
 
 	*r = got

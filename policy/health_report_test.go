@@ -70,7 +70,7 @@ func TestMalformedReportIsRejected(t *testing.T) {
 		"nothing":              {nil, "empty"},
 		"a later version":      {with(0, 3), "version 3"},
 		"JSON":                 {[]byte(`{"vantage":"m1"}`), "version 123"},
-		"an unknown flag":      {with(1, 4), "flags 0x4"},
+		"an unknown flag":      {with(1, 8), "flags 0x8"},
 		"a vantage past end":   {with(2, 255), "cut short"},
 		"one byte missing":     {good[:len(good)-1], "does not hold the 3 probe results"},
 		"one byte too many":    {append(bytes.Clone(good), 0), "does not hold the 3 probe results"},

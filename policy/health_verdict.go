@@ -60,6 +60,7 @@ type Sample struct {
 	TLSExpiry int64  // expiry of the server's certificate in Unix seconds; 0 if there was none
 	TLSIssued int64  // likewise, the start of its validity
 	Address   string // the address and port connected to
+	Lookup    ProbeLookup
 
 	Standing ReplicationStatus // set if the monitor observes database roles
 	Lag      units.Duration    // replication lag of a replica, or LagUnknown

@@ -26,7 +26,7 @@ type Alarm struct {
 	Code     string   `json:"code"` // the kind of cause, such as "disk-low"
 	Severity Severity `json:"severity"`
 	Text     string   `json:"text"`
-	Members  []string `json:"members,omitempty"` // in a cluster's status, the members that report it about themselves
+	Members  []string `json:"members,omitempty"` // in a cluster's status, the members that have the problem
 }
 
 // Alarms lists the problems of a node or cluster that need an operator's attention.

@@ -213,6 +213,7 @@ type ProbeResult struct {
 	Monitor  string     `json:"monitor"`
 	Kind     string     `json:"kind"`
 	Vantage  string     `json:"vantage"`
+	Source   string     `json:"source,omitempty"` // the vantage's address from which the probe left
 	Evidence SampleView `json:"evidence"`
 }
 

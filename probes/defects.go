@@ -22,7 +22,10 @@ type defect struct {
 
 func (d *defect) Error() string { return d.text }
 
-const codeNoRoute = "probes-no-route"
+const (
+	codeNoRoute    = "probes-no-route"
+	codeNoResolver = "probes-no-resolver"
+)
 
 // The codes of defects that the node works around.
 const (
@@ -59,7 +62,7 @@ func (t *Target) lookUpAhead(ctx context.Context) time.Duration {
 	defer cancel()
 
 	start := time.Now()
-	_, _ = t.Resolver.LookupNetIP(ctx, "ip", t.Check.Host) // the probe meets the same error
+	t.Trace.resolved, _ = t.Resolver.LookupNetIP(ctx, "ip", t.Check.Host) // the probe meets the same error
 	return time.Since(start)
 }
 
@@ -123,9 +126,10 @@ func (t *Target) attribute(err error) error {
 		t.Trace.defect = &defect{codeExpiredAddress, unanswered.Error()}
 	case err == nil, d != nil, errors.As(err, &refused):
 	case expired:
-		d = &defect{"probes-no-resolver", unanswered.Error() + ", and its last known address fails; check this node's resolvers"}
+		t.Trace.expired = true
+		d = &defect{codeNoResolver, unanswered.Error() + ", and its last known address fails; check this node's resolvers"}
 	case unanswered != nil && t.Trace.lookupFailed:
-		d = &defect{"probes-no-resolver", unanswered.Error() + "; check this node's resolvers"}
+		d = &defect{codeNoResolver, unanswered.Error() + "; check this node's resolvers"}
 	case t.Trace.unroutable.IsValid():
 		d = noRoute(t.Trace.unroutable)
 	}
@@ -190,7 +194,9 @@ func (p *Prober) AddAlarms(a *policy.Alarms) {
 		case codeOtherAddress:
 			a.RaiseNote(d.code, "%s, so it probes the other address of %s", d.text, which)
 		case codeExpiredAddress:
-			a.RaiseWarning(d.code, "probes the last known address of %s, and casts no vote if that fails: %s; check this node's resolvers", which, d.text)
+			a.RaiseWarning(d.code, "probes the last known address of %s, where a failure counts only if another vantage fails at that address too: %s; check this node's resolvers", which, d.text)
+		case codeNoResolver:
+			a.RaiseWarning(d.code, "cannot probe %s, and casts no vote there unless another vantage fails at the same address: %s", which, d.text)
 		default:
 			a.RaiseWarning(d.code, "cannot probe %s, and casts no vote there: %s", which, d.text)
 		}

@@ -75,6 +75,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	t.Trace.accepted = err == nil && network == "tcp"
 
 	if err != nil {
+		t.Trace.tried = attempts.list()
 		_, t.Trace.lookupFailed = errors.AsType[*net.DNSError](err)
 		return nil, attempts.explain(host, err)
 	}
@@ -82,6 +83,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	t.Trace.Connect += t.Trace.connected.Sub(start) - resolved
 	if to, err := netip.ParseAddrPort(conn.RemoteAddr().String()); err == nil {
 		t.Trace.Address = to
+		t.Trace.tried = []netip.Addr{to.Addr()}
 	}
 
 	if network == "tcp" {
@@ -115,6 +117,19 @@ func (a *dialAttempts) add(addr netip.Addr, refusal error) {
 	} else if a.refusal == nil {
 		a.refusal = refusal
 	}
+}
+
+// list returns the addresses that the Guard has allowed, in the order of their first attempts.
+func (a *dialAttempts) list() (list []netip.Addr) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+
+	for _, addr := range a.allowed {
+		if !slices.Contains(list, addr) {
+			list = append(list, addr)
+		}
+	}
+	return list
 }
 
 // explain returns the error for a dial that failed with err, which concerns only the first address. The host has failed

@@ -51,15 +51,18 @@ func newKind(probe func(context.Context, *Target) error) Kind {
 		if err == nil {
 			err = catchPanic(func() error { return probe(ctx, &t) })
 		}
+		if err != nil && !isLocalError(err) && !t.judged && errors.Is(ctx.Err(), context.DeadlineExceeded) {
+			err = ctx.Err() // report the timeout, not the closed connection
+		}
+
+		atTarget := err
 		err = t.attribute(err)
 
 		s := policy.Sample{OK: err == nil, Took: units.Duration(time.Since(start) - t.Trace.excluded)}
 		t.Trace.copyTo(&s)
+		s.Lookup = t.describeLookup(atTarget)
 		if err != nil {
 			s.Refused = isLocalError(err)
-			if !s.Refused && !t.judged && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-				err = ctx.Err() // report the timeout, not the closed connection
-			}
 			f := t.explainAndCount(kindOf(t.Check.Monitor), err)
 			s.Cause = f.cause
 			s.Detail = f.detail

@@ -77,5 +77,8 @@ func (p *Prober) ProbeNow(ctx context.Context, check policy.Check) (policy.Probe
 		Endpoint: check.Endpoint, Check: check.ID, Monitor: check.Monitor.Name, Kind: kindOf(check.Monitor), Evidence: s.View(at),
 	}
 	r.Evidence.TLSVersion, r.Evidence.Status = trace.TLSVersion, trace.Status
+	if from := trace.source(); from.IsValid() {
+		r.Source = from.String()
+	}
 	return r, nil
 }

@@ -108,7 +108,7 @@ func (p *Prober) updateTracks(d dueProbe, s policy.Sample, now time.Time) (updat
 		if suspects {
 			suspected[t.check.Region] = true
 		}
-		if suspects || before.Status != after.Status || before.Standing != after.Standing {
+		if suspects || before.Status != after.Status || before.Standing != after.Standing || before.Lookup.Expired != after.Lookup.Expired {
 			signal(p.changed)
 		}
 

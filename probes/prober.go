@@ -10,6 +10,7 @@ import (
 	"log/slog"
 	mathrand "math/rand/v2"
 	"net"
+	"net/netip"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -40,6 +41,8 @@ type Config struct {
 	// OnSample, if set, is called with every sample that counted, in order for each check, and with the opinion before
 	// and after it. Sample.Started counts from Prober.Base. A slow call delays only that target.
 	OnSample func(check string, s policy.Sample, before, after policy.Opinion)
+	// Address is the vantage's own IP address. The error of a probe that leaves from another one names that.
+	Address netip.Addr
 	// Steered returns the names that the cluster steers. It is called only when a redirect leads to another host. Nil: none.
 	Steered func() *policy.SteeredNames
 	// Lookups returns the name lookups for one probe, in place of Resolver. If it is nil, every failed lookup counts

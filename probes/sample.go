@@ -71,6 +71,7 @@ func (p *Prober) rawSample(ctx context.Context, check policy.Check, trace *Trace
 	s := run(limited, *t)
 	s.Took += lookup
 	s.Phases.DNS += lookup
+	p.nameSource(&s, t.Trace)
 	return s
 }
 

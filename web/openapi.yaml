@@ -8284,6 +8284,7 @@ components:
         monitor: {type: string, description: 'The name of the monitor.'}
         kind: {type: string, examples: [http], description: 'The kind of the monitor.'}
         vantage: {type: string, description: The vantage that ran the probe.}
+        source: {type: string, description: 'The IP address from which the probe left, before any NAT. The machine''s routes choose it, so it may not be the node''s own.'}
         evidence: {$ref: '#/components/schemas/Evidence'}
       examples: [{"endpoint": "endpoint/web-us-east/a", "check": "web-us-east/a@web", "monitor": "web", "kind": "https", "vantage": "ns1", "evidence": {"at": "2026-01-02T03:04:05Z", "ok": true, "took": "12ms", "phases": {"connect": "4ms", "firstByte": "7ms"}, "address": "192.0.2.11:443"}}]
     ResumeRequest:
@@ -8703,7 +8704,7 @@ components:
         code: {type: string, description: 'The kind of cause. More may be added.', examples: [disk-low]}
         severity: {type: string, description: '`critical`, `warning` or `note`.'}
         text: {type: string, description: One line for a person.}
-        members: {type: array, items: {type: string}, description: The members that report it about themselves.}
+        members: {type: array, items: {type: string}, description: The members that have the problem.}
       examples: [{"code": "disk-low", "severity": "warning", "text": "ns2: the disk of /var/lib/meridian has 90 of 9000 MiB left: free up space", "members": ["ns2"]}]
     ClockDifference:
       type: object

@@ -102,6 +102,7 @@ const (
 	Repairs      = 17 // an audit entry lists the endpoints that were down when its change altered their probes
 	Relapses     = 17 // verdicts record relapses, and clients are spread over destinations that fail in turn
 	Memory       = 17 // nodes announce their memory
+	Lookups      = 17 // health reports say at which addresses a hostname fails
 
 	Promotions = 17 // the leader adopts the promotions that nodes followed without it
 

@@ -88,7 +88,7 @@ func (c *Confirmation) Finish(started int64, s *policy.Sample) bool {
 		c.lastSuccess = started
 	}
 	c.pending = slices.DeleteFunc(c.pending, func(t int64) bool { return t == started || c.Stale(t) })
-	c.active = !s.OK && !s.Refused && !s.Blind
+	c.active = !s.OK && (!s.Refused || s.Lookup.Expired) && !s.Blind
 	return true
 }
 

@@ -22,6 +22,8 @@ type Track struct {
 	detail  uint16
 	latency uint32 // microseconds
 
+	lookup policy.ProbeLookup // of the last sample; if it has expired, status is unknown, and against counts the failures
+
 	replication policy.ReplicationStatus // from the last sample, except that Lagging follows rise and fall
 	lag         units.Duration
 	lagAgainst  int // consecutive samples that contradict replication.Lagging
@@ -37,13 +39,18 @@ type Track struct {
 // returned.
 func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 	switch failed := s.OK == rule.Invert; {
+	case s.Lookup.Expired && !s.Blind:
+		return t.afterExpired(s.Lookup, &rule)
 	case s.Refused:
 		return Track{cause: monitor.CauseNotSent, detail: s.Detail}
 	case s.Blind && failed:
 		return Track{cause: causeOf(s), detail: s.Detail}
+	case t.lookup.Expired && !t.lookup.FailedWith(s.Lookup):
+		t = Track{} // those failures may have been another server's
 	}
 
 	t = t.withRole(s, rule)
+	t.lookup = s.Lookup
 	observed, need := policy.Down, rule.Fall
 	if s.OK {
 		observed, need = policy.Up, rule.Rise
@@ -73,6 +80,9 @@ func (t Track) Next(s policy.Sample, rule monitor.Monitor) Track {
 // ForNewAddress returns the track with which a new address of the same endpoint starts. It has no opinion, but continues
 // the run of failures in t.
 func (t Track) ForNewAddress(rule monitor.Monitor) Track {
+	if t.lookup.Expired {
+		return Track{}
+	}
 	if t.status == policy.Down {
 		return Track{against: rule.Fall - 1}
 	}
@@ -124,9 +134,16 @@ func causeOf(s policy.Sample) monitor.Cause {
 
 // Opinion returns the track's current opinion of its check.
 func (t Track) Opinion(check policy.Check) policy.Opinion {
+	if t.lookup.Expired {
+		if _, need := voteOnFailure(&check.Monitor); t.against < need {
+			t.lookup = policy.ProbeLookup{Named: true}
+		}
+		t.against = 0
+	}
+
 	return policy.Opinion{
 		Key: check.Key, Status: t.status, Against: uint8(min(t.against, math.MaxUint8)), Cause: t.cause, Detail: t.detail, Latency: t.latency,
-		Roles: check.Monitor.ObservesRoles(), Standing: t.replication, Lag: t.lag,
+		Roles: check.Monitor.ObservesRoles(), Standing: t.replication, Lag: t.lag, Lookup: t.lookup,
 	}
 }
 

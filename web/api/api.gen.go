@@ -627,7 +627,7 @@ type Alarm struct {
 	// Examples: disk-low
 	Code string `json:"code"`
 
-	// Members The members that report it about themselves.
+	// Members The members that have the problem.
 	Members []string `json:"members,omitempty,omitzero"`
 
 	// Severity `critical`, `warning` or `note`.
@@ -6596,6 +6596,9 @@ type ProbeResult struct {
 
 	// Monitor The name of the monitor.
 	Monitor string `json:"monitor"`
+
+	// Source The IP address from which the probe left, before any NAT. The machine's routes choose it, so it may not be the node's own.
+	Source string `json:"source,omitempty,omitzero"`
 
 	// Vantage The vantage that ran the probe.
 	Vantage string `json:"vantage"`

@@ -19,7 +19,8 @@ func probeCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "probe POOL/ENDPOINT",
 		Short: "Probe a server now and show the timings",
 		Long: `Run an endpoint's health check once and show the result. This does not affect its verdict.
-Use --vantage to probe from another node.
+Use --vantage to probe from another node. The result names the address from which the probe
+left. The machine's routes choose it, so it may not be the node's own.
 
 Exits with 2 if the probe fails.`,
 		Example: `  meridian probe web-us-east/a
@@ -78,6 +79,10 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 
 	if !e.TlsExpiry.IsZero() {
 		facts = append(facts, "certificate expires "+e.TlsExpiry.UTC().Format("2006-01-02 15:04Z"))
+	}
+
+	if p.Source != "" {
+		facts = append(facts, "sent from "+p.Source)
 	}
 
 	fmt.Fprintf(w, "  %s\n", strings.Join(facts, ", "))

@@ -67,6 +67,26 @@ func (f *Fetcher) dial(ctx context.Context, to netip.AddrPort, settings *policy.
 	}}, nil
 }
 
+// describeSource returns the end of an error that names the address from which this node connects to a primary. The
+// machine's routes choose it, so it may not be the one that the primary admits. It is "" for a primary on this machine.
+func (f *Fetcher) describeSource(primary netip.AddrPort) string {
+	if f.Check(primary) != nil {
+		return ""
+	}
+
+	route, err := net.DialUDP("udp", nil, net.UDPAddrFromAddrPort(primary)) // sends nothing
+	if err != nil {
+		return ""
+	}
+	defer route.Close()
+
+	from := route.LocalAddr().(*net.UDPAddr).AddrPort().Addr().Unmap()
+	if from.IsLoopback() || from == primary.Addr() {
+		return ""
+	}
+	return " (asked from " + from.String() + ")"
+}
+
 // tlsConfig returns a client configuration as RFC 9103 requires: TLS 1.3, the "dot" protocol and a verified server.
 func (f *Fetcher) tlsConfig(settings *policy.PrimaryTLS, addr netip.Addr) (*tls.Config, error) {
 	config := &tls.Config{MinVersion: tls.VersionTLS13, NextProtos: []string{"dot"}, ServerName: cmp.Or(settings.ServerName, addr.String())}

@@ -41,7 +41,7 @@ func (r *refresh) run(ctx context.Context) ([]change.Fetch, error) {
 		case errors.Is(err, budget.ErrBusy):
 			return nil, err
 		case err != nil:
-			problems = append(problems, fmt.Sprintf("%s: %v", primary, err))
+			problems = append(problems, fmt.Sprintf("%s: %v%s", primary, err, r.describeSource(primary)))
 		case steps != nil:
 			return steps, nil
 		default:

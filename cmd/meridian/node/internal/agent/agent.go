@@ -236,7 +236,7 @@ func (a *Agent) runReporter(ctx context.Context) error {
 			r := a.prober.Report()
 			r.Vantage = *a.id.Load()
 			if t := a.assignment.Load(); t != nil {
-				r.Roles, r.Failures = t.Roles, t.Failures
+				r.Roles, r.Failures, r.Lookups = t.Roles, t.Failures, t.Lookups
 			}
 			return r
 		},

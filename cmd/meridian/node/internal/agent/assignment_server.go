@@ -31,6 +31,7 @@ type assignment struct {
 	Roles   bool              `json:"roles,omitempty"` // reports may include the roles of database servers
 
 	Failures bool `json:"failures,omitempty"` // reports may include failure rates
+	Lookups  bool `json:"lookups,omitempty"`  // reports may include lookups
 
 	Steered *policy.SteeredNames `json:"steered,omitempty"` // only if a check follows redirects
 
@@ -68,6 +69,10 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	if failures {
 		digest += "-failures"
 	}
+	lookups := s.Feature >= feature.Lookups
+	if lookups {
+		digest += "-lookups"
+	}
 	list := as.Vantage.Checks(s)
 	if list.Postponed {
 		return nil, vantage.ErrPostponed
@@ -85,7 +90,7 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 
 	a := assignment{
 		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
-		Failures: failures, Outage: outage.ChecksOf(from),
+		Failures: failures, Lookups: lookups, Outage: outage.ChecksOf(from),
 	}
 	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {
 		a.Steered = as.Vantage.SteeredIn(s)

@@ -34,6 +34,38 @@ type receivedReport struct {
 	// changes.
 	list     *CheckList
 	opinions []policy.Opinion
+
+	expired []int            // the positions of the opinions that failed at an expired address
+	counted []policy.Opinion // the last result of corroborated; never modified
+}
+
+// alignTo puts the opinions in the order of a list.
+func (r *receivedReport) alignTo(list *CheckList) {
+	r.list, r.opinions = list, list.align(r.report.Opinions)
+	r.expired, r.counted = nil, r.opinions
+
+	for at := range r.opinions {
+		if r.opinions[at].Lookup.Expired {
+			r.expired = append(r.expired, at)
+		}
+	}
+}
+
+// corroborated returns the opinions as they count beside all reports. It copies them only if that has changed.
+func (r *receivedReport) corroborated(all []health.VantageReport) []policy.Opinion {
+	copied := false
+	for _, at := range r.expired {
+		o := health.Corroborate(r.opinions[at], r.list.Checks, at, all)
+		if o == r.counted[at] {
+			continue
+		}
+
+		if !copied {
+			r.counted, copied = slices.Clone(r.counted), true
+		}
+		r.counted[at] = o
+	}
+	return r.counted
 }
 
 // NewReportTable returns an empty table.
@@ -94,7 +126,8 @@ func sameOpinions(a, b policy.Report) bool {
 
 	for i := range a.Opinions {
 		x, y := &a.Opinions[i], &b.Opinions[i]
-		if x.Key != y.Key || x.Status != y.Status || x.Standing != y.Standing || x.Failures.FailureVote != y.Failures.FailureVote {
+		if x.Key != y.Key || x.Status != y.Status || x.Standing != y.Standing || x.Failures.FailureVote != y.Failures.FailureVote ||
+			x.Lookup.Expired != y.Lookup.Expired {
 			return false
 		}
 	}
@@ -118,7 +151,8 @@ func (t *ReportTable) Voting(id string) bool {
 	return ok && !r.Abstaining && t.Silence(id) == 0
 }
 
-// Opinions returns each member's opinions in the order of checks, with the age of its report.
+// Opinions returns each member's opinions in the order of checks, with the age of its report. Failures at expired
+// addresses are votes where [health.Corroborate] says so.
 func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.VantageReport {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -139,7 +173,7 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Vant
 			continue
 		}
 		if v.list != checks {
-			v.list, v.opinions = checks, checks.align(v.report.Opinions)
+			v.alignTo(checks)
 		}
 
 		list = append(list, health.VantageReport{
@@ -147,6 +181,9 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Vant
 		})
 	}
 
+	for i := range list {
+		list[i].Opinions = t.last[list[i].Vantage].corroborated(list)
+	}
 	return list
 }
 

@@ -3,6 +3,7 @@ package vantage
 import (
 	"context"
 	"log/slog"
+	"net/netip"
 	"slices"
 	"strings"
 	"sync"
@@ -91,6 +92,7 @@ func (v *Vantage) OwnReport(level int) policy.Report {
 	r.Vantage = v.ID()
 	r.Roles = level >= feature.Roles
 	r.Failures = level >= feature.FailureRates
+	r.Lookups = level >= feature.Lookups
 	return r
 }
 
@@ -170,8 +172,18 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 		Vantage: cfg.Node, Guard: probes.Guard{Allow: cfg.Probing.Allow, Own: nodeconfig.OwnPorts(cfg)}, Exec: cfg.Probing.Exec, Secret: secret, Steered: steered, OnSample: onSample, Paused: crashes.Err,
 		Abstaining: references.Abstaining, Unanswered: references.TryStandbys, ExtraRate: cfg.Probing.Budget, Batch: probeBatch,
 		Lookups: func() probes.Lookups { return names.NewSession() }, SilentResolvers: names.Silent, Log: log, Registry: registry,
+		Address: ownAddress(cfg),
 	})
 	return prober, references, err
+}
+
+// ownAddress returns the IP address of a member's cluster port, or the zero address if its configuration has none.
+func ownAddress(cfg nodeconfig.Config) netip.Addr {
+	own, err := netip.ParseAddrPort(cfg.Cluster.Listen)
+	if err != nil || own.Addr().IsUnspecified() {
+		own, _ = netip.ParseAddrPort(cfg.Cluster.Advertise)
+	}
+	return own.Addr()
 }
 
 // AddUnprobedWarning warns if a check has no verdict and this node is not allowed or not able to probe it.
