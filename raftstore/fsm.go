@@ -23,6 +23,7 @@ type fsm struct {
 	last         atomic.Pointer[appliedEntry] // the last change in state; never nil
 	stopped      atomic.Pointer[apierr.Error]
 	applying     atomic.Pointer[time.Time] // when the entry that is being applied began, or nil
+	restoring    atomic.Bool               // a raft snapshot is being read
 	appliedBytes atomic.Int64              // weight of the entries applied since the last raft snapshot
 
 	validated *change.ValidationCache
@@ -67,6 +68,9 @@ func (f *fsm) Apply(l *raft.Log) any {
 
 // Restore replaces the state with a raft snapshot's, unless that is no newer.
 func (f *fsm) Restore(r io.ReadCloser) (err error) {
+	f.restoring.Store(true)
+	defer f.restoring.Store(false)
+
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("reading the raft snapshot panicked, which is a bug: %v", p)

@@ -28,11 +28,13 @@ const (
 type linkReport struct {
 	progress
 	Late         map[string]int `json:"late"`                   // by voter: how many of the last linkWindow calls were late
-	SteppedAside *time.Duration `json:"steppedAside,omitempty"` // how long ago it last handed over because of its links
+	SteppedAside *time.Duration `json:"steppedAside,omitempty"` // how long ago it last handed over by itself
 
 	// By voter. Earlier releases send neither.
 	Outgoing map[string]linkState `json:"outgoing,omitempty"` // by its own calls
 	Links    map[string]linkState `json:"links,omitempty"`    // by the calls of both ends
+
+	Disk *diskSpeed `json:"disk,omitempty"` // nil if it is not measured, as in earlier releases
 }
 
 // link holds the recent calls to one voter.
@@ -65,7 +67,7 @@ func (l *link) late() (n int) {
 type linkTable struct {
 	mu           sync.Mutex
 	links        map[string]*link // by server ID
-	steppedAside time.Time        // when this node last handed over because of its links
+	steppedAside time.Time        // when this node last handed over by itself
 }
 
 // begin returns the voters that are due for a call, and forgets all servers that are not voters.
@@ -156,14 +158,14 @@ func (t *linkTable) reports(maxAge time.Duration) map[string]linkReport {
 	return reports
 }
 
-// noteStepAside records that this node has handed over because of its links.
+// noteStepAside records that this node has handed over by itself.
 func (t *linkTable) noteStepAside() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.steppedAside = time.Now()
 }
 
-// sinceStepAside returns how long ago a leader last handed over because of its links, or nil if none is known to have.
+// sinceStepAside returns how long ago a leader last handed over by itself, or nil if none is known to have.
 func (t *linkTable) sinceStepAside() *time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -244,7 +246,7 @@ func (s *Store) measureLink(ctx context.Context, v Server) {
 
 // handleLinks serves another voter's request for this node's progress and links.
 func (s *Store) handleLinks(context.Context, string, []byte) ([]byte, error) {
-	r := linkReport{progress: s.progress(), Late: s.links.lateCalls(), SteppedAside: s.links.sinceStepAside()}
+	r := linkReport{progress: s.progress(), Late: s.links.lateCalls(), SteppedAside: s.links.sinceStepAside(), Disk: s.writes.speed()}
 	r.Outgoing, r.Links = s.links.states(s.cfg.ServerID)
 	return json.Marshal(r)
 }

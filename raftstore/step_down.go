@@ -35,6 +35,7 @@ type successor struct {
 	late     int // late calls on the worst link that it needs for a majority
 	progress progress
 	links    map[string]linkState // by voter; nil for an earlier release
+	disk     *diskSpeed           // nil if it is not measured
 }
 
 // majorityLate returns the late calls on the worst link that a voter needs for a majority. late holds its links to all
@@ -47,8 +48,8 @@ func majorityLate(late map[string]int) int {
 	return slices.Sorted(maps.Values(late))[needed-1]
 }
 
-// successors returns the voters that could take over from this leader, those with the best links first. It leaves
-// out those whose last report is older than maxAge.
+// successors returns the voters that could take over from this leader, those with the best links first, and those
+// with slow disks last. It leaves out those whose last report is older than maxAge.
 func (s *Store) successors(maxAge time.Duration) (list []successor) {
 	own := s.links.lateCalls()
 	reports := s.links.reports(maxAge)
@@ -62,10 +63,16 @@ func (s *Store) successors(maxAge time.Duration) (list []successor) {
 
 		late := maps.Clone(r.Late)
 		late[s.cfg.ServerID] = max(late[s.cfg.ServerID], own[v.ID]) // one link cannot be better from its other end
-		list = append(list, successor{v, majorityLate(late), r.progress, r.Links})
+		list = append(list, successor{v, majorityLate(late), r.progress, r.Links, r.Disk})
 	}
 
 	slices.SortStableFunc(list, func(a, b successor) int {
+		switch {
+		case a.disk.isSlow() && !b.disk.isSlow():
+			return 1
+		case b.disk.isSlow() && !a.disk.isSlow():
+			return -1
+		}
 		return cmp.Or(cmp.Compare(a.late, b.late), cmp.Compare(own[a.ID], own[b.ID]))
 	})
 	return list
@@ -139,6 +146,9 @@ func (s *Store) reasonToStepAside(inst *instance, failed map[string]failedHandov
 	if to, ok := s.betterLeader(failed); ok && switchingPool(s.State()) == "" {
 		return to, "this leader's links to the other nodes are slow or lose packets"
 	}
+	if to, ok := s.fasterLeader(failed); ok && switchingPool(s.State()) == "" {
+		return to, "this leader's disk is slow"
+	}
 	return successor{}, ""
 }
 
@@ -150,8 +160,10 @@ func (s *Store) betterLeader(failed map[string]failedHandover) (successor, bool)
 	}
 
 	_, own := s.links.states(s.cfg.ServerID)
-	list := slices.DeleteFunc(s.readySuccessors(maxReportAge, failed), func(v successor) bool { return v.loses(own) })
-	if len(list) == 0 || list[0].late > goodLink {
+	list := slices.DeleteFunc(s.readySuccessors(maxReportAge, failed), func(v successor) bool {
+		return v.late > goodLink || v.loses(own)
+	})
+	if len(list) == 0 {
 		return successor{}, false
 	}
 	return list[0], true

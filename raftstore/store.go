@@ -39,7 +39,9 @@ type Store struct {
 	lastContact time.Time // with a leader, as of the last Raft instance
 	promotions  promotionTracker
 
-	links linkTable
+	links     linkTable
+	writes    diskMeter
+	bulkBytes atomic.Uint64 // received in large messages
 }
 
 // maxInFlight limits the proposals on one node that wait for a commit.
@@ -227,7 +229,7 @@ func (s *Store) initInstance(inst *instance, repair bool) error {
 		d = s.cfg.hooks.disk(d)
 	}
 
-	inst.guard = newDiskGuard(d)
+	inst.guard = newDiskGuard(meteredDisk{d, &s.writes})
 	if inst.guard.present, err = newPresenceCheck(filepath.Join(s.cfg.Dir, logFileName)); err != nil {
 		return err
 	}
@@ -327,7 +329,7 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 
 	t := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-			Stream:  newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr),
+			Stream:  countingLayer{newStreamLayer(s.cfg.Streams, s.cfg.LocalAddr), &s.bulkBytes},
 			MaxPool: poolSize,
 			Timeout: ioTimeout,
 			Logger:  s.raftLogger,
@@ -372,6 +374,12 @@ func (s *Store) noLeaderError() error {
 	st := s.Status()
 	if st.Problem != "" {
 		return apierr.Errorf(apierr.Unavailable, "no leader: %s", st.Problem)
+	}
+
+	for _, r := range s.links.reports(freshReport) {
+		if r.Leader != "" && r.Leader != s.cfg.ServerID && r.Contact < LeaderContactTimeout && st.LastContact > 2*LeaderContactTimeout {
+			return apierr.Errorf(apierr.Unavailable, "no leader: other nodes follow %s, which has not reached this one for %v; use another node, and check that this node's cluster port accepts connections", s.label(r.Leader), st.LastContact.Round(time.Second))
+		}
 	}
 	return apierr.Errorf(apierr.Unavailable, "no leader: this node has had none for %v; a majority of the voters (Raft's voting nodes) must be up and reach each other", st.LastContact.Round(100*time.Millisecond))
 }

@@ -43,6 +43,7 @@ type caller struct {
 type calls struct {
 	port   *Port
 	client atomic.Pointer[http.Transport]
+	apart  atomic.Pointer[http.Transport] // for CallApart
 
 	mu        sync.RWMutex
 	handlers  map[string]Handler
@@ -58,7 +59,15 @@ func (c *calls) init(p *Port) {
 
 // resetClient makes all further calls use new connections.
 func (c *calls) resetClient() {
-	before := c.client.Swap(&http.Transport{
+	for _, client := range []*atomic.Pointer[http.Transport]{&c.client, &c.apart} {
+		if before := client.Swap(c.newClient()); before != nil {
+			before.CloseIdleConnections()
+		}
+	}
+}
+
+func (c *calls) newClient() *http.Transport {
+	return &http.Transport{
 		DialTLSContext: func(ctx context.Context, _, addr string) (net.Conn, error) {
 			conn, _, err := c.port.dial(ctx, "", addr, protoCall)
 			if err != nil {
@@ -70,13 +79,13 @@ func (c *calls) resetClient() {
 		IdleConnTimeout:        idleTimeout,
 		DisableCompression:     true,
 		MaxResponseHeaderBytes: 16 << 10,
-	})
-	if before != nil {
-		before.CloseIdleConnections()
 	}
 }
 
-func (c *calls) close() { c.client.Load().CloseIdleConnections() }
+func (c *calls) close() {
+	c.client.Load().CloseIdleConnections()
+	c.apart.Load().CloseIdleConnections()
+}
 
 // Handle registers the handler for a call that only nodes may make. It replaces any earlier handler, and nil removes
 // it.
@@ -104,6 +113,16 @@ func (p *Port) HandleForAgents(name string, fn Handler) {
 // apierr.Error. If there is no response, the error is of kind apierr.Unavailable, and [IsUnsent] reports whether the
 // request was never sent. Call returns when ctx is done, and takes at most 3 s to connect.
 func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+	return callWith(ctx, p.calls.client.Load(), addr, name, body)
+}
+
+// CallApart is like Call, but shares no connection with it. A call that stalls costs its connection, which on a bad link
+// may be impossible to replace.
+func (p *Port) CallApart(ctx context.Context, addr, name string, body []byte) ([]byte, error) {
+	return callWith(ctx, p.calls.apart.Load(), addr, name, body)
+}
+
+func callWith(ctx context.Context, client *http.Transport, addr, name string, body []byte) ([]byte, error) {
 	if len(body) > MaxBody {
 		return nil, apierr.Errorf(apierr.Invalid, "a request to another node has %d bytes, which is over the limit of %d", len(body), MaxBody)
 	}
@@ -114,7 +133,7 @@ func (p *Port) Call(ctx context.Context, addr, name string, body []byte) ([]byte
 	}
 
 	req.Header["User-Agent"] = nil // no member reads it
-	res, err := p.calls.client.Load().RoundTrip(req)
+	res, err := client.RoundTrip(req)
 	if err != nil {
 		return nil, &CallError{Addr: addr, Name: name, Err: err}
 	}
