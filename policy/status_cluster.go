@@ -30,6 +30,10 @@ type ClusterStatus struct {
 	Expiring []SeenCertificate `json:"-"`
 	// NoBackups is set if every node has said that it schedules no backups.
 	NoBackups bool `json:"-"`
+	// OthersLeader is the label of the leader that other nodes follow, if this node has none.
+	OthersLeader string `json:"-"`
+	// Withholding is set while this node answers no DNS queries, because it misses changes that other nodes serve.
+	Withholding bool `json:"-"`
 }
 
 // MemberStatus is a member as seen from the responding node.

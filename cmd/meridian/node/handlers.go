@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -36,6 +37,7 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle(incidents.CallSegments, rpc.JSONHandler(n.incidents.Segments))
 	n.port.Handle(incidents.CallStates, rpc.JSONHandler(n.incidents.States))
 	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))
+	n.port.Handle(pathmtu.Call, pathmtu.Handle)
 	n.port.Handle("settle", n.confirmer.HandleConfirm)
 	n.port.Handle(dnsreach.CallAnswers, n.dnsReach.HandleAnswers)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {

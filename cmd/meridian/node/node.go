@@ -30,12 +30,14 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/losses"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
@@ -118,6 +120,8 @@ type Node struct {
 	members      *membership.Manager
 	leaders      *membership.LeaderTracker
 	freshness    *freshness.Tracker
+	stranded     *stranded.Guard
+	paths        *pathmtu.Checker
 	losses       *losses.Watcher
 	admission    *admission.Gate
 	upgradeTimer leader.UpgradeTimer

@@ -114,7 +114,11 @@ func (n *Node) Run(ctx context.Context) error {
 		return nil
 	})
 	work.Go(func() error { return n.members.RunCatchUp(workCtx) })
-	work.Go(func() error { return n.members.NewWakeGuard(n.publisher.ServedIndex, n.dns.SetWithheld).Run(workCtx) })
+	work.Go(func() error {
+		return n.members.NewWakeGuard(n.publisher.ServedIndex, n.stranded.SetWaking).Run(workCtx)
+	})
+	work.Go(func() error { return n.stranded.Run(workCtx) })
+	work.Go(func() error { return n.paths.Run(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
 	work.Go(func() error { return n.losses.Run(workCtx) })
 	work.Go(func() error { return n.awaitRestart(workCtx) })

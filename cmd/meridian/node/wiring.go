@@ -19,8 +19,10 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/losses"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -78,6 +80,7 @@ func (n *Node) connectCluster() {
 	})
 
 	n.connectIsland()
+	n.connectLinks()
 	n.losses = &losses.Watcher{
 		Dir: n.dir, State: n.State, Log: n.log, Current: func() bool { return n.freshness.Lag().For == 0 },
 	}
@@ -110,6 +113,18 @@ func (n *Node) connectIsland() {
 		Vantage: n.vantage, Publisher: n.publisher, Emit: n.events.Emit, Log: n.log,
 	})
 	n.island.Load(n.journal.Initial)
+}
+
+// connectLinks creates the components that notice when the links to other nodes work only in part. It needs the
+// membership manager, and the checker of DNS addresses.
+func (n *Node) connectLinks() {
+	n.paths = &pathmtu.Checker{Others: n.members.OtherNodes, Send: n.port.CallApart}
+	n.stranded = &stranded.Guard{
+		Grace: time.Duration(n.cfg.Cluster.Grace), State: n.State, Peers: n.peers, Intake: n.members.Intake,
+		Answers: n.dnsReach.Answers, Withhold: n.dns.SetWithheld, Log: n.log,
+		Behind: func() bool { return n.freshness.Lag().For > 0 && !n.members.IsRemoved() },
+		Led:    func() bool { return n.leaders.LeaderID() != "" },
+	}
 }
 
 // connectReporting creates the components that answer operators' questions. It needs the DNS server, the publisher,
@@ -203,6 +218,7 @@ func (n *Node) connectStatus() {
 		Port: n.port, Peers: n.peers, Members: n.members, Leaders: n.leaders, Freshness: n.freshness,
 		Upgrade: &n.upgradeTimer, DNS: n.dns, DNSReach: n.dnsReach, Publisher: n.publisher, Outgoing: n.outgoing,
 		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses, Admission: n.admission,
+		Stranded: n.stranded, Paths: n.paths,
 		Wall: func() time.Time { return n.wall() },
 	}
 }

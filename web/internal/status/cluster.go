@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -61,10 +62,13 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 	n := membershipOf(c)
 	s := api.StatusCluster{Tone: toneUp, Leader: c.Leader, Nodes: n.nodes, Reachable: n.nodes - len(n.lostNodes)}
 	s.Summary = countOf(s.Reachable, s.Nodes, "node") + " reachable, "
-	if c.Leader == "" {
-		s.Summary += "no leader"
-	} else {
+	switch {
+	case c.Leader != "":
 		s.Summary += "leader " + c.Leader
+	case c.OthersLeader != "":
+		s.Summary += "leader " + c.OthersLeader + ", which " + c.Node + " does not follow"
+	default:
+		s.Summary += "no leader"
 	}
 
 	faults := slices.DeleteFunc(slices.Clone(c.All()), func(a policy.Alarm) bool {
@@ -139,6 +143,12 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	switch {
 	case from.Snapshot == nil:
 		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node, and read this node's log")
+	case c.Withholding:
+		add(rankBlind, toneUnknown, c.Node+" receives no changes from the leader, so what it knows is out of date",
+			"it withholds its DNS answers while other nodes give newer ones", "Ask another node, and check that the leader can connect to this one's cluster port")
+	case c.OthersLeader != "":
+		add(rankBlind, toneUnknown, c.Node+" has no leader, although other nodes follow "+c.OthersLeader+", so what it knows may be out of date",
+			cmp.Or(c.Problem, "it still answers DNS, but misses their changes"), "Ask another node, and check this one's log and its cluster port")
 	case c.Leader == "" && n.votersReached < needed && len(n.lostNodes) > 0:
 		add(rankBlind, toneUnknown, c.Node+" is cut off from the cluster, so what it knows may be out of date",
 			fmt.Sprintf("it cannot reach %s; %s", joinNames(n.lostNodes), frozen), "Ask another node, and check the network and the other nodes")

@@ -18,6 +18,10 @@ import (
 // holdFor is how long an alarm must last to fire, and be gone to resolve.
 const holdFor = 30 * time.Second
 
+// silentHold is how long the alarm about a silent nameserver must last to fire. It has been silent for as long as a lost
+// member by then, and this only lets its peers ask once more.
+const silentHold = 8 * time.Second
+
 // maxQuoted limits the alarms whose texts one notice has.
 const maxQuoted = 3
 
@@ -59,6 +63,9 @@ func (w *watched) hold() time.Duration {
 	}
 	if w.Key == "alarm/changes-lost" && !w.Firing { // it is never transient, and drained servers have clients meanwhile
 		return 0
+	}
+	if w.Key == "alarm/dns-silent" && !w.Firing {
+		return silentHold
 	}
 	if k, ok := findingKind(w.Notice); ok {
 		return k.Delay

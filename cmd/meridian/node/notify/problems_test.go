@@ -64,6 +64,18 @@ func TestAlarmsMustLast(t *testing.T) {
 	}
 }
 
+func TestSilentNameserverPagesSoon(t *testing.T) {
+	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	silent := policy.Alarm{Code: "dns-silent", Severity: policy.SeverityCritical, Text: "ns2 is silent", Members: []string{"ns2"}}
+
+	for _, step := range []struct{ second, notices int }{{1, 0}, {6, 0}, {11, 1}} {
+		n.ObserveProblems(Problems{Alarms: []policy.Alarm{silent}}, time.Unix(int64(step.second), 0))
+		if got := noticesOf(n, "alarm/dns-silent"); len(got) != step.notices {
+			t.Errorf("at %d s, want %d notices, got %+v", step.second, step.notices, got)
+		}
+	}
+}
+
 func TestLostChangesPageAtOnce(t *testing.T) {
 	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
 	lost := policy.Alarm{Code: "changes-lost", Severity: policy.SeverityCritical, Text: "ns1: a drain", Members: []string{"ns1"}}

@@ -91,6 +91,8 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 	}
 
 	switch {
+	case c.Leader == "" && othersLeader != "" && c.Withholding:
+		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it misses their changes, and leaves DNS queries to them; check that %[2]s can connect to its cluster port, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "" && othersLeader != "":
 		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it still serves DNS, but misses their changes; check its other alarms and its link to %[2]s, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "":

@@ -32,6 +32,13 @@ func AddLowDisk(a *policy.Alarms, dir string) {
 	}
 }
 
+// AddSlowDisk warns that each write to the disk that holds dir takes some time, unless that is 0.
+func AddSlowDisk(a *policy.Alarms, dir string, write time.Duration) {
+	if write > 0 {
+		a.RaiseWarning("disk-slow", "the disk of %s is slow: each write takes %v or more, which delays failovers and changes; give it a faster disk, or move other work off this one", dir, write.Truncate(100*time.Millisecond))
+	}
+}
+
 // AddCertificateExpiry reports a TLS certificate that has expired or soon will. section is its place in the
 // configuration.
 func AddCertificateExpiry(a *policy.Alarms, section string, leaf *x509.Certificate, now time.Time) {

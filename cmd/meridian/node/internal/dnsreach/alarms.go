@@ -10,13 +10,17 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
-// AddAlarms reports the running nodes that do not answer their peers, given every member's status. That is critical if
-// no node answers anyone. An address that has never answered is only a note, because it may be closed to peers on purpose.
-func AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alarms) {
-	var silent []string
-	severity := policy.SeverityCritical
+// AddAlarms reports the running nodes that do not answer their peers, given every member's status. That is critical for
+// one that has stopped answering them all. An address that has never answered is only a note, because it may be closed to
+// peers on purpose.
+func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alarms) {
+	s := c.State()
+	var silent []policy.Alarm
 	for _, target := range replies {
 		if target.Value.Published.Index == 0 { // an agent, or a node that is unreachable or still starting
+			continue
+		}
+		if target.Value.Withholding || !c.shouldAnswer(s, target.Member) { // not every peer may know that
 			continue
 		}
 
@@ -37,15 +41,17 @@ func AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alarms) {
 			}
 		}
 
-		if answers || failure == "" {
-			severity = policy.SeverityWarning
-		}
-
 		switch {
 		case len(lostBy) > 0:
 			slices.Sort(lostBy)
-			silent = append(silent, fmt.Sprintf("%s is running, but no longer answers DNS queries from %s at %s (%s); check its firewall and its log",
-				target.Node, strings.Join(lostBy, ", "), addr, failure))
+			alarm := policy.Alarm{Code: "dns-silent", Severity: policy.SeverityCritical, Members: []string{target.Node}}
+			if answers {
+				alarm.Severity = policy.SeverityWarning
+			}
+
+			alarm.Text = fmt.Sprintf("%s is running, but no longer answers DNS queries from %s at %s (%s); check its firewall and its log",
+				target.Node, strings.Join(lostBy, ", "), addr, failure)
+			silent = append(silent, alarm)
 		case failure != "" && !answers:
 			advice := "open that port to the nodes, or set dns.advertise"
 			if target.DNSAddress == "" {
@@ -56,8 +62,8 @@ func AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alarms) {
 		}
 	}
 
-	slices.Sort(silent)
-	for _, text := range silent {
-		a.Raise(policy.Alarm{Code: "dns-silent", Severity: severity, Text: text})
+	slices.SortFunc(silent, func(x, y policy.Alarm) int { return strings.Compare(x.Text, y.Text) })
+	for _, alarm := range silent {
+		a.Raise(alarm)
 	}
 }

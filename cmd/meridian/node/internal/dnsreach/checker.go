@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"log/slog"
 	"maps"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -35,6 +36,7 @@ type Checker struct {
 	answered map[string]string // the address that has answered; saved, because a reboot is when firewalls change
 	failures map[string]int    // consecutive failed checks
 	results  atomic.Pointer[map[string]rpc.DNSCheck]
+	excused  sync.Map // when a node last said that it withholds its answers
 }
 
 // Run checks the other nodes until ctx is done.
@@ -62,6 +64,24 @@ func (c *Checker) CountSilent() (n int) {
 	return n
 }
 
+// Answers reports whether another node answers at a DNS address that is not also this node's.
+func (c *Checker) Answers(ctx context.Context, m policy.Member) bool {
+	s, addr := c.State(), dnsaddr.Of(m)
+	self, _ := s.Members.Get(c.Peers.Self())
+	return addr != "" && addr != dnsaddr.Of(self) && !slices.Contains(self.DNS, addr) && query(ctx, s, m) == nil
+}
+
+// Excuse records that the node with an ID withholds its answers. It must say so again within a few seconds.
+func (c *Checker) Excuse(id string) { c.excused.Store(id, time.Now()) }
+
+// shouldAnswer reports whether a node serves DNS, and is not silent on purpose.
+func (c *Checker) shouldAnswer(s *policy.State, m policy.Member) bool {
+	if at, ok := c.excused.Load(m.ID); ok && time.Since(at.(time.Time)) < checkInterval {
+		return false
+	}
+	return dnsaddr.Of(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now())
+}
+
 // checkAll queries each node that should be answering. One that sends no reports has an alarm of its own.
 func (c *Checker) checkAll(ctx context.Context) {
 	s := c.State()
@@ -71,7 +91,7 @@ func (c *Checker) checkAll(ctx context.Context) {
 		if addr := dnsaddr.Of(m); addr != "" && c.answered[m.ID] == addr {
 			answered[m.ID] = addr
 		}
-		if s.Zones.Len() > 0 && c.Peers.Silence(m.ID) == 0 && !s.Silenced(m.Node, c.Clock.Now()) {
+		if c.Peers.Silence(m.ID) == 0 && c.shouldAnswer(s, m) {
 			nodes = append(nodes, m)
 		}
 	}

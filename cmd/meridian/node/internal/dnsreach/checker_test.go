@@ -48,15 +48,17 @@ func startPeer(t *testing.T) (*Checker, policy.Member, *atomic.Bool) {
 }
 
 // severityOf returns the severities of the alarms about target, given each observer's checks.
-func severityOf(target policy.Member, observers ...map[string]rpc.DNSCheck) (all policy.Severity) {
+func severityOf(c *Checker, target policy.Member, observers ...map[string]rpc.DNSCheck) (all policy.Severity) {
 	replies := []rpc.Reply[rpc.StatusReply]{{Member: target}}
 	replies[0].Value.Published.Index = 1
 	for _, checks := range observers {
-		replies = append(replies, rpc.Reply[rpc.StatusReply]{Value: rpc.StatusReply{DNSChecks: checks}})
+		observer := rpc.Reply[rpc.StatusReply]{Member: policy.Member{DNSAddress: "192.0.2.1:53"}, Value: replies[0].Value}
+		observer.Value.DNSChecks = checks
+		replies = append(replies, observer)
 	}
 
 	var a policy.Alarms
-	AddAlarms(replies, &a)
+	c.AddAlarms(replies, &a)
 	for _, alarm := range a.All() {
 		all += alarm.Severity
 	}
@@ -70,7 +72,7 @@ func TestSilentAddressIsReported(t *testing.T) {
 		for range checks {
 			c.checkAll(t.Context())
 		}
-		if got := severityOf(peer, c.Results()); got != want {
+		if got := severityOf(c, peer, c.Results()); got != want {
 			t.Errorf("%s: the severity is %q, want %q", when, got, want)
 		}
 	}
@@ -83,13 +85,18 @@ func TestSilentAddressIsReported(t *testing.T) {
 	serves.Store(false)
 	expect("briefly silent", failAfter-1, "")
 	expect("silent", 1, policy.SeverityCritical)
-	if got := severityOf(peer, c.Results(), answered); got != policy.SeverityWarning {
+	if got := severityOf(c, peer, c.Results(), answered); got != policy.SeverityWarning {
 		t.Errorf("silent for one of two peers: the severity is %q, want a warning", got)
 	}
 
 	c = &Checker{State: c.State, Peers: c.Peers, Dir: c.Dir, Log: c.Log}
 	c.loadAnswered()
 	expect("after the observer's restart", failAfter, policy.SeverityCritical)
+
+	c.Excuse(peer.ID)
+	expect("withholding its answers", 0, "")
+	c.excused.Store(peer.ID, time.Now().Add(-checkInterval))
+	expect("no longer withholding them", 0, policy.SeverityCritical)
 
 	c.Peers.Silence = func(string) time.Duration { return time.Minute }
 	expect("stopped altogether", 1, "")
@@ -114,5 +121,21 @@ func TestCheckStopped(t *testing.T) {
 	c.State().Members.Set(successor.ID, successor)
 	if err := c.CheckStopped(t.Context(), peer); err != nil {
 		t.Errorf("another member's address blocks the removal: %v", err)
+	}
+}
+
+func TestAnswers(t *testing.T) {
+	c, peer, serves := startPeer(t)
+	serves.Store(true)
+	if !c.Answers(t.Context(), peer) {
+		t.Error("a nameserver does not count")
+	}
+	if c.Answers(t.Context(), policy.Member{ID: "m3"}) {
+		t.Error("a node without DNS counts")
+	}
+
+	c.State().Members.Set("m1", policy.Member{ID: "m1", DNSAddress: peer.DNSAddress})
+	if c.Answers(t.Context(), peer) {
+		t.Error("this node's own address counts")
 	}
 }

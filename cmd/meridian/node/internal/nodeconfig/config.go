@@ -116,7 +116,8 @@ type Cluster struct {
 	// it, even if `cluster.bootstrap` is set.
 	Join []string `json:"join,omitempty"`
 	// Grace is how long the node must be behind the cluster before it decides the health of endpoints by itself, in
-	// [island mode](/docs/traffic/health#island-mode): 1s to 1h. Default `10s`.
+	// [island mode](/docs/traffic/health#island-mode), and how long it may miss changes that it knows of before it
+	// [withholds its answers](/docs/operate/troubleshooting#a-node-withholds-its-answers): 1s to 1h. Default `10s`.
 	Grace units.Duration `json:"grace,omitempty"`
 	// WaitForPeers makes a node with `cluster.bootstrap` wait before it creates a cluster, until every node in
 	// `cluster.join` is running and has no data. This keeps a node that has lost its disk from creating a second
@@ -147,9 +148,9 @@ type Probing struct {
 	// /128. A node never probes its own ports. Use the same list on every node.
 	Allow []netip.Prefix `json:"allow,omitempty"`
 	// Reference lists the [reference targets](/docs/traffic/health#reference-targets) that the node contacts to test its own
-	// network, each as `tcp://ADDRESS:PORT`. While none responds, the node does not vote on health. Without it, any
-	// reply from another node or a monitored endpoint counts. If all are silent in a cluster of one node, it keeps its
-	// answers and raises a critical alarm.
+	// network, each as `tcp://ADDRESS:PORT`. While none responds, and no node or endpoint in another region does either,
+	// the node does not vote on health. Without it, replies from the node's own region count too. If all are silent in a
+	// cluster of one node, it keeps its answers and raises a critical alarm.
 	Reference []string `json:"reference,omitempty"`
 	// Exec maps the program names that [exec monitors](/docs/traffic/monitors#run-a-script-exec) use to absolute paths. No other programs
 	// may run.

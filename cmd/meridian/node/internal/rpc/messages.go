@@ -11,6 +11,8 @@ import (
 type StatusRequest struct {
 	Sum      policy.Position `json:"sum,omitzero"`
 	Expiring bool            `json:"expiring,omitempty"` // asks a node for StatusReply.Expiring
+
+	Withholding bool `json:"withholding,omitempty"` // the caller gives no DNS answers, on purpose
 }
 
 // StatusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
@@ -26,6 +28,9 @@ type StatusReply struct {
 
 	DNSChecks map[string]DNSCheck      `json:"dnsChecks,omitempty"` // of the other nodes, by member ID
 	Expiring  []policy.SeenCertificate `json:"expiring,omitempty"`  // of the servers that it probes
+
+	Withholding bool     `json:"withholding,omitempty"` // it gives no DNS answers, on purpose
+	Stalled     []string `json:"stalled,omitempty"`     // the IDs of the nodes that its large messages do not reach
 }
 
 // DNSCheck is the result of one node's queries to another's DNS address.

@@ -7,9 +7,9 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/policy"
@@ -44,6 +44,11 @@ func (svc *Service) cluster(ctx context.Context, brief bool) policy.ClusterStatu
 	s := svc.State()
 	c := svc.raftStatus(s)
 	found := svc.ask(ctx, s, brief)
+
+	c.Withholding = svc.Stranded.Withholding()
+	if c.Leader == "" {
+		c.OthersLeader = leaderOfOthers(s, c.Node, found.replies)
+	}
 
 	svc.addMembers(&c, found)
 	c.Feature = featureStatus(s, c.Leader, found.replies)
@@ -172,7 +177,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	if brief {
 		c.Amiss = alarms.ForPresentMembers(*c, time.Now())
 	} else {
-		c.Amiss = alarms.ForCluster(*c, leaderOfOthers(s, c.Node, found.replies), time.Now())
+		c.Amiss = alarms.ForCluster(*c, c.OthersLeader, time.Now())
 	}
 
 	c.Notes = slices.Concat(svc.Vantage.DissentNotes(), svc.Vantage.Checks(s).LossNotes(s))
@@ -198,7 +203,8 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	}
 
 	alarms.AddHashMismatches(hashes, &c.Amiss)
-	dnsreach.AddAlarms(found.replies, &c.Amiss)
+	svc.DNSReach.AddAlarms(found.replies, &c.Amiss)
+	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
 	svc.Admission.AddAlarm(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)

@@ -48,6 +48,8 @@ func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
 		DNSChecks:    svc.DNSReach.Results(),
 		NoBackups:    svc.Config.Backup.Dir == "",
 		Leader:       svc.Leaders.LeaderLabel(),
+		Withholding:  svc.Stranded.Withholding(),
+		Stalled:      svc.Paths.Stalled(),
 	}
 	if req.Expiring && svc.Stalls().Prober == nil {
 		reply.Expiring = alarms.ExpiringForPeers(svc.Vantage.Prober.Certificates(), time.Now())
@@ -114,6 +116,9 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 
 	svc.addBehindAlarm(&a) // after its possible causes, because the status shows only the first few alarms
 	alarms.AddLowDisk(&a, svc.Config.DataDir)
+	if store != nil {
+		alarms.AddSlowDisk(&a, svc.Config.DataDir, store.SlowDisk())
+	}
 	svc.Files.AddAlarms(&a)
 	if svc.Files.DNS != nil && svc.Files.DNS.Current() != nil {
 		alarms.AddCertificateExpiry(&a, "dns.tls", svc.Files.DNS.Current().Leaf, now)
@@ -151,8 +156,19 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 
 // addBehindAlarm raises an alarm if this node is behind.
 func (svc *Service) addBehindAlarm(a *policy.Alarms) {
-	if d := svc.Freshness.Behind(); d > 0 && !svc.Members.IsRemoved() {
-		a.RaiseCritical("node-behind", "has been behind the cluster for %s, so its answers may lack drains and other changes: %s",
-			units.Duration(d.Round(time.Second)).Brief(), svc.Freshness.Explain())
+	d := svc.Freshness.Behind()
+	if d == 0 || svc.Members.IsRemoved() {
+		return
 	}
+
+	effect, cause := "its answers may lack drains and other changes", svc.Freshness.Explain()
+	if svc.Stranded.Withholding() {
+		effect = "it withholds its DNS answers while other nodes give newer ones"
+		cause = "it receives no changes; check its link to the leader"
+	}
+	if leader, ok := svc.Stranded.Stranded(); ok && !svc.Members.Intake().Busy {
+		cause = fmt.Sprintf("the leader, %s, does not reach it; check that its cluster port, %s, accepts connections", leader, svc.Config.Cluster.Advertise)
+	}
+
+	a.RaiseCritical("node-behind", "has been behind the cluster for %s, so %s: %s", units.Duration(d.Round(time.Second)).Brief(), effect, cause)
 }

@@ -15,9 +15,11 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/losses"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
@@ -51,6 +53,8 @@ type Service struct {
 	Members   *membership.Manager
 	Leaders   *membership.LeaderTracker
 	Freshness *freshness.Tracker
+	Stranded  *stranded.Guard
+	Paths     *pathmtu.Checker
 	Losses    *losses.Watcher
 	Upgrade   *leader.UpgradeTimer
 	Admission *admission.Gate
@@ -70,7 +74,10 @@ const callStatus = "status"
 
 // RegisterHandlers registers the calls by which other nodes, and [Local], ask for the status.
 func (svc *Service) RegisterHandlers(port *peer.Port) {
-	port.Handle(callStatus, rpc.JSONHandler(func(_ string, req rpc.StatusRequest) rpc.StatusReply {
+	port.Handle(callStatus, rpc.JSONHandler(func(from string, req rpc.StatusRequest) rpc.StatusReply {
+		if req.Withholding {
+			svc.DNSReach.Excuse(from)
+		}
 		return svc.reply(req)
 	}))
 	port.Handle(callLocal, svc.handleLocal)
