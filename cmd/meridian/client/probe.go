@@ -81,8 +81,8 @@ func printProbe(w io.Writer, p api.ProbeResult) {
 		facts = append(facts, "certificate expires "+e.TlsExpiry.UTC().Format("2006-01-02 15:04Z"))
 	}
 
-	if p.Source != "" {
-		facts = append(facts, "sent from "+p.Source)
+	if from := "sent from " + p.Source; p.Source != "" && !strings.Contains(e.Error, from) {
+		facts = append(facts, from)
 	}
 
 	fmt.Fprintf(w, "  %s\n", strings.Join(facts, ", "))
