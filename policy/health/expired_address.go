@@ -33,7 +33,7 @@ func (t Track) afterExpired(l policy.ProbeLookup, m *monitor.Monitor) Track {
 }
 
 // Corroborate returns o, an opinion of the check at a position, as it counts. That is a vote if o failed at an expired
-// address, and one of the reports has a vote from the same address. Otherwise it is o.
+// address, and one of the reports has a vote from the same address. Otherwise it is o. It never has a database role.
 func Corroborate(o policy.Opinion, checks []policy.Check, at int, reports []VantageReport) policy.Opinion {
 	if !o.Lookup.Expired {
 		return o
@@ -53,9 +53,6 @@ func Corroborate(o policy.Opinion, checks []policy.Check, at int, reports []Vant
 		o.Status, o.Cause = vote, monitor.CauseNone
 		if vote == policy.Down {
 			o.Cause, o.Detail = o.Lookup.Cause, o.Lookup.Detail
-		}
-		if o.Cause == other.Cause { // as when both find that a database has the wrong role
-			o.Standing, o.Lag = other.Standing, other.Lag
 		}
 		return o
 	}
