@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/dnsaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
@@ -17,7 +18,7 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 	s := c.State()
 	var silent []policy.Alarm
 	for _, target := range replies {
-		if target.Value.Published.Index == 0 { // an agent, or a node that is unreachable or still starting
+		if target.Value.Reachable && target.Value.Published.Index == 0 { // still starting
 			continue
 		}
 		if target.Value.Withholding || !c.shouldAnswer(s, target.Member) { // not every peer may know that
@@ -26,11 +27,12 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 
 		addr := dnsaddr.Of(target.Member)
 		var lostBy []string
-		var answers bool
+		var answers, awaited bool
 		var failure string
 		for _, peer := range replies {
 			switch check := peer.Value.DNSChecks[target.ID]; {
 			case check.Address != addr: // not checked, or before a move
+				awaited = awaited || (peer.ID != target.ID && c.mayBeRestarting(peer))
 			case check.Error == "":
 				answers = true
 			case check.HasAnswered:
@@ -45,7 +47,7 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 		case len(lostBy) > 0:
 			slices.Sort(lostBy)
 			alarm := policy.Alarm{Code: "dns-silent", Severity: policy.SeverityCritical, Members: []string{target.Node}}
-			if answers {
+			if answers || awaited {
 				alarm.Severity = policy.SeverityWarning
 			}
 
@@ -66,4 +68,21 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 	for _, alarm := range silent {
 		a.Raise(alarm)
 	}
+}
+
+// restartTime is how long the result of a node that has gone silent is awaited.
+const restartTime = time.Minute
+
+// mayBeRestarting reports whether a member is a node that has only just stopped, or has yet to check the others. It may
+// be the one that gets answers.
+func (c *Checker) mayBeRestarting(peer rpc.Reply[rpc.StatusReply]) bool {
+	if peer.Agent {
+		return false
+	}
+	if peer.Value.Reachable {
+		return len(peer.Value.DNSChecks) == 0
+	}
+
+	silence := c.Peers.Silence(peer.ID)
+	return silence > 0 && silence < restartTime
 }

@@ -45,8 +45,8 @@ func (c *Checker) Run(ctx context.Context) error {
 	return timing.Every(ctx, checkInterval, func() { c.checkAll(ctx) })
 }
 
-// Results returns the latest results by member ID, which must not be modified. It lacks the nodes that were not checked
-// or have only just begun to fail.
+// Results returns the latest results by member ID, which must not be modified. It lacks the nodes that were not checked.
+// One that has only just begun to fail keeps its last result.
 func (c *Checker) Results() map[string]rpc.DNSCheck {
 	if results := c.results.Load(); results != nil {
 		return *results
@@ -115,6 +115,8 @@ func (c *Checker) checkAll(ctx context.Context) {
 		failures[m.ID] = c.failures[m.ID] + 1
 		if failures[m.ID] >= failAfter {
 			results[m.ID] = rpc.DNSCheck{Address: addr, HasAnswered: answered[m.ID] != "", Error: errs[i].Error()}
+		} else if last, ok := c.Results()[m.ID]; ok {
+			results[m.ID] = last
 		}
 	}
 

@@ -50,7 +50,7 @@ func startPeer(t *testing.T) (*Checker, policy.Member, *atomic.Bool) {
 // severityOf returns the severities of the alarms about target, given each observer's checks.
 func severityOf(c *Checker, target policy.Member, observers ...map[string]rpc.DNSCheck) (all policy.Severity) {
 	replies := []rpc.Reply[rpc.StatusReply]{{Member: target}}
-	replies[0].Value.Published.Index = 1
+	replies[0].Value.Published.Index, replies[0].Value.Reachable = 1, true
 	for _, checks := range observers {
 		observer := rpc.Reply[rpc.StatusReply]{Member: policy.Member{DNSAddress: "192.0.2.1:53"}, Value: replies[0].Value}
 		observer.Value.DNSChecks = checks
@@ -80,13 +80,23 @@ func TestSilentAddressIsReported(t *testing.T) {
 	expect("never answered", failAfter, policy.SeverityNote)
 	serves.Store(true)
 	expect("answering", 1, "")
-	answered := c.Results()
 
 	serves.Store(false)
 	expect("briefly silent", failAfter-1, "")
+	answered := c.Results()
 	expect("silent", 1, policy.SeverityCritical)
 	if got := severityOf(c, peer, c.Results(), answered); got != policy.SeverityWarning {
 		t.Errorf("silent for one of two peers: the severity is %q, want a warning", got)
+	}
+
+	if got := severityOf(c, peer, c.Results(), nil); got != policy.SeverityWarning {
+		t.Errorf("another peer has just started: the severity is %q, want a warning", got)
+	}
+
+	var a policy.Alarms
+	c.AddAlarms([]rpc.Reply[rpc.StatusReply]{{Member: peer}, {Value: rpc.StatusReply{DNSChecks: c.Results()}}}, &a)
+	if len(a.Critical) != 1 {
+		t.Errorf("its cluster port is closed too: got %+v, want a critical alarm", a)
 	}
 
 	c = &Checker{State: c.State, Peers: c.Peers, Dir: c.Dir, Log: c.Log}
