@@ -26,6 +26,8 @@ func (svc *Service) Ready() error {
 		return errors.New(svc.Members.Problem())
 	case svc.Publisher.IsCorrupt():
 		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
+	case svc.Stranded.Withholding():
+		return errors.New("this node withholds its DNS answers, because it receives no changes; check that its cluster port accepts connections")
 	case at.Index > 0: // even with older answers: all nodes fail to compile together, and a load balancer would drop them all
 		return svc.DNS.CheckSigning()
 	case err != nil:

@@ -15,7 +15,6 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore"
 )
 
@@ -28,6 +27,9 @@ const (
 	answerLifetime = 2500 * time.Millisecond
 	// resumeWithin is how long a node that receives entries again may wait until it serves them.
 	resumeWithin = 2 * time.Second
+
+	// namesLeader is the first feature level whose releases name their leader in a status.
+	namesLeader = 17
 )
 
 // Guard withholds a node's answers once it has received nothing for Grace while a majority with a leader was ahead, but
@@ -71,7 +73,7 @@ func (v *sighting) isBehind() bool {
 
 // isLed reports whether the node has a leader. An earlier release does not say, but is soon behind without one.
 func (v *sighting) isLed() bool {
-	return v.Leader != "" || (v.Able < feature.Lookups && !v.isBehind())
+	return v.Leader != "" || (v.Able < namesLeader && !v.isBehind())
 }
 
 // Run watches the node until ctx is done. The DNS server outlasts it, and stays as it is.
