@@ -14,6 +14,9 @@ import (
 // It is all that those probes leave in the state, so lifting the control ends the outage without a trace.
 type SimulatedOutage struct {
 	Detected []string `json:"detected,omitempty"` // sorted endpoint IDs
+	// Initial holds the sorted IDs of the target's endpoints when the outage began. Any other is down from the start, as
+	// it would never have passed a probe. It is empty below feature.Bypasses.
+	Initial []string `json:"initial,omitempty"`
 }
 
 // Awaits reports whether an endpoint has yet to be found down. It is false if o is nil.
@@ -21,8 +24,16 @@ func (o *SimulatedOutage) Awaits(pool *Pool, e *Endpoint) bool {
 	if o == nil {
 		return false
 	}
-	_, found := slices.BinarySearch(o.Detected, EndpointID(pool.Name, e.Name))
-	return !found
+
+	id := EndpointID(pool.Name, e.Name)
+	_, found := slices.BinarySearch(o.Detected, id)
+	return !found && !o.Predates(id)
+}
+
+// Predates reports whether the outage began before the endpoint with an ID was part of its target.
+func (o *SimulatedOutage) Predates(id string) bool {
+	_, found := slices.BinarySearch(o.Initial, id)
+	return !found && len(o.Initial) > 0
 }
 
 // SimulatedOutages returns the controls that simulate an outage, oldest first.

@@ -57,3 +57,21 @@ func TestOutageWithoutPlanObeysReviewRules(t *testing.T) {
 	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "plans", Kinds: []string{"drill-plan"}}}}})
 	cl.reject(apierr.Unsafe, "needs a stored one", outageOfUS)
 }
+
+func TestNewServerInAnOutageIsDown(t *testing.T) {
+	for level, down := range map[int]bool{feature.Bypasses - 1: false, feature.Bypasses: true} {
+		dc := newDrillCluster(t)
+		dc.withLevel(level)
+		id := dc.applyNow(outageOfUS).Made
+		dc.advance(2 * time.Second)
+
+		isDown := func(name string) bool {
+			outage := roundTrip(t, dc.s).SimulatedOutages()[0].Outage
+			return !outage.Awaits(&dc.s.Pools.Ref("us").Spec, &policy.Endpoint{Name: name})
+		}
+		mustEqual(t, "a new server is down before any vote", isDown("new"), down)
+
+		dc.applyNow(DetectOutage{id, []string{"endpoint/us/a"}})
+		mustEqual(t, "a, b and a new server are down", [3]bool{isDown("a"), isDown("b"), isDown("new")}, [3]bool{true, false, down})
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -28,6 +29,14 @@ func (rn *runner) startOutage(i int) {
 
 	rn.addControls(i, st.Outage, policy.ForceDown, policy.InForce)
 	rn.note("outage-began", "%s: every vantage now treats its probes of %s as timed out", st.Name, strings.Join(st.Outage, ", "))
+}
+
+// newOutage returns the outage of a target as it begins.
+func newOutage(s *policy.State, target string) *policy.SimulatedOutage {
+	if s.Feature < feature.Bypasses {
+		return new(policy.SimulatedOutage)
+	}
+	return &policy.SimulatedOutage{Initial: Endpoints(s, &policy.DrillPlan{Evacuate: []string{target}})}
 }
 
 // NoteDetection returns the transition that brings a run's outage steps in line with their controls, after

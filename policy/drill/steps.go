@@ -214,7 +214,7 @@ func (rn *runner) addControls(i int, targets []string, action policy.Action, pha
 			c.StartsAt = r.ExpiresAt // so that it never starts by itself
 		}
 		if r.Steps[i].Kind == policy.StepOutage {
-			c.Outage = new(policy.SimulatedOutage)
+			c.Outage = newOutage(rn.s, t)
 		}
 		if ramp := r.Steps[i].Ramp; ramp != nil {
 			c.Ramp, _ = ramp.Ramp(0) // the plan has been validated

@@ -166,12 +166,12 @@ func MarkDetected(s *policy.State, endpoints []string) {
 	var all []string
 	outages := s.SimulatedOutages()
 	for _, c := range outages {
-		list := slices.DeleteFunc(endpointsUnder(s, c), func(id string) bool { return !found[id] })
+		list := slices.DeleteFunc(endpointsUnder(s, c), func(id string) bool { return !found[id] && !c.Outage.Predates(id) })
 		list = slices.Compact(slices.Sorted(slices.Values(append(list, c.Outage.Detected...))))
 		all = append(all, list...)
 
 		if len(list) > len(c.Outage.Detected) {
-			c.Outage, c.Moved = &policy.SimulatedOutage{Detected: list}, s.Index
+			c.Outage, c.Moved = &policy.SimulatedOutage{Detected: list, Initial: c.Outage.Initial}, s.Index
 			s.Controls.Set(c.ID, c)
 		}
 	}

@@ -86,8 +86,10 @@ func (env *ClusterEnv) checkMoves(s *policy.State, plan *policy.DrillPlan) polic
 func whyStaying(s *policy.State, staying map[string][]string) string {
 	reasons := health.Undetectable(s)
 	for _, c := range s.SimulatedOutages() {
-		for _, id := range c.Outage.Detected {
-			reasons[id] = "it is served although it is down, by panicThreshold or as a last resort"
+		for _, id := range endpointsOf(s, []string{c.Target}) {
+			if _, detected := slices.BinarySearch(c.Outage.Detected, id); detected || c.Outage.Predates(id) {
+				reasons[id] = "it is served although it is down, by panicThreshold or as a last resort"
+			}
 		}
 	}
 
