@@ -1,6 +1,7 @@
 package web
 
 import (
+	"regexp"
 	"strings"
 
 	"github.com/gin-gonic/gin"
@@ -14,6 +15,14 @@ import (
 // users wrote, or on the audit export, which is hashed.
 func (s *server) display(text string) string {
 	return s.replaceTokenIDs(text)
+}
+
+// controlMention matches the ID of a control where the stored messages of a run have one.
+var controlMention = regexp.MustCompile(`(the traffic override) c\d[^ ,]*|, ID c\d[^ )]*(\))`)
+
+// displayRun is like display for a message of a drill run. It also drops the IDs of controls, which the run outlives.
+func (s *server) displayRun(text string) string {
+	return controlMention.ReplaceAllString(s.display(text), "$1$2")
 }
 
 // displayAll returns a copy of texts with display applied to each.

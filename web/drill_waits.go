@@ -21,7 +21,7 @@ func (s *server) addWaits(ctx context.Context, state *policy.State, r *policy.Dr
 
 // awaitedBy returns what a running step waits for.
 func (s *server) awaitedBy(ctx context.Context, state *policy.State, r *policy.Drill, step int) string {
-	const window = "cached answers to expire"
+	const window = drill.AwaitedCaches
 
 	openWindow := func() string {
 		q := drill.WindowOf(state, r, drill.LastChange(r, step))

@@ -103,7 +103,7 @@ func (s *server) GetReport(c *gin.Context, id string) {
 // renderReport converts the report of a drill or failover to its API form.
 func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Report {
 	out := api.Report{
-		Id: v.ID, Kind: api.ReportKind(v.Kind), Title: v.Title, Drill: v.Drill, Plan: v.Plan, Targets: v.Targets, Result: v.Result, Code: v.Code, Problem: s.display(v.Problem), Actor: v.Actor, ActorName: s.actorName(v.Actor),
+		Id: v.ID, Kind: api.ReportKind(v.Kind), Title: v.Title, Drill: v.Drill, Plan: v.Plan, Targets: v.Targets, Result: v.Result, Code: v.Code, Problem: s.displayRun(v.Problem), Actor: v.Actor, ActorName: s.actorName(v.Actor),
 		Reason: v.Reason, Missing: v.Missing, Summary: v.Summary, Incidents: v.Incidents,
 		Practice: practice, Met: v.Met, Cut: v.Cut, Steps: s.renderSteps(v.Steps), Checks: s.renderChecks(v.Checks), Timeline: s.renderNotes(v.Timeline),
 		At: api.ReportTimes{Decided: clockTime(v.At.Decided), Committed: clockTime(v.At.Committed), Published: clockTime(v.At.Published), Closed: clockTime(v.At.Closed), Restored: clockTime(v.At.Restored),
@@ -172,7 +172,7 @@ func renderSplit(s *drill.Split) *api.ReportSplit {
 func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 	list := []api.DrillCheck{}
 	for _, k := range checks {
-		list = append(list, api.DrillCheck{Name: k.Name, Result: api.DrillCheckResult(k.Result), Text: s.display(k.Text), Code: k.Why.GetCode(), Forecast: renderForecast(k.Forecast)})
+		list = append(list, api.DrillCheck{Name: k.Name, Result: api.DrillCheckResult(k.Result), Text: s.displayRun(k.Text), Code: k.Why.GetCode(), Forecast: renderForecast(k.Forecast)})
 	}
 	return list
 }
@@ -181,7 +181,7 @@ func (s *server) renderChecks(checks []policy.DrillCheck) []api.DrillCheck {
 func (s *server) renderNotes(notes []policy.DrillNote) []api.DrillNote {
 	list := []api.DrillNote{}
 	for _, n := range notes {
-		list = append(list, api.DrillNote{At: clockTime(n.At), Phase: n.Phase, Text: s.display(n.Text), Code: n.Why.GetCode()})
+		list = append(list, api.DrillNote{At: clockTime(n.At), Phase: n.Phase, Text: s.displayRun(n.Text), Code: n.Why.GetCode()})
 	}
 	return list
 }
@@ -198,21 +198,21 @@ func (s *server) reportForDisplay(state *policy.State, v policy.EvacuationReport
 		v.Kind = "practice"
 	}
 
-	v.Actor, v.Problem = s.displayName(v.Actor), s.replaceTokenIDs(v.Problem)
+	v.Actor, v.Problem = s.displayName(v.Actor), s.displayRun(v.Problem)
 	v.Checks = slices.Clone(v.Checks)
 	v.Steps = slices.Clone(v.Steps)
 	v.Timeline = slices.Clone(v.Timeline)
 
 	for i := range v.Checks {
-		v.Checks[i].Text = s.replaceTokenIDs(v.Checks[i].Text)
+		v.Checks[i].Text = s.displayRun(v.Checks[i].Text)
 	}
 
 	for i := range v.Steps {
-		v.Steps[i].Problem = s.replaceTokenIDs(v.Steps[i].Problem)
+		v.Steps[i].Problem = s.displayRun(v.Steps[i].Problem)
 	}
 
 	for i := range v.Timeline {
-		v.Timeline[i].Text = s.replaceTokenIDs(v.Timeline[i].Text)
+		v.Timeline[i].Text = s.displayRun(v.Timeline[i].Text)
 	}
 	return &v
 }

@@ -146,7 +146,7 @@ func (s *server) writePreflight(c *gin.Context, plan *policy.DrillPlan) {
 func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse {
 	v := drillResponse{Plan: r.Plan, Drill: api.Drill{
 		Id: r.ID, Actor: r.Actor, ActorName: s.actorName(r.Actor), Reason: r.Reason, Due: clockTime(r.Due), Practice: r.Practice,
-		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.display(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
+		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.displayRun(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
 		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
 	}}
 	v.Finished = drill.Finished(r)
@@ -177,7 +177,7 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 		st := &steps[i]
 		v := api.DrillStepRun{
 			Name: st.Name, Kind: api.DrillStepRunKind(st.Kind), Text: stepText(st), Group: st.Group, Phase: st.Phase, State: api.DrillStepRunState(cmp.Or(st.State, "waiting")),
-			StartedAt: clockTime(st.StartedAt), EndedAt: clockTime(st.EndedAt), Controls: st.Controls, Code: st.Code, Unreachable: st.Nodes, Problem: s.display(st.Problem),
+			StartedAt: clockTime(st.StartedAt), EndedAt: clockTime(st.EndedAt), Controls: st.Controls, Code: st.Code, Unreachable: st.Nodes, Problem: s.displayRun(st.Problem),
 			ProblemCode: st.Why.GetCode(), Approvals: st.ApprovalsNeeded,
 		}
 

@@ -73,6 +73,12 @@ const (
 	// CheckUnseen always passes. It says which errors the drill cannot see.
 	CheckUnseen = "unseen-errors"
 
+	// CheckBypass warns if a host or zone of the affected services
+	// [no longer leads to Meridian](/docs/operate/troubleshooting#clients-bypass-meridian).
+	CheckBypass = "bypass"
+	// CheckUnresolved always passes. It says that some of those names could not be looked up.
+	CheckUnresolved = "unresolved"
+
 	// CheckDestinations is added to a report if the clients' new place needed the evacuated servers.
 	CheckDestinations = "destinations"
 )

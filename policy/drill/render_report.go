@@ -38,6 +38,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		first = "Outage began"
 	}
 
+	var clock reportClock // the first time is in UTC
 	for _, t := range []struct {
 		name string
 		at   int64
@@ -46,7 +47,8 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 		{"TTL window closed", v.At.Closed}, {"Restored", v.At.Restored}, {"Recovered", v.At.Recovered}, {"Ended", v.At.Ended},
 	} {
 		if t.at != 0 {
-			list = append(list, [2]string{t.name, formatTime(t.at)})
+			list = append(list, [2]string{t.name, clock.Format(t.at)})
+			clock = clockOf(v)
 		}
 	}
 
@@ -105,14 +107,14 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 	if v.Kind == "failover" {
 		return gatherUnmeasured(list)
 	}
-	return list
+	return resultFirst(list)
 }
 
 // uncheckedRows returns the row of a report's summary that says what the drill did not check, if it has one.
 func uncheckedRows(v *policy.EvacuationReport) [][2]string {
 	var texts []string
 	for _, c := range v.Checks {
-		if c.Name == CheckUnmonitored || c.Name == CheckUnreported || c.Name == CheckUnseen {
+		if isUnchecked(c) {
 			texts = append(texts, c.Text)
 		}
 	}
@@ -167,7 +169,7 @@ func Markdown(v *policy.EvacuationReport) string {
 	v = displayCopy(v)
 	var b strings.Builder
 	fmt.Fprintf(&b, "# %s (%s)\n\n", escape(v.Title), escape(v.ID))
-	for _, sentence := range v.Summary {
+	for _, sentence := range leadSentences(v) {
 		fmt.Fprintf(&b, "%s\n\n", escape(sentence))
 	}
 
@@ -180,25 +182,35 @@ func Markdown(v *policy.EvacuationReport) string {
 		fmt.Fprintf(&b, "\n## Traffic at the targets\n\n`0s %s %s`\n", c.Sparkline(60), tailLength(c))
 	}
 
-	if len(v.Checks) > 0 {
+	shown, passed := foldChecks(v)
+	if len(shown) > 0 {
 		b.WriteString("\n## Checks\n\n| result | check | |\n|---|---|---|\n")
-		for _, c := range v.Checks {
+		for _, c := range shown {
 			fmt.Fprintf(&b, "| %s | %s | %s |\n", escape(c.Result), escape(c.Name), escape(c.Text))
 		}
 	}
 
+	clock := clockOf(v)
 	if len(v.Nodes) > 0 {
-		b.WriteString("\n## Nodes (UTC)\n\n| node | published | largest TTL | window closed | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
+		b.WriteString("\n## Nodes (" + clock.Label + ")\n\n| node | published | largest TTL | window closed | last answer with a target | test queries answered | last test answer with a target |\n|---|---|---|---|---|---|---|\n")
 		for _, n := range v.Nodes {
-			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(nodeCells(n), " | "))
+			fmt.Fprintf(&b, "| %s | %s |\n", escape(n.Node), strings.Join(nodeCells(clock, n), " | "))
 		}
 	}
 
 	if len(v.Timeline) > 0 {
-		b.WriteString("\n## Timeline (UTC)\n\n| at | phase | |\n|---|---|---|\n")
+		b.WriteString("\n## Timeline (" + clock.Label + ")\n\n| at | phase | |\n|---|---|---|\n")
 		for _, n := range v.Timeline {
-			fmt.Fprintf(&b, "| %s | %s | %s |\n", formatTime(n.At), escape(n.Phase), escape(n.Text))
+			fmt.Fprintf(&b, "| %s | %s | %s |\n", clock.Format(n.At), escape(n.Phase), escape(n.Text))
 		}
+	}
+
+	if len(passed) > 0 {
+		fmt.Fprintf(&b, "\n<details><summary>Checks that passed: %d</summary>\n\n", len(passed))
+		for _, c := range passed {
+			fmt.Fprintf(&b, "- %s: %s\n", escape(c.Name), escape(c.Text))
+		}
+		b.WriteString("\n</details>\n")
 	}
 
 	if v.Cut {
@@ -208,8 +220,8 @@ func Markdown(v *policy.EvacuationReport) string {
 }
 
 // nodeCells returns the columns that follow the name in a node's table row.
-func nodeCells(n policy.EvacuationNode) []string {
-	row := []string{formatTime(n.Published), fmt.Sprintf("%d s", n.MaxTTL), formatTime(n.Closes), formatTime(n.LastNamed), notMeasured, notMeasured}
+func nodeCells(clock reportClock, n policy.EvacuationNode) []string {
+	row := []string{clock.Format(n.Published), fmt.Sprintf("%d s", n.MaxTTL), clock.Format(n.Closes), clock.Format(n.LastNamed), notMeasured, notMeasured}
 	if n.Published == 0 {
 		copy(row, []string{"not confirmed", notMeasured, notMeasured, notMeasured})
 	}
@@ -220,7 +232,7 @@ func nodeCells(n policy.EvacuationNode) []string {
 		row[4] = fmt.Sprintf("%d of %d", n.Answered, n.Asked)
 	}
 	if n.Answered > 0 {
-		row[5] = formatTime(n.LastSeen)
+		row[5] = clock.Format(n.LastSeen)
 	}
 
 	return row
@@ -288,7 +300,7 @@ func failoverSteps(at policy.EvacuationTimes) (list []policy.DrillStepRun) {
 }
 
 var reportTemplate = template.Must(template.New("report").Funcs(template.FuncMap{
-	"missed": missedRTO, "moment": formatTime, "cells": nodeCells,
+	"missed": missedRTO, "cells": nodeCells,
 	"add": func(a float64, b float64) float64 { return a + b }, "number": func(f float64) string { return fmt.Sprintf("%.1f", f) },
 }).Parse(`<!DOCTYPE html>
 <html lang="en"><head><meta charset="utf-8"><title>{{.V.Title}} ({{.V.ID}})</title>
@@ -301,8 +313,7 @@ th{font-weight:600;white-space:nowrap}.ok{color:#17663a}.warn{color:#8a5a00}.fai
 svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}rect{fill:#2b6cb0}rect.failed{fill:#a4161a}rect.skipped{fill:#9aa2ab}rect.would{fill:#90b4dc}
 </style></head><body>
 <h1>{{.V.Title}} <small>{{.V.ID}}</small></h1>
-{{range .V.Summary}}<p>{{.}}</p>
-{{end}}{{if missed .V}}<p class="fail"><strong>Recovery target missed.</strong></p>
+{{range $i, $_ := .Lead}}<p{{if missed $.V}} class="fail"{{end}}>{{if and $.V.Drill (eq $i 0)}}<strong>{{.}}</strong>{{else}}{{.}}{{end}}</p>
 {{end}}<table>{{range .Facts}}<tr><th>{{index . 0}}</th><td>{{index . 1}}</td></tr>{{end}}</table>
 {{if .Bars}}<h2>Steps</h2>
 <svg viewBox="0 0 800 {{number .Height}}" role="img" aria-label="The steps over time">{{range .Bars}}
@@ -313,9 +324,10 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 <text x="0" y="14">{{.Top}}</text><text x="0" y="140">0%</text><text x="50" y="156">0s</text><text x="790" y="156" text-anchor="end">{{.Length}}</text>
 <path d="M50 10V140H790" fill="none" stroke="#9aa2ab"/><path d="{{.Path}}" fill="none" stroke="#2b6cb0" stroke-width="2"/>
 </svg>
-{{end}}{{if .V.Checks}}<h2>Checks</h2><table>{{range .V.Checks}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
-{{if .V.Nodes}}<h2>Nodes (UTC)</h2><table><tr><th>node</th><th>published</th><th>largest TTL</th><th>window closed</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th>{{range cells .}}<td>{{.}}</td>{{end}}</tr>{{end}}</table>{{end}}
-{{if .V.Timeline}}<h2>Timeline (UTC)</h2><table>{{range .V.Timeline}}<tr><th>{{moment .At}}</th><td>{{.Phase}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
+{{end}}{{if .V.Checks}}<h2>Checks</h2><table>{{range .Shown}}<tr><th class="{{.Result}}">{{.Result}}</th><td>{{.Name}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
+{{with .Passed}}<details><summary>Checks that passed: {{len .}}</summary><table>{{range .}}<tr><th>{{.Name}}</th><td>{{.Text}}</td></tr>{{end}}</table></details>{{end}}
+{{if .V.Nodes}}<h2>Nodes ({{.Clock.Label}})</h2><table><tr><th>node</th><th>published</th><th>largest TTL</th><th>window closed</th><th>last answer with a target</th><th>test queries answered</th><th>last test answer with a target</th></tr>{{range .V.Nodes}}<tr><th>{{.Node}}</th>{{range cells $.Clock .}}<td>{{.}}</td>{{end}}</tr>{{end}}</table>{{end}}
+{{if .V.Timeline}}<h2>Timeline ({{.Clock.Label}})</h2><table>{{range .V.Timeline}}<tr><th>{{$.Clock.Format .At}}</th><td>{{.Phase}}</td><td>{{.Text}}</td></tr>{{end}}</table>{{end}}
 {{if .V.Cut}}<p>Some details were omitted to keep this report within its size limit.</p>{{end}}
 </body></html>
 `))
@@ -324,7 +336,12 @@ svg{width:100%;height:auto}svg text{font:12px system-ui,sans-serif;fill:#1a1d21}
 func HTML(v *policy.EvacuationReport) (string, error) {
 	v = displayCopy(v)
 	list := chartBars(v)
+	shown, passed := foldChecks(v)
+
 	var b strings.Builder
-	err := reportTemplate.Execute(&b, map[string]any{"V": v, "Facts": summaryRows(v), "Bars": list, "Tail": drawTail(v.Tail), "Height": float64(len(list)*rowHeight + 4)})
+	err := reportTemplate.Execute(&b, map[string]any{
+		"V": v, "Lead": leadSentences(v), "Facts": summaryRows(v), "Clock": clockOf(v), "Shown": shown, "Passed": passed,
+		"Bars": list, "Tail": drawTail(v.Tail), "Height": float64(len(list)*rowHeight + 4),
+	})
 	return b.String(), err
 }

@@ -116,3 +116,14 @@ func TestPracticeRunIsMarked(t *testing.T) {
 		t.Errorf("rendering changed the stored report: %+v", v)
 	}
 }
+
+func TestReportLeadsWithResultAndCountsFromOutage(t *testing.T) {
+	r := successfulRun()
+	r.Plan.RTO = units.Duration(time.Minute)
+	r.Steps[1].Kind, r.Steps[1].DetectedAt = policy.StepOutage, at(5)
+	r.Checks = append(r.Checks, policy.DrillCheck{Name: CheckBypass, Result: policy.CheckWarn, Text: "www leads elsewhere"})
+
+	v := Report(&r)
+	checkMarkdown(t, &v, "(d17)\n\nRecovery target met: new connections moved in 31s, and the target was 1m0s.\n\nWarning: www leads elsewhere.",
+		"| Outage began | 2026-01-06 09:00:01.000 |\n| Decided | +4s |", "| +2m19s | done |")
+}

@@ -31,3 +31,13 @@ func DueTimes(plan *policy.DrillPlan, from, now int64) (list []int64) {
 	}
 	return list
 }
+
+// ScheduledPlans returns the sorted names of the plans that have a schedule.
+func ScheduledPlans(s *policy.State) (names []string) {
+	for name, o := range s.DrillPlans.Refs {
+		if o.Spec.Schedule != nil {
+			names = append(names, name)
+		}
+	}
+	return names
+}

@@ -47,3 +47,6 @@ func extendToWindowSteps(v *policy.EvacuationReport, r *policy.Drill) {
 func knowsWindow(st *policy.DrillStepRun) bool {
 	return st.Kind == policy.StepWindow && st.State == policy.StepDone && (st.Timeout == 0 || st.Until != st.StartedAt+int64(st.Timeout))
 }
+
+// AwaitedCaches is what a step waits for while its TTL window is open, and nothing holds that up.
+const AwaitedCaches = "cached answers to expire"

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"net/http"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -76,6 +75,7 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 		report, err = awaitReport(ctx, conn, id)
 	}
 	if r.Phase != "done" {
+		printBypasses(out, r)
 		return fmt.Errorf("failover drill %s did not complete: it ended as %s (%s): %s", id, r.Phase, r.Code, r.Problem)
 	}
 
@@ -88,6 +88,8 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 			fmt.Fprintf(out, "The recovery time does not cover everybody, because %s.\n", c.Text)
 		}
 	}
+
+	printBypasses(out, r)
 
 	outage := !report.At.First.IsZero()
 	switch {
@@ -137,12 +139,11 @@ func openConnectionsText(r *api.ReportResidual) string {
 		cli.CountText(r.Count, "request"), cli.CountText(r.Clients, "client network"), advice)
 }
 
-// followTimeline prints a run's timeline as it grows, and to progress what its steps wait for. It returns the run once
+// followTimeline prints a run's timeline as it grows, and to progress what holds up a step. It returns the run once
 // it has ended.
 func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Connection, id string) (api.Drill, error) {
-	shown, index := 0, ""
-	var waits []string
-	last := time.Time{}
+	events := newEventPrinter(out, progress)
+	index := ""
 	for {
 		query := func(_ context.Context, req *http.Request) error {
 			if index != "" {
@@ -159,25 +160,10 @@ func followTimeline(ctx context.Context, out, progress io.Writer, conn *cli.Conn
 			return r, err
 		}
 
-		for i, n := range r.Timeline {
-			if i >= shown && !n.At.Before(last) {
-				printTimelineEntry(out, n.At, 10, n.Phase, n.Text)
-				last = n.At
-			}
-		}
-
-		shown = len(r.Timeline)
+		events.print(r, time.Now())
 		if r.Over {
 			return r, nil
 		}
-
-		current := stepWaits(r)
-		for _, text := range current {
-			if !slices.Contains(waits, text) {
-				fmt.Fprintln(progress, text)
-			}
-		}
-		waits = current
 
 		index = res.Header.Get("X-Index")
 		if _, err := strconv.ParseUint(index, 10, 64); err != nil {

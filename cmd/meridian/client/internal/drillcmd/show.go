@@ -94,6 +94,7 @@ func printDrill(out io.Writer, r api.Drill) {
 		fmt.Fprintln(out)
 	}
 
+	printBypasses(out, r)
 	if !r.Over {
 		fmt.Fprintf(out, "Times out at %s.\n", cli.FormatTimeMillis(r.ExpiresAt))
 	}
@@ -117,17 +118,19 @@ func printDrill(out io.Writer, r api.Drill) {
 // stepWaits returns a sentence for each running step, which says what it waits for and until when.
 func stepWaits(r api.Drill) (list []string) {
 	for _, st := range r.Steps {
-		if st.WaitingFor == "" {
-			continue
+		if st.WaitingFor != "" {
+			list = append(list, stepWait(r, st))
 		}
-
-		until := "until " + cli.FormatTime(st.Until)
-		if st.Until.IsZero() {
-			until = "at most until " + cli.FormatTime(r.ExpiresAt)
-		}
-		list = append(list, fmt.Sprintf("Step %s waits, %s, for %s.", st.Name, until, st.WaitingFor))
 	}
 	return list
+}
+
+func stepWait(r api.Drill, st api.DrillStepRun) string {
+	until := "until " + cli.FormatTime(st.Until)
+	if st.Until.IsZero() {
+		until = "at most until " + cli.FormatTime(r.ExpiresAt)
+	}
+	return fmt.Sprintf("Step %s waits, %s, for %s.", st.Name, until, st.WaitingFor)
 }
 
 func printDrillSteps(out io.Writer, r api.Drill) {

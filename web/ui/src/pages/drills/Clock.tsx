@@ -62,7 +62,7 @@ export function ControlWindow({ id }: { id: string }) {
   return (
     <Stack gap={6}>
       <Group justify="space-between" gap="xs">
-        <Text size="sm"><b className="mono">{c.target}</b> <Text span size="xs" c="dimmed">{c.action} <Go to="/controls/$id" params={{ id: c.id }} size="xs" className="underlined">{c.id}</Go></Text></Text>
+        <Text size="sm"><b className="mono">{c.target}</b> <Text span size="xs" c="dimmed"><Go to="/controls/$id" params={{ id: c.id }} size="xs" className="underlined">{c.action}</Go></Text></Text>
         <StatusBadge state={windowState[w.state]} word={w.state} />
       </Group>
       <ul className={css.checks}>

@@ -12,8 +12,8 @@ import { type Report, after, exact } from './words'
 type Node = Schemas['ReportNode']
 
 /** When each node answered without what left, what others saw of it as clients, and until when resolvers may have held what it had said. */
-export function Nodes({ nodes, at }: { nodes: Node[]; at: Report['at'] }) {
-  const start = at.decided ? new Date(at.decided).getTime() : undefined
+export function Nodes({ nodes, at, outage }: { nodes: Node[]; at: Report['at']; outage?: string }) {
+  const start = at.decided ? new Date(outage ?? at.decided).getTime() : undefined
   const asked = nodes.some((n) => n.asked)
   const columns = useMemo<Column<Node>[]>(() => {
     const when = (t?: string, none = '–') => (!t ? <Text span size="sm" c="dimmed">{none}</Text> : start === undefined ? <Time at={t} full /> : <span className="num" title={t}>{after(start, t)}</span>)
@@ -32,15 +32,15 @@ export function Nodes({ nodes, at }: { nodes: Node[]; at: Report['at'] }) {
   }, [start, asked])
   return (
     <Stack gap="md">
-      {start !== undefined && nodes.length <= 24 && <Picture nodes={nodes} start={start} />}
+      {start !== undefined && nodes.length <= 24 && <Picture nodes={nodes} start={start} origin={outage ? 'outage' : 'decided'} />}
       <DataTable label="Nodes" rows={nodes} columns={columns} id={(n) => n.node} height="400px" />
       {asked && <Text size="xs" c="dimmed">“Last served” is when the node last put a removed server in a DNS answer. To verify this, the nodes also send test DNS queries (20 per second at first). “Answered” counts the test queries that the node answered. “Last seen” is the last time that a test query got the old answer.</Text>}
     </Stack>
   )
 }
 
-/** One clock for all nodes, from the decision on: until when each gave the old answer, and until when resolvers may have held it. */
-function Picture({ nodes, start }: { nodes: Node[]; start: number }) {
+/** One clock for all nodes, from `start` on: until when each gave the old answer, and until when resolvers may have held it. */
+function Picture({ nodes, start, origin }: { nodes: Node[]; start: number; origin: string }) {
   const ms = (t?: string) => (t ? Math.max(new Date(t).getTime() - start, 0) : undefined)
   const end = Math.max(1, ...nodes.flatMap((n) => [ms(n.publishedAt) ?? 0, ms(n.lastAnswerAt) ?? 0, ms(n.lastSeenAt) ?? 0, ms(n.closesAt) ?? 0]))
   const left = (v: number) => `${(v / end) * 100}%`
@@ -62,7 +62,7 @@ function Picture({ nodes, start }: { nodes: Node[]; start: number }) {
             </li>
           )
         })}
-        <li aria-hidden="true"><span /><span className={css.axis}>{[0, 0.25, 0.5, 0.75, 1].map((f) => <small key={f} className="num">{f === 0 ? 'decided' : `+${exact(end * f)}`}</small>)}</span></li>
+        <li aria-hidden="true"><span /><span className={css.axis}>{[0, 0.25, 0.5, 0.75, 1].map((f) => <small key={f} className="num">{f === 0 ? origin : `+${exact(end * f)}`}</small>)}</span></li>
       </ul>
       <div className="legend">
         <span><i className="swatch" style={{ background: 'var(--m-down)' }} />old answer served</span>

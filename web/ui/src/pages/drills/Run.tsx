@@ -14,8 +14,10 @@ import { Time } from '../../shared/Time'
 import { ControlWindow, Countdown } from './Clock'
 import css from './Drills.module.css'
 import { EditPlan, PlanName } from './EditPlan'
+import { outageStart } from './findings'
 import { Result } from './Result'
-import { Checks, Notes, Steps, Track } from './Steps'
+import { Bypass, RunChecks } from './RunChecks'
+import { Notes, Steps, Track } from './Steps'
 import { type Drill, type Report, planText, recoveryText, resultOf } from './words'
 
 const route = getRouteApi('/app/drills/$id')
@@ -43,6 +45,7 @@ function Shown({ drill }: { drill: Drill }) {
       {drill.over ? <Outcome drill={drill} phase={phase} report={report} /> : (
         <Panel className={`panel ${css.running}`} title="Current step"><Stack gap="md"><Countdown drill={drill} /><Track steps={drill.steps} /></Stack></Panel>
       )}
+      <Bypass checks={drill.checks} />
       <dl className="facts">
         <div><dt>Run</dt><dd className="mono">{drill.id}</dd></div>
         <div><dt>Plan</dt><dd><PlanName name={drill.plan.name} /></dd></div>
@@ -55,11 +58,11 @@ function Shown({ drill }: { drill: Drill }) {
       <div className={css.two}>
         <div>
           <Panel title="Steps" note={drill.practice ? 'when each step would run' : `${drill.steps.filter((s) => s.state === 'done').length} of ${drill.steps.length} done`}><Steps steps={drill.steps} live={!drill.over} /></Panel>
-          {drill.checks.length > 0 && <Panel title="Preflight"><Checks checks={drill.checks} /></Panel>}
+          {drill.checks.length > 0 && <Panel title="Preflight"><RunChecks checks={drill.checks} /></Panel>}
         </div>
         <div>
           {!drill.over && controls.length > 0 && <Panel title="Progress by node"><Stack gap="md">{controls.slice(0, 12).map((c) => <ControlWindow key={c} id={c} />)}</Stack></Panel>}
-          <Panel title="Timeline" note={String(drill.timeline.length)}><Notes notes={drill.timeline} newest={!drill.over} /></Panel>
+          <Panel title="Timeline" note={String(drill.timeline.length)}><Notes notes={drill.timeline} newest={!drill.over} from={outageStart(drill.steps)} /></Panel>
         </div>
       </div>
     </Page>
@@ -70,7 +73,7 @@ const outcomeColor = { up: 'green', degraded: 'yellow', down: 'red', drained: 'g
 
 function outcomeTitle(drill: Drill, met?: boolean): string {
   const run = drill.practice ? 'Practice run' : 'Drill'
-  if (drill.phase === 'done') return `${run} complete${met === false ? ', but it missed the recovery target' : ''}`
+  if (drill.phase === 'done') return `${run} complete${met === false ? ', but it missed the recovery target' : met ? ', and it met the recovery target' : ''}`
   return `${run} ${drill.phase}${drill.code && drill.code !== drill.phase ? ` (${drill.code})` : ''}`
 }
 

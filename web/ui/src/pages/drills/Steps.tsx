@@ -6,7 +6,8 @@ import { useZone } from '../../shared/prefs'
 import { type State, StateIcon } from '../../shared/Status'
 import { fullTime, span, spoken, useNow } from '../../shared/Time'
 import css from './Drills.module.css'
-import { type StepRun, kindWord, noteText, phaseOf, stepText, track } from './words'
+import { isUnchecked } from './findings'
+import { type StepRun, after, kindWord, noteText, phaseOf, stepText, track } from './words'
 
 const stepState: Record<StepRun['state'], State> = { waiting: 'unknown', running: 'drained', done: 'up', failed: 'down', skipped: 'unknown', would: 'unknown' }
 const stepWord: Record<StepRun['state'], string> = { waiting: 'waiting', running: 'running', done: 'done', failed: 'failed', skipped: 'skipped', would: 'would run' }
@@ -29,7 +30,6 @@ export function Steps({ steps, live, planned }: { steps: readonly StepRun[]; liv
             <p><b>{s.name === s.kind ? kindWord(s.kind) : s.name}</b>{s.name !== s.kind && kindWord(s.kind) !== s.name && <Text span size="xs" c="dimmed"> ({kindWord(s.kind)})</Text>}</p>
             <p className={s.text?.includes('/') ? 'mono' : undefined}>{stepText(s)}
               {s.approvedBy?.length ? <Text size="xs" c="dimmed">approved by {s.approvedBy.map((id, k) => actorText(s.approvedByNames?.[k] || id)).join(', ')}</Text> : null}
-              {s.controls?.length ? <Text size="xs" c="dimmed">{s.controls.length === 1 ? 'control' : 'controls'} <span className="mono">{s.controls.join(', ')}</span></Text> : null}
               {s.code ? <Text size="xs" c="dimmed">returned HTTP {s.code}</Text> : null}
               {s.unreachable?.length ? <Text size="xs" c="var(--m-down-text)">Unreachable and may still return old answers: {s.unreachable.join(', ')}</Text> : null}
               {s.waitingFor && <Text size="xs" c="dimmed">waiting for {s.waitingFor}</Text>}
@@ -68,14 +68,14 @@ export function Checks({ checks }: { checks: readonly Schemas['DrillCheck'][] })
   return (
     <ul className={css.checks} data-told>
       {[...checks].sort((a, b) => rank[a.result] - rank[b.result]).map((c, i) => (
-        <li key={i}><StateIcon state={c.name === 'unseen-errors' ? 'unknown' : state[c.result]} size={11} /><span><b title={c.name}>{c.name === 'rto' ? 'recovery target' : c.name.replaceAll('-', ' ')}</b><span className="visually-hidden">: {c.name === 'unseen-errors' ? 'not checked' : word[c.result]}</span></span><span>{spoken(c.text)}</span></li>
+        <li key={i}><StateIcon state={c.result === 'ok' && isUnchecked(c) ? 'unknown' : state[c.result]} size={11} /><span><b title={c.name}>{c.name === 'rto' ? 'recovery target' : c.name.replaceAll('-', ' ')}</b><span className="visually-hidden">: {c.result === 'ok' && isUnchecked(c) ? 'not checked' : word[c.result]}</span></span><span>{spoken(c.text)}</span></li>
       ))}
     </ul>
   )
 }
 
 /** What happened, the newest first while it goes on. */
-export function Notes({ notes, newest }: { notes: readonly Schemas['DrillNote'][]; newest?: boolean }) {
+export function Notes({ notes, newest, from }: { notes: readonly Schemas['DrillNote'][]; newest?: boolean; from?: string }) {
   const [zone] = useZone()
   const list = newest ? [...notes].reverse() : notes
   if (list.length === 0) return <Text size="sm" c="dimmed">No events yet.</Text>
@@ -84,7 +84,7 @@ export function Notes({ notes, newest }: { notes: readonly Schemas['DrillNote'][
       {list.map((n, i) => {
         const whole = fullTime(new Date(n.at), zone)
         const text = noteText(n)
-        return <li key={i}><time dateTime={n.at} title={whole} className="num">{whole.slice(11, 19)}</time><span><Text span size="xs" c="dimmed">{phaseOf(n.phase).word}{text && ' · '}</Text>{spoken(text)}</span></li>
+        return <li key={i}><time dateTime={n.at} title={whole} className="num">{from ? after(new Date(from).getTime(), n.at) : whole.slice(11, 19)}</time><span><Text span size="xs" c="dimmed">{phaseOf(n.phase).word}{text && ' · '}</Text>{spoken(text)}</span></li>
       })}
     </ol>
   )

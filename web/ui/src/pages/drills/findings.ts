@@ -1,0 +1,20 @@
+import type { Schemas } from '../../api/client'
+
+export type Check = Schemas['DrillCheck']
+
+const unchecked = ['unmonitored', 'unreported-load', 'unseen-errors', 'unresolved']
+const takesOut = ['outage', 'drain', 'force-down', 'ignore-vantage', 'silence-node']
+
+/** Reports whether a check says what the drill could not see. */
+export const isUnchecked = (check: Check) => unchecked.includes(check.name)
+
+/** Reports whether a check looked, and found nothing wrong. */
+export const hasPassed = (check: Check) => check.result === 'ok' && !isUnchecked(check)
+
+/** Returns the warning about hosts and zones that no longer lead to Meridian, if there is one. */
+export const bypassOf = (checks: readonly Check[] = []) =>
+  checks.find((c) => c.name === 'bypass' && c.result !== 'ok')?.text
+
+/** Returns when a run's outage or evacuation began, if it has. */
+export const outageStart = (steps: readonly Schemas['DrillStepRun'][]) =>
+  steps.find((s) => takesOut.includes(s.kind) && s.startedAt && s.state !== 'would')?.startedAt
