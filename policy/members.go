@@ -21,6 +21,9 @@ type Cluster struct {
 	// Geolocation is the built-in data that was selected at bootstrap or by Config.Geolocation. It is "" in a cluster
 	// from before feature.Subdivisions that has not switched; see [State.Geolocation].
 	Geolocation string `json:"geolocation,omitempty"`
+	// SchedulesPaused is set by restoring another cluster's backup, and keeps scheduled drills from starting. It needs
+	// feature.Bypasses.
+	SchedulesPaused bool `json:"schedulesPaused,omitempty"`
 }
 
 // Member is a node or an agent of the cluster. Both are vantages; an agent is nothing more.

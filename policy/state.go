@@ -141,6 +141,8 @@ type State struct {
 	Registrants   *cowtree.Tree[string]       // by endpoint ID: the actor who registered an endpoint with removeAfter
 	EmptiedDrains *cowtree.Tree[EmptiedDrain] // by control ID
 
+	EntryPoints *cowtree.Tree[EntryPoint] // by HostEntry or ZoneEntry and the name; empty below feature.Bypasses
+
 	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
 
 	FailingReceivers *cowtree.Tree[string] // by receiver: why its last delivery failed; empty below feature.Receipts

@@ -84,6 +84,7 @@ var Tables = func() (list []Table) {
 		table[EmptiedDrain]{'-', 68, func(s *State) **cowtree.Tree[EmptiedDrain] { return &s.EmptiedDrains }},
 		table[auditlog.Record]{'=', 69, func(s *State) **cowtree.Tree[auditlog.Record] { return &s.AuditKept }},
 		table[string]{'!', 70, func(s *State) **cowtree.Tree[string] { return &s.FailingReceivers }},
+		table[EntryPoint]{'>', 75, func(s *State) **cowtree.Tree[EntryPoint] { return &s.EntryPoints }},
 	)
 }()
 

@@ -89,6 +89,12 @@ var examples = []example{
 		d.setZone("vm A 10.1.0.9")
 		d.editPool("eu", "endpoints: [{name: a, hostname: vm.example.com, resolve: flatten}]")
 	}},
+	{Bypassed, "host/www.example.org", func(d *deployment) {
+		d.state.EntryPoints.Set("host/www.example.org", policy.EntryPoint{Service: www, Elsewhere: "it does not exist"})
+	}},
+	{Bypassed, "zone/example.com", func(d *deployment) {
+		d.state.EntryPoints.Set("zone/example.com", policy.EntryPoint{Elsewhere: "its parent zone does not delegate it"})
+	}},
 	{NameserverMoved, "", func(d *deployment) {
 		d.state.Members.Set("1", policy.Member{Node: "ns1", DNSAddress: "192.0.2.54:53"})
 		d.state.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Node: "ns1", Kind: policy.FormerAdvertised})

@@ -70,6 +70,9 @@ const (
 	AddressUnverified Code = "address-unverified"
 	// PrivateAddress means that a flattened hostname puts a private or loopback address in public answers.
 	PrivateAddress Code = "private-address"
+	// Bypassed means that a monitor's `host` no longer leads to its service, or that a zone with services is no longer
+	// delegated to the nodes. Failovers and drains do not move those clients.
+	Bypassed Code = "bypassed"
 	// NameserverMoved means that a nameserver's records have the former address of a node.
 	NameserverMoved Code = "nameserver-moved"
 	// NodeUnlisted means that a zone's NS records list some nodes, but leave out another.
@@ -309,6 +312,15 @@ var kinds = []Kind{
 		Command:   healthCommand,
 		Manual:    "/docs/traffic/steering#flattened-hostnames",
 		findRisks: findPrivateAddresses,
+	},
+	{
+		Code: Bypassed, Severity: policy.SeverityWarning, State: StateUp,
+		NoticeKey: "bypass", Delay: 5 * time.Second,
+		Singular: "now leads elsewhere", Plural: "now lead elsewhere",
+		Next:      "Correct its records at your DNS provider. If the move was intended",
+		Command:   "meridian service dismiss {name}",
+		Manual:    "/docs/operate/troubleshooting#clients-bypass-meridian",
+		findRisks: findBypasses,
 	},
 	{
 		Code: NameserverMoved, Severity: policy.SeverityWarning, State: StateUp,

@@ -88,6 +88,7 @@ var scopeRules = map[string]scopeRule{
 	"control.expire":   unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,
 	"shedding.step": unscopedOnly, "beacons.record": unscopedOnly, "token.touch": unscopedOnly, "address.keep": unscopedOnly,
 	"endpoint.expire": unscopedOnly, "control.end": unscopedOnly,
+	"entries.record": unscopedOnly, "bypass.dismiss": unscopedOnly, "schedules.resume": unscopedOnly,
 	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
 	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
 	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,

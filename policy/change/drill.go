@@ -332,7 +332,7 @@ func (b NoteSchedules) apply(tx *txn) error {
 	}
 
 	for _, name := range b.Plans {
-		if o, ok := tx.DrillPlans.Get(name); ok && o.Spec.Schedule != nil && !tx.Schedules.Has(name) {
+		if o, ok := tx.DrillPlans.Get(name); ok && o.Spec.Schedule != nil && !tx.Schedules.Has(name) && !tx.Cluster.SchedulesPaused {
 			tx.Schedules.Set(name, tx.Clock)
 		}
 	}

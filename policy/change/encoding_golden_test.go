@@ -138,6 +138,9 @@ func sampleChanges(t testingT) []Change {
 		with(&NoteBackup{"ns1"}),
 		with(&NoteStepDown{"ns2"}),
 		with(&TouchToken{"0a1b2c3d"}),
+		with(&RecordEntryPoints{map[string]policy.EntryPoint{wwwHost: leadsElsewhere}, []string{"zone/example.org"}}),
+		with(&DismissBypass{"www.example.org"}),
+		with(&ResumeSchedules{}),
 		with(&KeepAddress{"192.0.2.53"}),
 		with(&NoteTrial{}),
 		with(&StartOutage{[]string{"region/us"}, units.Duration(time.Minute), units.Duration(time.Second), true}),
@@ -421,6 +424,8 @@ func TestStateGolden(t *testing.T) {
 	states["state-losses"] = lossesState()
 	states["state-undrains"] = policy.NewState()
 	states["state-undrains"].Undrains.Set("region/us", 1)
+	states["state-entries"] = policy.NewState()
+	states["state-entries"].EntryPoints.Set(wwwHost, leadsElsewhere)
 	states["state-failing"] = policy.NewState()
 	states["state-failing"].FailingReceivers.Set("ops", "refused")
 	states["state-former"] = policy.NewState()

@@ -135,6 +135,9 @@ var kinds = []kind{
 	{"drill.outage", 1, func() Body { return new(StartOutage) }},             // from feature.Outages
 	{"drill.detect", 1, func() Body { return new(DetectOutage) }},            // likewise
 	{"drill.judge", 1, func() Body { return new(JudgeDrill) }},               // likewise
+	{"entries.record", 1, func() Body { return new(RecordEntryPoints) }},     // from feature.Bypasses
+	{"bypass.dismiss", 1, func() Body { return new(DismissBypass) }},         // likewise
+	{"schedules.resume", 1, func() Body { return new(ResumeSchedules) }},     // likewise
 	{"token.touch", 1, func() Body { return new(TouchToken) }},               // from feature.Nodes
 	{"address.keep", 1, func() Body { return new(KeepAddress) }},             // likewise
 	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints

@@ -120,6 +120,11 @@ func (b Restore) apply(tx *txn) error {
 		tx.warnOfOwnedEndpoints(before, "restore", "have their owner write them again if that is wrong")
 	}
 
+	if fresh {
+		tx.restoreEntryPoints(from)
+	}
+
+	tx.pauseSchedules(from)
 	tx.restoreFormerAddresses(from)
 	tx.mergeSerials(from, from.Cluster.ID != tx.Cluster.ID)
 	tx.followControls(before)

@@ -338,6 +338,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.AuditKept = keptState().AuditKept
 	zones.Registrants, zones.EmptiedDrains = registrationsState().Registrants, registrationsState().EmptiedDrains
 	zones.FailingReceivers.Set("ops", "refused")
+	zones.EntryPoints.Set(wwwHost, leadsHere)
 	zones.Undrains.Set("region/us", 1)
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})
 	leave := strings.Fields(`IDs Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts

@@ -110,7 +110,7 @@ const (
 
 	Failovers = 17 // a plan can be run as a real failover, and drills run beside the controls that agree with them
 
-	Bypasses = 17 // the state records which names have led to a service, and a restore elsewhere pauses scheduled drills
+	Bypasses = 17 // the state records entry points, a restore elsewhere pauses scheduled drills, and simulated outages take new servers
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -102,6 +102,8 @@ type Route struct {
 //   - service, critical: A service's only healthy endpoints are drained. The message says how to end the drain.
 //   - service, warning: A service answers with drained endpoints, because nothing else works and the drain
 //     [allows that](/docs/traffic/drain#when-nothing-else-works).
+//   - service, warning: A host or zone [no longer leads to Meridian](/docs/operate/troubleshooting#clients-bypass-meridian).
+//     The key is `bypass/host/NAME` or `bypass/zone/NAME`.
 //   - control, critical: A scheduled drain [was refused](/docs/operate/troubleshooting#a-scheduled-drain-was-refused) when
 //     it was due. The key is `refused/control/ID`.
 //   - control, info: A drain starts, is lifted or expires.
