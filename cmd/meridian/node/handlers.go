@@ -6,6 +6,7 @@ import (
 	"net/http"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
@@ -38,6 +39,7 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle(incidents.CallStates, rpc.JSONHandler(n.incidents.States))
 	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))
 	n.port.Handle(pathmtu.Call, pathmtu.Handle)
+	n.port.Handle(delegation.Call, n.entryPoints.HandleLookup)
 	n.port.Handle("settle", n.confirmer.HandleConfirm)
 	n.port.Handle(dnsreach.CallAnswers, n.dnsReach.HandleAnswers)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {

@@ -160,6 +160,7 @@ type Node struct {
 	traffic     *traffic.Queries
 	dnsReach    *dnsreach.Checker
 	delegations *delegation.Checker
+	entryPoints *delegation.Watcher
 	notifier    *notify.Notifier
 	alerting    *alerting.Watcher
 	backups     *datadir.BackupScheduler

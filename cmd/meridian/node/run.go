@@ -250,6 +250,7 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 		runner.Run(ctx)
 	})
 	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime, n.yield) })
+	duties.Go(func() { n.entryPoints.Run(ctx) })
 	duties.Go(func() { n.signing.RunRollovers(ctx, term) })
 	duties.Go(func() { leader.RunShedding(ctx, term, n.publisher.Snapshot) })
 	duties.Go(func() {

@@ -181,7 +181,7 @@ func (n *Node) connectAlerting() {
 }
 
 // connectZones creates the components that deal with other nameservers. It needs the DNS server, the publisher, the
-// cluster port and the crash guard, and the membership manager from connectCluster.
+// cluster port and the crash guard, and the components of connectCluster and connectReporting.
 func (n *Node) connectZones() {
 	guard := probes.Guard{Allow: n.cfg.Probing.Allow, Own: nodeconfig.OwnPorts(n.cfg)}
 	wall := func() time.Time { return n.wall() }
@@ -207,6 +207,8 @@ func (n *Node) connectZones() {
 		State: n.State, Guard: guard, Listen: n.cfg.DNS.Listen, Resolvers: n.cfg.Probing.Resolvers,
 		QueryFailed: n.resolver.Failures.Inc,
 	}
+	n.entryPoints = &delegation.Watcher{Checker: n.delegations, Peers: n.peers, Commit: n.commit, Log: n.log}
+	n.drillEnv.Recheck = n.entryPoints.Recheck
 }
 
 // connectStatus creates the component that reports on the others. It must follow connectCluster, connectReporting and
@@ -239,10 +241,7 @@ func (n *Node) connectTelemetry() {
 		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir,
 		Log: n.log, Yield: n.yield, Clock: n.clock,
 		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
-		Commit: func(ctx context.Context, b change.Body) error {
-			_, err := n.Propose(ctx, change.Change{Actor: n.actor(), Body: b})
-			return err
-		},
+		Commit:  n.commit,
 	}
 	n.registry.MustRegister(n.demand)
 	n.drillEnv.Demand = n.demand.Merged
@@ -257,6 +256,12 @@ func (n *Node) connectTelemetry() {
 
 // actor returns the name under which this node's own changes appear in the audit log.
 func (n *Node) actor() string { return "node/" + n.cfg.Node }
+
+// commit proposes a change in this node's name.
+func (n *Node) commit(ctx context.Context, b change.Body) error {
+	_, err := n.Propose(ctx, change.Change{Actor: n.actor(), Body: b})
+	return err
+}
 
 // appliedState returns the newest state that this node has applied. State may not include the last commit yet.
 func (n *Node) appliedState() *policy.State {

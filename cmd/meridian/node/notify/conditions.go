@@ -305,6 +305,9 @@ func (l *noticeList) addDrills(old, next *policy.State) {
 				text += fmt.Sprintf(" %s (%s): %s", wording.DrillPhase(r.Phase), r.Code, wording.WithTokenNames(next, r.Problem))
 			} else {
 				text += " is done"
+				for _, warning := range drill.BypassWarnings(r.Checks) {
+					text += ". " + strings.TrimSuffix(warning, ".")
+				}
 			}
 			l.add("drill", r.Phase, "drill/"+id, severity, text, r.EndedAt)
 		case !known:

@@ -170,6 +170,10 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 		}
 
 		event, name, _ := strings.Cut(target, "/")
+		if f.Code == assess.Bypassed { // hosts and zones have no events of their own
+			event = "service"
+		}
+
 		w := add(k.NoticeKey+"/"+target, event, string(f.Code), string(cmp.Or(f.Severity, k.Severity)), f.Text)
 		w.Witnesses = append(w.Witnesses, witnesses...)
 		w.Services = append(w.Services, f.Services...)

@@ -354,3 +354,16 @@ func TestFailingRequestsPageOncePerPool(t *testing.T) {
 		}
 	}
 }
+
+func TestBypassIsAWarningAboutAService(t *testing.T) {
+	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	bypassed := Problems{Findings: []assess.Finding{{Code: assess.Bypassed, Target: "zone/example.com", Text: "it leads elsewhere"}}}
+	for i, p := range []Problems{bypassed, bypassed, {}, {}} {
+		n.ObserveProblems(p, time.Unix(int64(10*i+1), 0))
+	}
+
+	got := noticesOf(n, "bypass/zone/example.com")
+	if len(got) != 2 || got[0].Event != "service" || got[0].Severity != notification.Warning || !got[1].Resolves {
+		t.Errorf("got %+v, want a warning about a service, and its resolution", got)
+	}
+}

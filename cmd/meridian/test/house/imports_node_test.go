@@ -23,7 +23,7 @@ var nodeImports = importRules{
 	component + "apiserver":       {component + "reload"},
 	component + "breakglass":      {"policy", "policy/safety", "policy/snapshot", component + "datadir"},
 	component + "datadir":         {"cmd/meridian/internal/localadmin", "policy", "policy/backup", "policy/change", "raftstore", "raftstore/peer", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/journal", component + "find", component + "nodeconfig", component + "timing"},
-	component + "delegation":      {"cmd/meridian/internal/dnsaddr", "policy", "policy/rollover", "probes", component + "dnsquery", component + "find"},
+	component + "delegation":      {"cmd/meridian/internal/dnsaddr", "policy", "policy/assess", "policy/change", "policy/drill", "policy/rollover", "probes", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
 	component + "dnsquery":        {"policy", "policy/zonefile", "probes", "cmd/meridian/internal/dnsclient"},
 	component + "dnsreach":        {"policy", "cmd/meridian/internal/dnsaddr", "cmd/meridian/internal/dnsclient", component + "datadir", component + "dnsquery", component + "find", component + "rpc", component + "timing"},
 	component + "dnssec":          {"dnsserver/sign", "policy", "policy/change", "policy/rollover", "policy/zonefile", "probes", component + "datadir", component + "dnsquery", component + "find", component + "leader", component + "nodeconfig", component + "rpc", component + "timing"},

@@ -54,17 +54,11 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 	}
 	defer c.running.Add(-1)
 
-	// The guard keeps probes away from this node and from private addresses, but the nodes are the servers to check.
-	nodes := find.Nodes(state, "")
-	listeners := dnsListeners(nodes, c.Listen)
-	d := zoneCheck{Client: dnsquery.Client{Guard: c.Guard, Exempt: listeners, Port: "53", Resolvers: c.Resolvers, OnFailure: c.QueryFailed}}
-	if len(d.Resolvers) == 0 {
-		d.Resolvers = dnsquery.SystemResolvers()
-	}
+	d := c.newCheck(state)
+	d.OnFailure = c.QueryFailed
 
 	signing := state.SigningOf(zone.Key())
 	d.signed = signing != nil || state.Presigned(z)
-	d.nodes = nodes
 
 	out := d.run(ctx, z, resolver)
 	if list := glueWarnings(state, z.Name, &out); len(list) > 0 {
@@ -74,10 +68,21 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 		out.State, out.Warnings = dnszone.DelegationWarnings, append(out.Warnings, status.Action)
 	}
 
-	if !delegatesTo(out.Servers, listeners) {
-		checkDelegatedToCluster(&out, memberAddresses(nodes))
+	if !delegatesTo(out.Servers, d.Exempt) {
+		checkDelegatedToCluster(&out, memberAddresses(d.nodes))
 	}
 	return out, nil
+}
+
+// newCheck returns a check that uses this node's resolvers.
+func (c *Checker) newCheck(s *policy.State) *zoneCheck {
+	// The guard keeps probes away from this node and from private addresses, but the nodes are the servers to check.
+	nodes := find.Nodes(s, "")
+	client := dnsquery.Client{Guard: c.Guard, Exempt: dnsListeners(nodes, c.Listen), Port: "53", Resolvers: c.Resolvers}
+	if len(client.Resolvers) == 0 {
+		client.Resolvers = dnsquery.SystemResolvers()
+	}
+	return &zoneCheck{Client: client, nodes: nodes}
 }
 
 // zoneCheck is one check of one zone.
@@ -85,6 +90,9 @@ type zoneCheck struct {
 	dnsquery.Client
 	signed bool // the zone is served with signatures
 	nodes  []policy.Member
+
+	// unattended makes errors and referrals count as no answer, so that they cannot pass for a lost delegation.
+	unattended bool
 }
 
 // run compares the parent's delegation with the zone's own records. If resolver is valid, it replaces the node's
@@ -100,7 +108,13 @@ func (zc *zoneCheck) run(ctx context.Context, z *dnszone.Zone, resolver netip.Ad
 		via, check = zc.WithPort([]string{resolver.String()}), true
 	}
 
-	req := func(name string, typ uint16) (*dns.Msg, error) { return zc.Query(ctx, via, check, true, name, typ) }
+	req := func(name string, typ uint16) (*dns.Msg, error) {
+		if zc.unattended {
+			return zc.resolve(ctx, name, typ)
+		}
+		return zc.Query(ctx, via, check, true, name, typ)
+	}
+
 	parent, hosts, err := findParent(z.Name.FQDN(), req)
 	if err != nil {
 		out.State = dnszone.DelegationUnknown
@@ -180,6 +194,12 @@ func (zc *zoneCheck) queryParent(ctx context.Context, zone, host string, req fun
 	slices.Sort(p.NS)
 	p.NS = slices.Compact(p.NS)
 
+	isNS := func(rr dns.RR) bool { return rr.Header().Rrtype == dns.TypeNS }
+	if zc.unattended && len(p.NS) == 0 && !m.Authoritative && slices.ContainsFunc(m.Ns, isNS) {
+		p.Error = "it refers to the servers of another zone"
+		return p
+	}
+
 	for _, rr := range m.Extra {
 		name := dnsquery.NormalizeName(rr.Header().Name)
 		switch rr := rr.(type) {
@@ -250,6 +270,10 @@ func (zc *zoneCheck) queryServers(ctx context.Context, out *dnszone.Delegation, 
 			}
 
 			s.Addresses = append([]string{}, s.Addresses...)
+			if zc.unattended && zc.isNode(*s) { // it counts even while it is down, so do not wait for it
+				return
+			}
+
 			m, err := zc.Query(ctx, zc.WithPort(s.Addresses), true, false, zone, dns.TypeSOA)
 			switch {
 			case err != nil:

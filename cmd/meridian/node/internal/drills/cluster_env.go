@@ -39,6 +39,10 @@ type ClusterEnv struct {
 	Tails         func(context.Context, []tail.Query) []*tail.Curve
 	CallWebhook   func(context.Context, notification.WebhookCall) (code int, err error)
 	PatroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
+
+	// Recheck looks up the entry points of the services at some targets. It returns s with the results, and how many of
+	// the known entry points were and were not decided.
+	Recheck func(ctx context.Context, s *policy.State, targets []policy.Target) (next *policy.State, decided, undecided int)
 }
 
 // Windows reads the nodes' TTL windows and departures.

@@ -25,6 +25,7 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *
 		}
 	}
 
+	list = append(list, env.checkBypasses(ctx, s, plan)...)
 	list = append(list, env.forecastCapacity(ctx, s, plan))
 	return append(list, env.CheckClients(s, plan)...)
 }

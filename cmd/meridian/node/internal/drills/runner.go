@@ -227,6 +227,10 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 
 // startScheduled starts the scheduled drills that are due, once for each scheduled time.
 func (d *Runner) startScheduled(ctx context.Context, s *policy.State) {
+	if s.Cluster.SchedulesPaused {
+		return
+	}
+
 	now := d.Clock()
 	var fresh []string
 	for name, o := range s.DrillPlans.All {

@@ -155,7 +155,7 @@ type Probing struct {
 	// Exec maps the program names that [exec monitors](/docs/traffic/monitors#run-a-script-exec) use to absolute paths. No other programs
 	// may run.
 	Exec map[string]string `json:"exec,omitempty"`
-	// Resolvers lists the resolvers for endpoints' hostnames and for finding parent zones, each as `IP:PORT`. Without
+	// Resolvers lists the resolvers for endpoints' hostnames, monitors' hosts and parent zones, each as `IP:PORT`. Without
 	// it, the node uses the system's. Connections to other members and to receivers always use those in
 	// `/etc/resolv.conf`.
 	Resolvers []string `json:"resolvers,omitempty"`

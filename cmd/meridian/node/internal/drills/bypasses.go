@@ -1,0 +1,35 @@
+package drills
+
+import (
+	"context"
+	"fmt"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
+)
+
+// checkBypasses checks that the clients of a plan's targets still ask the cluster. It returns no check if none of their
+// names has ever led here.
+func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
+	var targets []policy.Target
+	for _, id := range plan.Targets() {
+		if t, err := policy.ParseTarget(id); err == nil {
+			targets = append(targets, t)
+		}
+	}
+
+	s, decided, undecided := env.Recheck(ctx, s, targets)
+	if texts := assess.BypassesOf(s).At(s, targets...); len(texts) > 0 {
+		list = append(list, policy.DrillCheck{Name: drill.CheckBypass, Result: policy.CheckWarn, Text: strings.Join(texts, "; ")})
+	} else if decided > 0 && undecided == 0 {
+		list = append(list, policy.DrillCheck{Name: drill.CheckBypass, Result: policy.CheckOK, Text: "the hosts and zones that have led to Meridian still do"})
+	}
+
+	if undecided > 0 {
+		text := fmt.Sprintf("the drill cannot tell whether clients still ask Meridian: %d of %d lookups gave no result", undecided, decided+undecided)
+		list = append(list, policy.DrillCheck{Name: drill.CheckUnresolved, Result: policy.CheckOK, Text: text})
+	}
+	return list
+}
