@@ -126,7 +126,11 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 		}
 	}
 
+	bypasses := s.bypasses.of(state, v)
+	facts.Notes = append(facts.Notes, bypasses...)
+
 	a.Verdict = renderVerdict(tail.Judge(traffic.query, evidence, limit, facts))
+	a.Verdict.Bypasses = bypasses
 	a.Verdict.ServedThrough = twins.InUse[:min(len(twins.InUse), maxVerdictRows)]
 	a.Verdict.Skipped = off.render(state, skipped[:min(len(skipped), maxVerdictRows)], v.ID)
 

@@ -48,6 +48,7 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		return
 	}
 
+	warnings = append(warnings, activationWarnings(state, from)...)
 	body.Access = params.Access
 	body.Controls = params.Controls == nil || *params.Controls
 	body.Force = params.Force
@@ -69,6 +70,11 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings(c)...)
 		s.writeJSON(c, http.StatusOK, r)
 	}
+}
+
+// ResumeDrillSchedules lets the scheduled drills that a restore has paused start again.
+func (s *server) ResumeDrillSchedules(c *gin.Context, params api.ResumeDrillSchedulesParams) {
+	s.proposeBody(c, "", params.IdempotencyKey, nil, change.ResumeSchedules{})
 }
 
 // planRestore responds with a preview of a restore.

@@ -2858,6 +2858,29 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
+  /bypasses/{name}/dismiss:
+    post:
+      operationId: dismissBypass
+      tags: [zones]
+      summary: Dismiss the warning that a host or zone leads elsewhere
+      description: For a move that was intended. The name raises nothing until it has led to Meridian again.
+      parameters:
+        - {name: name, in: path, required: true, description: 'The host or zone, as the warning gives it.', schema: {type: string}, example: www.example.com}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /drill-schedules/resume:
+    post:
+      operationId: resumeDrillSchedules
+      tags: [drills]
+      summary: Resume scheduled drills after a restore
+      description: Restoring another cluster's backup pauses them. The runs that were due meanwhile are left out.
+      parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
   /cluster/former-addresses/{host}/keep:
     post:
       operationId: keepFormerAddress
@@ -6959,6 +6982,7 @@ components:
         more: {type: integer, description: The number of rows not listed.}
         servedThrough: {type: array, items: {type: string}, description: Up to 200 undrained endpoints that services use and that have a drained address or host name.}
         skipped: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain.'}
+        bypasses: {type: array, items: {type: string}, description: 'The parts of `text` about hosts and zones that no longer lead to Meridian, so that the drain does not move their clients. They do not change `result`.'}
         stillAnswering: {type: array, items: {type: string}, description: Up to 200 services that use the target and now answer with one of `servedThrough`.}
       examples: [{"result": "unknown", "text": "traffic not measured", "below": 0.01, "rows": [{"endpoint": "endpoint/web/a", "state": "unknown", "complete": false}]}]
     TrafficRow:
@@ -8573,7 +8597,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}

@@ -32,7 +32,7 @@ var requiredRoles = func() map[string]string {
 			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
 		},
 		policy.RoleOperator: {
-			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume",
+			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume", "POST /bypasses/:name/dismiss",
 			"PUT /latency", "PUT /load", "PUT /signals/:name", "DELETE /signals/:name", "POST /beacons", "DELETE /sources", "DELETE /load/peaks",
 			"POST /notifications/:name/test", "POST /drills", "POST /drills/:id/abort", "POST /drills/:id/approve",
 		},
@@ -50,6 +50,7 @@ var requiredRoles = func() map[string]string {
 			"PUT /queries", "PUT /secrets/:name", "DELETE /secrets/:name", "DELETE /cluster/members/:node", "POST /cluster/upgrade", "POST /cluster/step-down", "GET /tokens", "POST /tokens", "DELETE /tokens/:id",
 			"GET /debug", "POST /backup", "POST /restore", "PUT /secrets/:name/binding", "DELETE /secrets/:name/binding", "GET /secret-access",
 			"GET /audit/node", "GET /users", "POST /users", "PATCH /users/:name", "DELETE /users/:name", "GET /access/oidc", "PUT /access/oidc", "DELETE /access/oidc",
+			"POST /drill-schedules/resume",
 			"POST /tsig-keys", "PATCH /tsig-keys/:name", "DELETE /tsig-keys/:name", "POST /tsig-keys/:name/roll", "POST /tsig-keys/:name/retire",
 			"POST /zones/:zone/dnssec/import", "POST /zones/:zone/dnssec/export", "POST /zones/:zone/dnssec/foreign", "POST /zones/:zone/dnssec/override",
 		},

@@ -162,6 +162,9 @@ var examples = map[string]example{
 	"stepDown":       {path: "/cluster/step-down?from=ns1&to=ns2"},
 	"removeMember":   {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
 
+	"dismissBypass":        {path: "/bypasses/www.example.org/dismiss", before: recordBypass},
+	"resumeDrillSchedules": {path: "/drill-schedules/resume"},
+
 	"suggestNameservers": {path: "/suggestions/nameservers", body: `{"zones":["example.com"],"add":["gtm3=ns3"]}`},
 	"keepFormerAddress": {path: "/cluster/former-addresses/192.0.2.3/keep", before: func(r *rig) {
 		r.node.SetUnreachable("ns3", true)

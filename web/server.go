@@ -80,6 +80,7 @@ type server struct {
 	longPolls       atomic.Int64 // long polls in progress
 	answerMaps      answerMapCache
 	revoked         revokedTokens
+	bypasses        bypassCache
 	touching        sync.Map // the IDs of the tokens whose use is being recorded
 	endpointNames   endpointCache
 	endpointHosts   endpointCache

@@ -2908,6 +2908,9 @@ type DrainVerdict struct {
 	// Below The threshold, as a share from 0 to 1.
 	Below float64 `json:"below"`
 
+	// Bypasses The parts of `text` about hosts and zones that no longer lead to Meridian, so that the drain does not move their clients. They do not change `result`.
+	Bypasses []string `json:"bypasses,omitempty,omitzero"`
+
 	// Floor The rate that passes whatever its share is.
 	Floor float64 `json:"floor,omitempty,omitzero"`
 
@@ -9085,7 +9088,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `panic`, `last-resort`, `cascading` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -11018,6 +11021,17 @@ type CreateBackupParams struct {
 	XPassphrase XPassphrase `json:"X-Passphrase,omitempty,omitzero"`
 }
 
+// DismissBypassParams defines parameters for DismissBypass.
+type DismissBypassParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
 // GetCapacityParams defines parameters for GetCapacity.
 type GetCapacityParams struct {
 	// Lose Up to 32 targets to lose, one at a time. By default, every region and provider.
@@ -11378,6 +11392,17 @@ type PutDrillPlanParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// ResumeDrillSchedulesParams defines parameters for ResumeDrillSchedules.
+type ResumeDrillSchedulesParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // StartDrillParams defines parameters for StartDrill.
@@ -13199,6 +13224,13 @@ type ClientInterface interface {
 	// Corresponds with POST /beacons (the `PostBeacon` operationId).
 	PostBeacon(ctx context.Context, body PostBeaconJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// DismissBypass Dismiss the warning that a host or zone leads elsewhere
+	//
+	// For a move that was intended. The name raises nothing until it has led to Meridian again.
+	//
+	// Corresponds with POST /bypasses/{name}/dismiss (the `DismissBypass` operationId).
+	DismissBypass(ctx context.Context, name string, params *DismissBypassParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// GetCapacity Predict the loads after losing a region or provider
 	//
 	// Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
@@ -13650,6 +13682,13 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /drill-plans/{name}/preflight (the `PreflightDrill` operationId).
 	PreflightDrill(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ResumeDrillSchedules Resume scheduled drills after a restore
+	//
+	// Restoring another cluster's backup pauses them. The runs that were due meanwhile are left out.
+	//
+	// Corresponds with POST /drill-schedules/resume (the `ResumeDrillSchedules` operationId).
+	ResumeDrillSchedules(ctx context.Context, params *ResumeDrillSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListDrills List drill runs
 	//
@@ -15799,6 +15838,23 @@ func (c *Client) PostBeacon(ctx context.Context, body PostBeaconJSONRequestBody,
 	return c.Client.Do(req)
 }
 
+// DismissBypass Dismiss the warning that a host or zone leads elsewhere
+//
+// For a move that was intended. The name raises nothing until it has led to Meridian again.
+//
+// Corresponds with POST /bypasses/{name}/dismiss (the `DismissBypass` operationId).
+func (c *Client) DismissBypass(ctx context.Context, name string, params *DismissBypassParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDismissBypassRequest(c.Server, name, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // GetCapacity Predict the loads after losing a region or provider
 //
 // Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
@@ -16721,6 +16777,23 @@ func (c *Client) PutDrillPlan(ctx context.Context, name string, params *PutDrill
 // Corresponds with GET /drill-plans/{name}/preflight (the `PreflightDrill` operationId).
 func (c *Client) PreflightDrill(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewPreflightDrillRequest(c.Server, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ResumeDrillSchedules Resume scheduled drills after a restore
+//
+// Restoring another cluster's backup pauses them. The runs that were due meanwhile are left out.
+//
+// Corresponds with POST /drill-schedules/resume (the `ResumeDrillSchedules` operationId).
+func (c *Client) ResumeDrillSchedules(ctx context.Context, params *ResumeDrillSchedulesParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewResumeDrillSchedulesRequest(c.Server, params)
 	if err != nil {
 		return nil, err
 	}
@@ -21362,6 +21435,62 @@ func NewPostBeaconRequestWithBody(server string, contentType string, body io.Rea
 	return req, nil
 }
 
+// NewDismissBypassRequest constructs an http.Request for the DismissBypass method
+func NewDismissBypassRequest(server string, name string, params *DismissBypassParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/bypasses/%s/dismiss", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
 // NewGetCapacityRequest constructs an http.Request for the GetCapacity method
 func NewGetCapacityRequest(server string, params *GetCapacityParams) (*http.Request, error) {
 	var err error
@@ -23633,6 +23762,55 @@ func NewPreflightDrillRequest(server string, name string) (*http.Request, error)
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewResumeDrillSchedulesRequest constructs an http.Request for the ResumeDrillSchedules method
+func NewResumeDrillSchedulesRequest(server string, params *ResumeDrillSchedulesParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/drill-schedules/resume")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil

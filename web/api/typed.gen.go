@@ -1292,6 +1292,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /beacons (the `PostBeacon` operationId).
 	PostBeaconWithResponse(ctx context.Context, body PostBeaconJSONRequestBody, reqEditors ...RequestEditorFn) (*PostBeaconResponse, error)
 
+	// DismissBypassWithResponse Dismiss the warning that a host or zone leads elsewhere
+	//
+	// For a move that was intended. The name raises nothing until it has led to Meridian again.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /bypasses/{name}/dismiss (the `DismissBypass` operationId).
+	DismissBypassWithResponse(ctx context.Context, name string, params *DismissBypassParams, reqEditors ...RequestEditorFn) (*DismissBypassResponse, error)
+
 	// GetCapacityWithResponse Predict the loads after losing a region or provider
 	//
 	// Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
@@ -1795,6 +1804,15 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /drill-plans/{name}/preflight (the `PreflightDrill` operationId).
 	PreflightDrillWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*PreflightDrillResponse, error)
+
+	// ResumeDrillSchedulesWithResponse Resume scheduled drills after a restore
+	//
+	// Restoring another cluster's backup pauses them. The runs that were due meanwhile are left out.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /drill-schedules/resume (the `ResumeDrillSchedules` operationId).
+	ResumeDrillSchedulesWithResponse(ctx context.Context, params *ResumeDrillSchedulesParams, reqEditors ...RequestEditorFn) (*ResumeDrillSchedulesResponse, error)
 
 	// ListDrillsWithResponse List drill runs
 	//
@@ -4486,6 +4504,62 @@ func (r PostBeaconResponse) ContentType() string {
 	return ""
 }
 
+// DismissBypassResponse200Headers the declared response headers of an HTTP 200 response for DismissBypass
+type DismissBypassResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type DismissBypassResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *DismissBypassResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DismissBypassResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DismissBypassResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DismissBypassResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DismissBypassResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DismissBypassResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DismissBypassResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // GetCapacityResponse200Headers the declared response headers of an HTTP 200 response for GetCapacity
 type GetCapacityResponse200Headers struct {
 	XIndex uint64
@@ -6484,6 +6558,62 @@ func (r PreflightDrillResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r PreflightDrillResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ResumeDrillSchedulesResponse200Headers the declared response headers of an HTTP 200 response for ResumeDrillSchedules
+type ResumeDrillSchedulesResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type ResumeDrillSchedulesResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ResumeDrillSchedulesResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ResumeDrillSchedulesResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ResumeDrillSchedulesResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ResumeDrillSchedulesResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ResumeDrillSchedulesResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ResumeDrillSchedulesResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ResumeDrillSchedulesResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16006,6 +16136,21 @@ func (c *ClientWithResponses) PostBeaconWithResponse(ctx context.Context, body P
 	return ParsePostBeaconResponse(rsp)
 }
 
+// DismissBypassWithResponse Dismiss the warning that a host or zone leads elsewhere
+//
+// For a move that was intended. The name raises nothing until it has led to Meridian again.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /bypasses/{name}/dismiss (the `DismissBypass` operationId).
+func (c *ClientWithResponses) DismissBypassWithResponse(ctx context.Context, name string, params *DismissBypassParams, reqEditors ...RequestEditorFn) (*DismissBypassResponse, error) {
+	rsp, err := c.DismissBypass(ctx, name, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDismissBypassResponse(rsp)
+}
+
 // GetCapacityWithResponse Predict the loads after losing a region or provider
 //
 // Scales the clients' weights to the reported loads. A prediction that needs a load that was not reported is unknown.
@@ -16796,6 +16941,21 @@ func (c *ClientWithResponses) PreflightDrillWithResponse(ctx context.Context, na
 		return nil, err
 	}
 	return ParsePreflightDrillResponse(rsp)
+}
+
+// ResumeDrillSchedulesWithResponse Resume scheduled drills after a restore
+//
+// Restoring another cluster's backup pauses them. The runs that were due meanwhile are left out.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /drill-schedules/resume (the `ResumeDrillSchedules` operationId).
+func (c *ClientWithResponses) ResumeDrillSchedulesWithResponse(ctx context.Context, params *ResumeDrillSchedulesParams, reqEditors ...RequestEditorFn) (*ResumeDrillSchedulesResponse, error) {
+	rsp, err := c.ResumeDrillSchedules(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseResumeDrillSchedulesResponse(rsp)
 }
 
 // ListDrillsWithResponse List drill runs
@@ -20672,6 +20832,59 @@ func ParsePostBeaconResponse(rsp *http.Response) (*PostBeaconResponse, error) {
 	return response, nil
 }
 
+// ParseDismissBypassResponse parses an HTTP response from a DismissBypassWithResponse call
+func ParseDismissBypassResponse(rsp *http.Response) (*DismissBypassResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DismissBypassResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers DismissBypassResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
 // ParseGetCapacityResponse parses an HTTP response from a GetCapacityWithResponse call
 func ParseGetCapacityResponse(rsp *http.Response) (*GetCapacityResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -22434,6 +22647,59 @@ func ParsePreflightDrillResponse(rsp *http.Response) (*PreflightDrillResponse, e
 		}
 		response.ApplicationproblemJSONDefault = &dest
 
+	}
+
+	return response, nil
+}
+
+// ParseResumeDrillSchedulesResponse parses an HTTP response from a ResumeDrillSchedulesWithResponse call
+func ParseResumeDrillSchedulesResponse(rsp *http.Response) (*ResumeDrillSchedulesResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ResumeDrillSchedulesResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ResumeDrillSchedulesResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
 	}
 
 	return response, nil

@@ -47,6 +47,9 @@ type ServerInterface interface {
 	// PostBeacon Submit one client's latency measurements
 	// (POST /beacons)
 	PostBeacon(c *gin.Context)
+	// DismissBypass Dismiss the warning that a host or zone leads elsewhere
+	// (POST /bypasses/{name}/dismiss)
+	DismissBypass(c *gin.Context, name string, params DismissBypassParams)
 	// GetCapacity Predict the loads after losing a region or provider
 	// (GET /capacity)
 	GetCapacity(c *gin.Context, params GetCapacityParams)
@@ -146,6 +149,9 @@ type ServerInterface interface {
 	// PreflightDrill Run a drill's preflight checks and preview which clients would move
 	// (GET /drill-plans/{name}/preflight)
 	PreflightDrill(c *gin.Context, name string)
+	// ResumeDrillSchedules Resume scheduled drills after a restore
+	// (POST /drill-schedules/resume)
+	ResumeDrillSchedules(c *gin.Context, params ResumeDrillSchedulesParams)
 	// ListDrills List drill runs
 	// (GET /drills)
 	ListDrills(c *gin.Context)
@@ -938,6 +944,55 @@ func (siw *ServerInterfaceWrapper) PostBeacon(c *gin.Context) {
 	}
 
 	siw.Handler.PostBeacon(c)
+}
+
+// DismissBypass operation middleware
+func (siw *ServerInterfaceWrapper) DismissBypass(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "name" -------------
+	var name string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", c.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter name: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params DismissBypassParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.DismissBypass(c, name, params)
 }
 
 // GetCapacity operation middleware
@@ -2295,6 +2350,46 @@ func (siw *ServerInterfaceWrapper) PreflightDrill(c *gin.Context) {
 	}
 
 	siw.Handler.PreflightDrill(c, name)
+}
+
+// ResumeDrillSchedules operation middleware
+func (siw *ServerInterfaceWrapper) ResumeDrillSchedules(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ResumeDrillSchedulesParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ResumeDrillSchedules(c, params)
 }
 
 // ListDrills operation middleware
@@ -6905,6 +7000,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/auth/oidc/login", wrapper.BeginOIDC)
 	router.POST(options.BaseURL+"/backup", wrapper.CreateBackup)
 	router.POST(options.BaseURL+"/beacons", wrapper.PostBeacon)
+	router.POST(options.BaseURL+"/bypasses/:name/dismiss", wrapper.DismissBypass)
 	router.GET(options.BaseURL+"/capacity", wrapper.GetCapacity)
 	router.POST(options.BaseURL+"/capacity", wrapper.PlanCapacity)
 	router.GET(options.BaseURL+"/certificates", wrapper.ListCertificates)
@@ -6938,6 +7034,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/drafts/:id/reviews", wrapper.ReviewDraft)
 	router.GET(options.BaseURL+"/drained", wrapper.GetDrained)
 	router.GET(options.BaseURL+"/drill-plans/:name/preflight", wrapper.PreflightDrill)
+	router.POST(options.BaseURL+"/drill-schedules/resume", wrapper.ResumeDrillSchedules)
 	router.GET(options.BaseURL+"/drills", wrapper.ListDrills)
 	router.POST(options.BaseURL+"/drills", wrapper.StartDrill)
 	router.GET(options.BaseURL+"/drills/:id", wrapper.GetDrill)

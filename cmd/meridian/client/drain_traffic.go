@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -75,6 +76,15 @@ func verdictText(v api.Control) string {
 		return curveOf(v.Tail).String()
 	}
 	return v.Verdict.Text
+}
+
+// unmeasuredVerdict describes a drain whose TTL window has closed, and whose traffic nothing measures.
+func unmeasuredVerdict(v api.Control) string {
+	parts := []string{notMeasuredText}
+	if v.Verdict != nil {
+		parts = append(parts, v.Verdict.Bypasses...)
+	}
+	return strings.Join(parts, "; ")
 }
 
 // trafficWaitText says why drain --until-below is still waiting. Unless live is set, the text changes only in steps of
@@ -164,7 +174,7 @@ func printTail(w io.Writer, v api.Control) {
 		} else if closed && trafficLeft(v, &drainWait{requireSafe: true}) { // all its servers are switched off
 			fmt.Fprintln(w, "safe to power off:", v.Verdict.Text)
 		} else if closed {
-			fmt.Fprintln(w, notMeasuredText)
+			fmt.Fprintln(w, unmeasuredVerdict(v))
 		}
 		return
 	}

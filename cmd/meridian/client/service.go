@@ -32,7 +32,7 @@ meridian describe service/NAME, and to edit those, meridian get config and apply
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(serviceCreateCommand(g), serviceListCommand(g), serviceUpdateCommand(g), serviceDeleteCommand(g))
+	c.AddCommand(serviceCreateCommand(g), serviceListCommand(g), serviceUpdateCommand(g), serviceDeleteCommand(g), serviceDismissCommand(g))
 	return c
 }
 

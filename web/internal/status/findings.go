@@ -30,7 +30,7 @@ func (v *survey) findingProblems() (list []problem) {
 			list = append(list, v.describeDepleted(f))
 		case f.Code == assess.ControlRefused, f.Code == assess.NoDestination:
 			list = append(list, v.describeScheduled(f))
-		case k.State == assess.StateDegraded:
+		case k.State == assess.StateDegraded, f.Code == assess.Bypassed:
 			list = append(list, v.describeFindings(f))
 		default:
 			byCode[f.Code] = append(byCode[f.Code], f)

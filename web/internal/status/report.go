@@ -143,7 +143,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	if reachesLeader(cluster) { // otherwise there is a line about the leader
 		problems = append(problems, awaitReceivers()...)
 	}
-	problems = slices.Concat(problems, nameserverProblems(from.State), tokenAdvice(from), auditAdvice(from), keepNamesAdvice(from.State))
+	problems = slices.Concat(problems, nameserverProblems(from.State), scheduleProblems(from.State), tokenAdvice(from), auditAdvice(from), keepNamesAdvice(from.State))
 	problems = append(problems, backupAdvice(cluster, from.State)...)
 
 	sortProblems(problems)

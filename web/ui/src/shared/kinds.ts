@@ -79,6 +79,8 @@ const phrases: Record<string, string> = {
   'member.put': 'added or updated node %',
   'member.delete': 'removed node %',
   'address.keep': 'kept former address %',
+  'bypass.dismiss': 'dismissed the warning about %',
+  'schedules.resume': 'resumed scheduled drills',
   'verdict.resume': 'resumed %',
   'signal.put': 'set signal %',
   'signal.delete': 'cleared signal %',

@@ -32,7 +32,7 @@ or an abort condition becomes true. It always removes its own controls.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(drillPlansCommand(g), drillPreflightCommand(g), drillStartCommand(g), drillListCommand(g), drillShowCommand(g), drillActionCommand(g, "abort"), drillActionCommand(g, "approve"), drillReportCommand(g))
+	c.AddCommand(drillPlansCommand(g), drillPreflightCommand(g), drillStartCommand(g), drillListCommand(g), drillShowCommand(g), drillActionCommand(g, "abort"), drillActionCommand(g, "approve"), drillReportCommand(g), drillResumeCommand(g))
 	return c
 }
 

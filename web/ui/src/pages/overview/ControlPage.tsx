@@ -142,6 +142,7 @@ export default function ControlPage() {
           {c.problem}
         </Alert>
       )}
+      {c.verdict?.bypasses?.map((text) => <Alert key={text} variant="light" color="yellow" title="Some clients do not ask Meridian">{text}.</Alert>)}
       {c.tail && c.verdict && <VerdictPanel verdict={c.verdict} />}
       {c.tail && <TailPanel tail={c.tail} />}
       <Facts control={c} />

@@ -1,0 +1,75 @@
+package web_test
+
+import (
+	"bytes"
+	"context"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/notification"
+)
+
+// recordBypass records that www.example.org has led to a service, and no longer does.
+func recordBypass(r *rig) {
+	for _, elsewhere := range []string{"", "it does not exist"} {
+		found := map[string]policy.EntryPoint{"host/www.example.org": {Service: "www.example.com", Elsewhere: elsewhere}}
+		if _, err := r.node.Propose(context.Background(), change.Change{Body: change.RecordEntryPoints{Found: found}}); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+}
+
+// checkMention checks whether a response contains a text.
+func checkMention(t *testing.T, res response, text string, want bool) {
+	t.Helper()
+	if strings.Contains(string(res.body), text) != want {
+		t.Errorf("containing %q is %v, want %v: %s", text, !want, want, res.body)
+	}
+}
+
+func TestBypassIsNamedUntilDismissed(t *testing.T) {
+	r := newStatusRig(t)
+	recordBypass(r)
+	checkMention(t, r.call("GET", "/status", ""), "meridian service dismiss www.example.org", true)
+	checkMention(t, r.call("GET", "/status", ""), `"urgent"`, false)
+
+	r.send("POST", "/controls", `{"target":"region/us-east","action":"drain","reason":"test"}`).wantStatus(201)
+	var verdict string
+	for id := range r.node.State().Controls.All {
+		verdict = "/controls/" + id + "/verdict"
+	}
+	checkMention(t, r.call("GET", verdict, ""), "; www.example.org no longer leads to www.example.com", true)
+
+	r.call("POST", "/bypasses/a..b/dismiss", "").wantStatus(400)
+	r.call("POST", "/bypasses/WWW.example.org./dismiss", "").wantStatus(200)
+	checkMention(t, r.call("GET", "/status", ""), "www.example.org", false)
+	checkMention(t, r.call("GET", verdict, ""), "www.example.org", false)
+}
+
+func TestRestoreElsewhereNamesWhatItActivates(t *testing.T) {
+	r := newLoadedRig(t)
+	putDrillPlan(r)
+	checkMention(t, r.restore("", r.takeBackup("")).wantStatus(200), "scheduled drills", false)
+
+	from := r.node.State().Clone()
+	from.Cluster.ID = "other"
+	pager := notification.Receiver{Name: "pager", Webhook: &notification.WebhookReceiver{URL: "https://ops.example.com/"}}
+	from.Receivers.Set("pager", policy.Object[notification.Receiver]{Spec: pager})
+
+	var file bytes.Buffer
+	if _, err := (change.Backup{}).Write(&file, from); err != nil {
+		t.Fatal(err)
+	}
+
+	for _, query := range []string{"?dryRun=true", ""} {
+		res := r.restore(query, file.String()).wantStatus(200)
+		checkMention(t, res, "notifications: pager", true)
+		checkMention(t, res, "pauses scheduled drills (away)", true)
+	}
+
+	checkMention(t, r.call("GET", "/status", ""), "meridian drill resume", true)
+	r.call("POST", "/drill-schedules/resume", "").wantStatus(200)
+	checkMention(t, r.call("GET", "/status", ""), "meridian drill resume", false)
+}
