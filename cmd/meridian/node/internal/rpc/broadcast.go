@@ -19,6 +19,8 @@ type Client struct {
 	Silence func(id string) time.Duration
 	// Call makes one call, as CallJSON does. Simulations replace it.
 	Call func(ctx context.Context, addr, name string, in, out any) error
+	// Leader returns the leader, or the zero value if there is none. It may be nil.
+	Leader func() policy.Member
 }
 
 // SilentAfter is how long a member may send no report before broadcasts stop waiting for it. Reports come at least once
