@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -108,6 +109,16 @@ type DeletedServer struct {
 
 // GivesWay reports whether the control lets its working endpoints serve clients for whom nothing else works.
 func (c *Control) GivesWay() bool { return c.GiveWay || c.AwaitsDestination }
+
+// CreationIndex returns the log index of the change that created the control, or 0 if its ID does not tell.
+func (c *Control) CreationIndex() uint64 {
+	id, _, _ := strings.Cut(strings.TrimPrefix(c.ID, "c"), "-") // c17-2 is the second control created at index 17
+	index, err := strconv.ParseUint(id, 10, 64)
+	if err != nil {
+		return 0
+	}
+	return index
+}
 
 // Active reports whether the control currently has an effect.
 func (c *Control) Active() bool {

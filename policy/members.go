@@ -45,7 +45,12 @@ type Member struct {
 	DNSAddress string `json:"dnsAddress,omitempty"`
 	// Memory is how many bytes the node may use. It is 0 for an agent, if it is unknown, and below feature.Memory.
 	Memory int64 `json:"memory,omitempty"`
+	// Witness marks a node that votes and probes, but has no DNS addresses. From feature.Witnesses.
+	Witness bool `json:"witness,omitempty"`
 }
+
+// ServesDNS reports whether the member is a nameserver, which agents and witnesses are not.
+func (m Member) ServesDNS() bool { return !m.Agent && !m.Witness }
 
 // Check validates the description that a member gives of itself.
 func (m Member) Check() error {
@@ -70,6 +75,9 @@ func (m Member) Check() error {
 	}
 	if m.Absent && !m.Agent {
 		return apierr.Errorf(apierr.Invalid, `node %s cannot be marked absent, because it is a full node; "absent" applies only to probe-only agents that have stopped reporting`, m.Node)
+	}
+	if m.Witness && (m.Agent || len(m.DNS) > 0 || m.DNSAddress != "") {
+		return apierr.Errorf(apierr.Invalid, "%s cannot be a witness, because it is an agent or has DNS addresses", m.Node)
 	}
 	if len(m.DNS) > 100 || m.Budget < 0 {
 		return apierr.Errorf(apierr.Invalid, "the cluster member's settings are out of range: it has %d addresses for DNS (at most 100 are allowed), and a limit of %d probes a second (which must not be negative)", len(m.DNS), m.Budget)

@@ -149,6 +149,7 @@ type State struct {
 	Undrains         *cowtree.Tree[int64]  // by target: the state clock at which a drain has just ended; empty below feature.Undrains
 
 	FormerAddresses *cowtree.Tree[FormerAddress] // by HostOf; empty below feature.Nodes
+	Stops           *cowtree.Tree[Stop]          // by member ID; empty below feature.Witnesses
 
 	AuditKept *cowtree.Tree[auditlog.Record] // evicted from Audit; see auditlog.AppendAndKeep; empty below feature.KeptEntries
 }

@@ -80,6 +80,7 @@ var Tables = func() (list []Table) {
 		table[NameLoss]{'0', 64, func(s *State) **cowtree.Tree[NameLoss] { return &s.NameLosses }},
 		table[int64]{'^', 65, func(s *State) **cowtree.Tree[int64] { return &s.Undrains }},
 		table[FormerAddress]{'@', 66, func(s *State) **cowtree.Tree[FormerAddress] { return &s.FormerAddresses }},
+		table[Stop]{'_', 71, func(s *State) **cowtree.Tree[Stop] { return &s.Stops }},
 		table[string]{'+', 67, func(s *State) **cowtree.Tree[string] { return &s.Registrants }},
 		table[EmptiedDrain]{'-', 68, func(s *State) **cowtree.Tree[EmptiedDrain] { return &s.EmptiedDrains }},
 		table[auditlog.Record]{'=', 69, func(s *State) **cowtree.Tree[auditlog.Record] { return &s.AuditKept }},

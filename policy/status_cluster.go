@@ -50,6 +50,9 @@ type MemberStatus struct {
 	Clock       *ClockDifference `json:"clock,omitempty"`   // nil for the responding node
 	Certificate *NodeCertificate `json:"certificate,omitempty"`
 	Withheld    []string         `json:"withheld,omitempty"` // the targets that it alone keeps out of its answers
+
+	// Stopped says who has stated that an unreachable node is off, and when.
+	Stopped string `json:"stopped,omitempty"`
 }
 
 // ClockDifference is how far a member's wall clock is ahead of the responding node's.

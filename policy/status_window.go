@@ -127,6 +127,8 @@ type NodeWindow struct {
 	StillServed []string  `json:"stillServed,omitempty"`
 	AppliedAt   time.Time `json:"-"`
 	Pending     bool      `json:"-"` // it has published, but has not yet computed which endpoints left its answers
+	// Stopped says whose word the times rest on, if the node is off. It counts as having published when it stopped.
+	Stopped string `json:"stopped,omitempty"`
 }
 
 // MergeNodeWindows combines the nodes' parts into the cluster's TTL window.
@@ -205,9 +207,16 @@ func (w Window) Facts() (f tail.Facts) {
 	case len(w.StillServed) > 0:
 		f.Obstacles = []string{"answers still contain " + strings.Join(w.StillServed[:min(len(w.StillServed), 3)], ", ")}
 	case w.State == WindowIncomplete:
-		f.Doubts = []string{"cannot reach " + strings.Join(w.Unreachable(), ", ") + ", which may still answer with the drained addresses"}
+		f.Doubts = []string{"cannot reach " + strings.Join(w.Unreachable(), ", ") + ", which may still answer with the drained addresses (" +
+			tail.ConfirmAdvice(w.Unreachable()) + ")"}
 	case w.State != WindowDrained:
 		f.Obstacles = []string{"the TTL window has not closed"}
+	}
+
+	for i := range w.Nodes {
+		if word := w.Nodes[i].Stopped; word != "" {
+			f.Notes = append(f.Notes, word)
+		}
 	}
 	return f
 }
@@ -283,6 +292,7 @@ type NodeDeparture struct {
 	MaxTTL      uint32    `json:"maxTTL"`
 	ClosesAt    time.Time `json:"closesAt"`
 	LastAnswer  time.Time `json:"lastAnswerAt,omitzero"`
+	Stopped     string    `json:"stopped,omitempty"` // as in NodeWindow
 }
 
 // Departures holds the departures that the reachable nodes reported, newest first.
@@ -306,7 +316,7 @@ type Period struct{ From, To time.Time }
 // Unconfirmed returns the nodes that may not have followed a removal, sorted: those that could not be asked, and
 // those that have no record of it. A node that was cut off until the endpoint returned has none.
 func (d *Departures) Unconfirmed(gone *Departure) []string {
-	nodes := slices.Clone(d.Missing)
+	nodes := d.MissingFrom(*gone)
 	if gone.By == "" || gone.DecidedAt.IsZero() { // each node decided on its own
 		return nil
 	}
@@ -322,6 +332,14 @@ func (d *Departures) Unconfirmed(gone *Departure) []string {
 
 	slices.Sort(nodes)
 	return nodes
+}
+
+// MissingFrom returns the nodes that could not be asked, except for those whose stop settles all of some removals.
+func (d *Departures) MissingFrom(list ...Departure) []string {
+	return slices.DeleteFunc(slices.Clone(d.Missing), func(node string) bool {
+		stopped := func(n NodeDeparture) bool { return n.Node == node && n.Stopped != "" }
+		return len(list) > 0 && !slices.ContainsFunc(list, func(gone Departure) bool { return !slices.ContainsFunc(gone.Nodes, stopped) })
+	})
 }
 
 // Replaces reports whether d is a leaderless node's own removal of the endpoint that gone removed on the other nodes.

@@ -22,6 +22,10 @@ const exchangeTimeout = 2 * time.Second
 
 // notify sends a secondary a NOTIFY for a zone, and returns an error unless it is acknowledged.
 func (s *Server) notify(ctx context.Context, to policy.Secondary, zone dnszone.Name, soa dnszone.RRset) error {
+	if s.cfg.NoNotify {
+		return nil
+	}
+
 	m := new(dns.Msg).SetNotify(zone.FQDN())
 	header := dns.RR_Header{Name: zone.FQDN(), Rrtype: dns.TypeSOA, Class: dns.ClassINET, Rdlength: uint16(len(soa.Data[0]))}
 	if hint, _, err := dns.UnpackRRWithHeader(header, soa.Data[0], 0); err == nil { // saves an up-to-date secondary the SOA query

@@ -50,6 +50,9 @@ type Config struct {
 
 	// OnSerial is called when all of a zone's secondaries have been seen to have at least a serial. It may be nil.
 	OnSerial func(zone dnszone.Name, serial uint32)
+
+	// NoNotify makes the server only check the secondaries' serials, for a node from which they cannot transfer.
+	NoNotify bool
 }
 
 // Server serves outgoing zone transfers and notifies secondaries, for one node.

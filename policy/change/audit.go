@@ -28,7 +28,7 @@ var unaudited = map[string]bool{
 // auditOnly lists the kinds of change that get an entry in the audit log although they edit nothing that it covers.
 var auditOnly = map[string]bool{
 	"dnssec.export": true, "backup.create": true, "cluster.step-down": true, "probe.trial": true, "address.keep": true,
-	"bypass.dismiss": true, "schedules.resume": true,
+	"bypass.dismiss": true, "schedules.resume": true, "member.confirm-stopped": true,
 }
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it

@@ -50,6 +50,12 @@ var nonConfigTables = []auditTable{
 		return c.Decision()
 	}),
 	treeTable("member/", func(s *policy.State) *cowtree.Tree[policy.Member] { return s.Members }, func(m policy.Member) any { return m }),
+	treeTable("stop/", func(s *policy.State) *cowtree.Tree[policy.Stop] { return s.Stops }, func(v policy.Stop) any {
+		if v.Shutdown != nil {
+			v.Shutdown = &policy.Shutdown{At: v.Shutdown.At} // the rest may be large
+		}
+		return v
+	}),
 	treeTable("signal/", func(s *policy.State) *cowtree.Tree[policy.Signal] { return s.Signals }, func(v policy.Signal) any { return v }),
 	treeTable("switch/", func(s *policy.State) *cowtree.Tree[policy.Switch] { return s.Switches }, func(v policy.Switch) any {
 		v.Person = ""

@@ -88,7 +88,7 @@ func (b StartCanary) apply(tx *txn) error {
 func (tx *txn) checkCanaryNodes(p *apierr.Problems, id string, nodes []string) {
 	serving := map[string]bool{}
 	for _, m := range tx.Members.All {
-		serving[m.Node] = serving[m.Node] || !m.Agent
+		serving[m.Node] = serving[m.Node] || m.ServesDNS()
 	}
 
 	if len(nodes) == 0 {

@@ -62,7 +62,7 @@ func (b RaiseFeature) apply(tx *txn) error {
 // that do not support it.
 func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 	if len(f.Behind) > 0 {
-		return nil, apierr.Errorf(apierr.Conflict, "the new features (feature level %d) cannot be switched on until every member supports them, and these members run an older version or have only just restarted: %s", feature.Latest, strings.Join(f.Behind, ", "))
+		return nil, apierr.Errorf(apierr.Conflict, "the new features (feature level %d) cannot be switched on until every member supports them, and these members run an older version or have only just restarted: %s; upgrade them, or run meridian cluster remove for any that is gone for good", feature.Latest, strings.Join(f.Behind, ", "))
 	}
 	return &RaiseFeature{Level: feature.Latest}, nil
 }
@@ -110,6 +110,7 @@ func (b DeleteMember) apply(tx *txn) error {
 		return apierr.Errorf(apierr.NotFound, "there is no member with id %q", b.ID)
 	}
 
+	tx.Stops.Delete(b.ID)
 	tx.Removed.Set(b.ID, tx.Clock)
 	tx.retireAddresses(tx.base)
 	return nil

@@ -40,6 +40,7 @@ func (b RecoverCluster) apply(tx *txn) error {
 
 	for _, id := range lost {
 		tx.Members.Delete(id)
+		tx.Stops.Delete(id)
 		tx.Removed.Set(id, policy.RemovedByRecovery)
 	}
 

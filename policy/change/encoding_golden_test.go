@@ -137,6 +137,9 @@ func sampleChanges(t testingT) []Change {
 		with(&NoteKeyExport{name("example.com")}),
 		with(&NoteBackup{"ns1"}),
 		with(&NoteStepDown{"ns2"}),
+		with(&ConfirmStopped{[]StoppedNode{{"6f1c", "ns3", 17}}}),
+		with(&ReportShutdown{"6f1c", sampleShutdown}),
+		with(&EndStop{"6f1c", 17}),
 		with(&TouchToken{"0a1b2c3d"}),
 		with(&RecordEntryPoints{map[string]policy.EntryPoint{wwwHost: leadsElsewhere}, []string{"zone/example.org"}}),
 		with(&DismissBypass{"www.example.org"}),
@@ -426,6 +429,10 @@ func TestStateGolden(t *testing.T) {
 	states["state-undrains"].Undrains.Set("region/us", 1)
 	states["state-entries"] = policy.NewState()
 	states["state-entries"].EntryPoints.Set(wwwHost, leadsElsewhere)
+	states["state-stops"] = policy.NewState()
+	states["state-stops"].Stops.Set("6f1c", policy.Stop{
+		Node: "ns3", Index: 18, Confirmed: &policy.StopConfirmation{At: 1, Actor: "t", Served: 17}, Shutdown: &sampleShutdown,
+	})
 	states["state-failing"] = policy.NewState()
 	states["state-failing"].FailingReceivers.Set("ops", "refused")
 	states["state-former"] = policy.NewState()

@@ -70,6 +70,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	if granted := needsGrants(b); granted != "" {
 		what, level = granted, feature.Grants
 	}
+	if m, ok := bodyValue(b).(PutMember); ok && m.Witness {
+		what = "a witness"
+	}
 	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleDrainStatus {
 		what, level = "the role "+t.Role, feature.Tail
 	}
@@ -110,6 +113,9 @@ func CheckProposal(s *policy.State, b Body) error {
 
 // memberLevel returns the feature level that a member's settings need.
 func memberLevel(m policy.Member) int {
+	if m.Witness {
+		return feature.Witnesses
+	}
 	if m.Memory != 0 {
 		return feature.Memory
 	}

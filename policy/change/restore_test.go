@@ -337,11 +337,12 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.NameLosses = lossesState().NameLosses
 	zones.AuditKept = keptState().AuditKept
 	zones.Registrants, zones.EmptiedDrains = registrationsState().Registrants, registrationsState().EmptiedDrains
+	zones.Stops.Set("m1", policy.Stop{Node: "ns1", Shutdown: &sampleShutdown})
 	zones.FailingReceivers.Set("ops", "refused")
 	zones.EntryPoints.Set(wwwHost, leadsHere)
 	zones.Undrains.Set("region/us", 1)
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})
-	leave := strings.Fields(`IDs Removed Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
+	leave := strings.Fields(`IDs Removed Stops Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts
 		Switches Paces Schedules Flats Resolutions Arrivals Released Certificates Updates Lingering FailingReceivers`)
 	for _, f := range reflect.VisibleFields(reflect.TypeFor[policy.State]()) {
 		if !strings.HasPrefix(f.Type.String(), "*cowtree.Tree[") {

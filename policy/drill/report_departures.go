@@ -112,7 +112,7 @@ func mergeDepartures(v *policy.EvacuationReport, list []policy.Departure, seen [
 		for _, n := range dep.Nodes {
 			e := nodes[n.Node]
 			e.Node = n.Node
-			e.Reachable = true
+			e.Reachable = n.Stopped == ""
 			e.MaxTTL = max(e.MaxTTL, n.MaxTTL)
 			e.Published = max(e.Published, nanos(n.PublishedAt))
 			e.Closes = max(e.Closes, nanos(n.ClosesAt))
@@ -156,7 +156,7 @@ func LaggingSecondaries(list []policy.Departure) []string {
 // confirmDepartures returns list plus the equivalent removals by nodes in island mode, and the nodes that may have gone
 // on returning any of the endpoints. A node that published a state has also followed all earlier decisions.
 func confirmDepartures(list []policy.Departure, d *policy.Departures) (all []policy.Departure, unconfirmed []string) {
-	all, unconfirmed = slices.Clone(list), slices.Clone(d.Missing)
+	all, unconfirmed = slices.Clone(list), d.MissingFrom(list...)
 	for _, other := range d.Items {
 		if other.Cause == policy.DepartureIsland && slices.ContainsFunc(list, func(dep policy.Departure) bool { return sameFailure(&other, &dep, d) }) {
 			all = append(all, other)

@@ -163,9 +163,18 @@ func (c *Curve) Distrust(nodes []string) {
 	for i := range c.Rows {
 		if r := &c.Rows[i]; r.Kind == Requests && r.Complete {
 			r.Complete = false
-			r.Problem = "cannot reach " + strings.Join(nodes, ", ") + ", which may have more logs"
+			r.Problem = "cannot reach " + strings.Join(nodes, ", ") + ", which may have more logs (" + ConfirmAdvice(nodes) + ")"
 		}
 	}
 	slices.SortFunc(c.Rows, worstFirst)
 	c.Problem = c.Rows[0].Problem
+}
+
+// ConfirmAdvice says how to end a wait that some unreachable nodes hold up.
+func ConfirmAdvice(nodes []string) string {
+	subject := "it is"
+	if len(nodes) > 1 {
+		subject = "they are"
+	}
+	return "if " + subject + " off, run meridian cluster confirm-stopped " + strings.Join(nodes, " ")
 }

@@ -36,7 +36,8 @@ type JoinRequest struct {
 	Agent  bool `json:"agent,omitempty"`
 	Budget int  `json:"budget,omitempty"` // the most probes per second that it sends; 0 for no limit
 
-	Memory int64 `json:"memory,omitempty"` // bytes that a node may use; 0 if unknown
+	Memory  int64 `json:"memory,omitempty"`  // bytes that a node may use; 0 if unknown
+	Witness bool  `json:"witness,omitempty"` // the node serves no DNS
 
 	// Key is the join key that the joiner proved it knows. The server sets it, to support single-use tokens.
 	Key []byte `json:"-"`

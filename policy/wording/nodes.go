@@ -1,0 +1,72 @@
+package wording
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// A SiteRisk describes a region without which the cluster has no majority.
+type SiteRisk struct {
+	Summary string // a sentence without its full stop
+	Effect  string // what stops with the region, as a clause
+	Next    string // a sentence without its full stop
+}
+
+// SiteRiskOf reports whether a region holds at least half of several voters, and describes that.
+func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
+	voters, byRegion, serving := 0, map[string]int{}, map[string]bool{}
+	for _, m := range members {
+		if m.Voter {
+			voters++
+			byRegion[m.Region]++
+		}
+		if m.ServesDNS() {
+			serving[m.Region] = true
+		}
+	}
+
+	regions := slices.DeleteFunc(slices.Sorted(maps.Keys(byRegion)), func(region string) bool {
+		return region == "" || 2*byRegion[region] < voters
+	})
+	if voters < 2 || len(regions) == 0 {
+		return risk, false
+	}
+
+	lost := regions[0]
+	risk.Summary = fmt.Sprintf("Region %s holds %d of the %d voters", lost, byRegion[lost], voters)
+	risk.Next = "Add a voter in another place; meridian join --witness is enough"
+	if more := 2*byRegion[lost] + 1 - voters; more > 1 {
+		risk.Next = fmt.Sprintf("Add %d voters outside %s, or move nodes, so that each region has fewer than half; "+
+			"the one in a third place can be a witness (meridian join --witness)", more, lost)
+	}
+	if len(regions) == 2 {
+		lost = "either"
+		risk.Summary = fmt.Sprintf("Regions %s and %s each hold half of the voters", regions[0], regions[1])
+	}
+
+	risk.Effect = "if " + lost + " is lost, there is no majority: changes, drains, drills and failover plans stop, and so do " +
+		"writers with unconfirmed: refuse. Clients still fail over, other writers follow a promotion, and pages are sent"
+	for _, region := range regions {
+		if len(serving) == 1 && serving[region] {
+			risk.Effect = "if " + region + " is lost, there is no majority and no nameserver: DNS, failover, changes and drains all stop"
+			risk.Next = "Spread the nodes over three regions, with nameservers in at least two"
+		}
+	}
+	return risk, true
+}
+
+// ConfirmedStop says who has stated that a node is off. stop must have a confirmation.
+func ConfirmedStop(s *policy.State, stop *policy.Stop) string {
+	return fmt.Sprintf("%s confirmed at %s that %s is stopped", Actor(s, stop.Confirmed.Actor), stopTime(stop.Confirmed.At), stop.Node)
+}
+
+// Shutdown says when a node reported its shutdown. stop must have that report.
+func Shutdown(stop *policy.Stop) string {
+	return fmt.Sprintf("%s reported at %s that it was shutting down", stop.Node, stopTime(stop.Shutdown.At))
+}
+
+func stopTime(clock int64) string { return time.Unix(0, clock).UTC().Format(time.DateTime) + "Z" }
