@@ -100,6 +100,9 @@ func printRecoveryStatus(out io.Writer, cfg *node.Config, r *node.Recovery) stri
 	}
 
 	warning := fmt.Sprintf("This is permanent: %s becomes a single-node cluster.", cfg.Node)
+	if cfg.Witness {
+		warning += " It is a witness, so no member serves DNS until another node joins."
+	}
 	if len(lost) > 0 {
 		warning += fmt.Sprintf(" Recent changes that reached only %s will be lost, even if they were acknowledged.", strings.Join(lost, " and "))
 	}

@@ -122,6 +122,11 @@ func (n *Node) ForceExpel(ctx context.Context, label string, c change.Change) (p
 	return n.members.RemoveMember(ctx, label, true, c)
 }
 
+// StopConfirmation returns the change which states that some nodes are off, or an error if one of them is seen to run.
+func (n *Node) StopConfirmation(ctx context.Context, names []string) (change.ConfirmStopped, error) {
+	return n.stops.Confirmation(ctx, names)
+}
+
 // StepDown implements [web.LeaderMover].
 func (n *Node) StepDown(ctx context.Context, from, to string) (previous, leader string, err error) {
 	return n.members.StepDown(ctx, from, to)

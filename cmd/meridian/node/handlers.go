@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/update"
 	"github.com/meridian-gtm/meridian/dnsserver"
@@ -40,6 +41,8 @@ func (n *Node) registerPeerHandlers() {
 	n.port.Handle(requests.Call, rpc.JSONHandler(n.requests.Local))
 	n.port.Handle(pathmtu.Call, pathmtu.Handle)
 	n.port.Handle(delegation.Call, n.entryPoints.HandleLookup)
+	n.port.Handle(stops.Call, rpc.JSONHandler(n.stops.Contacts))
+	n.port.Handle(rpc.CallForward, rpc.ForwardHandler(n.peers, n.State))
 	n.port.Handle("settle", n.confirmer.HandleConfirm)
 	n.port.Handle(dnsreach.CallAnswers, n.dnsReach.HandleAnswers)
 	n.port.Handle("can-sign", func(context.Context, string, []byte) ([]byte, error) {

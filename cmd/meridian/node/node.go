@@ -37,6 +37,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
@@ -155,6 +156,7 @@ type Node struct {
 	incidents   *incidents.Recorder
 	recorder    *window.Recorder
 	windows     *window.Service
+	stops       *stops.Service
 	residual    *window.Residual
 	requests    *requests.Watcher
 	traffic     *traffic.Queries

@@ -180,7 +180,10 @@ func (n *Node) openDNS() error {
 	}
 
 	var err error
-	if n.sockets, err = dnsserver.Listen(cfg, n.opts.Sockets...); err != nil {
+	if n.cfg.Witness { // it still compiles the answers, for the API and for its duties as the leader
+		n.sockets = &dnsserver.Sockets{}
+		restart.CloseAll(n.opts.Sockets)
+	} else if n.sockets, err = dnsserver.Listen(cfg, n.opts.Sockets...); err != nil {
 		return fmt.Errorf("DNS: %w", err)
 	}
 
@@ -225,6 +228,7 @@ func (n *Node) openRecorder() {
 func (n *Node) openBreakGlass() {
 	n.breakGlass = &breakglass.Controller{
 		AuditLog: datadir.NewAuditLog(n.cfg.DataDir), Label: n.cfg.Node, Dir: n.dir, Log: n.log, Now: time.Now,
+		Witness:  n.cfg.Witness,
 		State:    n.publisher.ServedState,
 		CaughtUp: func() bool { return n.freshness.Lag().For == 0 },
 		Leader: func() string {

@@ -59,7 +59,9 @@ func (n *Node) Run(ctx context.Context) error {
 		n.applyState(n.journal.Initial)
 	}
 
-	work, workCtx := errgroup.WithContext(ctx)
+	work, workCtx := errgroup.WithContext(outer)
+	work.Go(func() error { return n.awaitShutdown(ctx, workCtx) })
+
 	portCtx, closePort := context.WithCancel(outer)
 	defer closePort()
 
@@ -121,6 +123,7 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.paths.Run(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
 	work.Go(func() error { return n.losses.Run(workCtx) })
+	work.Go(func() error { return n.stops.Run(workCtx) })
 	work.Go(func() error { return n.awaitRestart(workCtx) })
 
 	work.Go(func() error { // the long-lived group ends early only on failure, which stops the node
@@ -150,6 +153,18 @@ func (n *Node) Run(ctx context.Context) error {
 		return restart.InProcess(ctx, stopDNS, n.runAgain(), n.log)
 	}
 	return err
+}
+
+// awaitShutdown returns ctx's error once ctx is done and the node has reported what it last served, which needs the work
+// to go on. It returns nil if the work ends first.
+func (n *Node) awaitShutdown(ctx, work context.Context) error {
+	select {
+	case <-ctx.Done():
+		n.stops.ReportShutdown(work)
+		return ctx.Err()
+	case <-work.Done():
+		return nil
+	}
 }
 
 // runTelemetry keeps the census and the history of loads, and sends dnstap samples, until ctx is done.

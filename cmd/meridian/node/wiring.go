@@ -22,6 +22,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/status"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
@@ -44,6 +45,7 @@ func (n *Node) connect() {
 	n.connectNotifier()
 	n.connectCluster()
 	n.connectReporting()
+	n.connectStops()
 	n.connectAlerting()
 	n.connectZones()
 	n.connectStatus()
@@ -158,7 +160,7 @@ func (n *Node) connectReporting() {
 		Snapshot: served, Yield: n.yield, ClockAhead: n.members.ClockAhead, Onset: n.drillEnv.FailureOnset,
 		Departures: n.drillEnv.Departures, Logs: n.requests.Logs,
 		Current: func() bool { return n.freshness.Lag().For == 0 },
-		CutOff:  func() bool { return n.freshness.Behind() > 0 },
+		CutOff:  func() bool { return n.freshness.Behind() > 0 && !n.cfg.Witness }, // no client gets a witness's view
 	})
 	n.recorder.Tracker.OnRemovals = n.incidents.NoteSwap
 
@@ -166,6 +168,21 @@ func (n *Node) connectReporting() {
 		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal,
 		Log:   n.log,
 		Audit: func(a auditlog.LocalEntry) error { return n.breakGlass.Note(a) },
+	}
+}
+
+// connectStops lets TTL windows close without a direct reply from every node. It must follow connectReporting.
+func (n *Node) connectStops() {
+	n.stops = &stops.Service{
+		Actor: n.actor(), State: n.State, Peers: n.peers, Clock: n.clock, Log: n.log, Ages: n.vantage.Reports.Ages,
+		Leaderless: n.leaders.Leaderless, Propose: n.Propose, Settle: n.Settle, LastServed: n.windows.LastServed,
+		CheckStopped: n.dnsReach.CheckStopped, Served: func() uint64 { return n.publisher.ServedPosition().Index },
+	}
+	n.windows.Stops, n.residual.Stops = n.stops.Of, n.stops.Of
+
+	n.peers.Leader = func() policy.Member {
+		m, _ := n.State().Members.Get(n.leaders.LeaderID())
+		return m
 	}
 }
 
@@ -189,7 +206,7 @@ func (n *Node) connectZones() {
 	n.outgoing = transfers.NewOutgoing(transfers.OutgoingDeps{
 		Node: n.cfg.Node, State: n.State, Changed: n.Changed, AwaitPublished: n.publisher.Wait, Peers: n.peers,
 		DNS: n.dns, Unseal: n.dir.Unseal, TSIGKey: n.tsigKey, Guard: guard, OnSerial: n.recorder.Tracker.NoteSerial,
-		Log: n.log,
+		Log: n.log, Witness: n.cfg.Witness,
 	}, n.port, n.registry)
 	n.incoming = &transfers.Incoming{
 		ID: n.id.Get, State: n.State, Peers: n.peers, Leaders: n.leaders, AddressOf: n.members.AddressOf,

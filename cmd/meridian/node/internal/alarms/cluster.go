@@ -55,6 +55,12 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it; see /docs/operate/emergencies#replace-the-clusters-ca", expiryDate(c.Authority))
 	}
 
+	witnessLeads := func(m policy.MemberStatus) bool { return m.Witness && m.Reachable && m.Node == c.Leader }
+	mayAnswer := func(m policy.MemberStatus) bool { return m.ServesDNS() && m.Reachable }
+	if slices.ContainsFunc(c.Members, witnessLeads) && !slices.ContainsFunc(c.Members, mayAnswer) {
+		a.RaiseCritical("no-nameserver", "only witnesses can be reached, and they serve no DNS; start a nameserver, or join a node without --witness")
+	}
+
 	addMixedVersions(c, a)
 }
 
@@ -93,6 +99,8 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 	switch {
 	case c.Leader == "" && othersLeader != "" && c.Withholding:
 		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it misses their changes, and leaves DNS queries to them; check that %[2]s can connect to its cluster port, and meanwhile use another node", c.Node, othersLeader)
+	case c.Leader == "" && slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ID == c.ID && m.Witness }):
+		a.RaiseCritical("no-leader", "the witness %s has no leader, and reaches %d of %d voting nodes; it serves no DNS, so ask a nameserver what clients get, or run meridian dig NAME", c.Node, reached, voters)
 	case c.Leader == "" && othersLeader != "":
 		a.RaiseCritical("no-leader", "%s has no leader, although other nodes follow %s: it still serves DNS, but misses their changes; check its other alarms and its link to %[2]s, and meanwhile use another node", c.Node, othersLeader)
 	case c.Leader == "":

@@ -40,6 +40,7 @@ const changeTimeout = 2 * time.Second
 type Controller struct {
 	*datadir.AuditLog // records break-glass actions and refused calls
 	Label             string
+	Witness           bool
 	Dir               *datadir.Dir
 	Log               *slog.Logger
 	Now               func() time.Time
@@ -162,6 +163,9 @@ func (ctl *Controller) all() []policy.Control {
 // Drain puts a drain in force on this node alone, and returns once the node serves it. If c has the ID of a drain that
 // is in force, it returns that one instead. An empty ID is replaced by a random one.
 func (ctl *Controller) Drain(ctx context.Context, c policy.Control, duration units.Duration) (policy.Control, error) {
+	if ctl.Witness {
+		return c, ctl.witnessError()
+	}
 	if leader := ctl.Leader(); leader != "" {
 		return c, apierr.Errorf(apierr.Conflict, "the cluster has a leader (%s) and this node is up to date, so a local drain (an emergency drain on this node only) is not needed: drain with an operator token (meridian drain %s)", leader, c.Target)
 	}
@@ -314,4 +318,9 @@ func (ctl *Controller) Warnings() (list []string) {
 		list = append(list, s.warning())
 	}
 	return list
+}
+
+// witnessError refuses an action that would seem to move clients, but could not.
+func (ctl *Controller) witnessError() error {
+	return apierr.Errorf(apierr.Conflict, "%s is a witness and serves no DNS, so this would move no clients; run it on each nameserver", ctl.Label)
 }

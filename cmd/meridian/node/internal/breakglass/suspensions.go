@@ -49,6 +49,8 @@ func (ctl *Controller) Suspend(ctx context.Context, id string) (until time.Time,
 	eased := snapshot.Local{Suspended: []string{id}}
 
 	switch {
+	case ctl.Witness:
+		return until, ctl.witnessError()
 	case !ctl.CanSuspend():
 		return until, apierr.Errorf(apierr.Conflict, "this node is up to date, so lift %s with an operator token (meridian undrain %[1]s)", id)
 	case !ok:

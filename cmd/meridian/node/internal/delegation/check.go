@@ -77,7 +77,7 @@ func (c *Checker) Check(ctx context.Context, zone dnszone.Name, resolver netip.A
 // newCheck returns a check that uses this node's resolvers.
 func (c *Checker) newCheck(s *policy.State) *zoneCheck {
 	// The guard keeps probes away from this node and from private addresses, but the nodes are the servers to check.
-	nodes := find.Nodes(s, "")
+	nodes := find.Nameservers(s, "")
 	client := dnsquery.Client{Guard: c.Guard, Exempt: dnsListeners(nodes, c.Listen), Port: "53", Resolvers: c.Resolvers}
 	if len(client.Resolvers) == 0 {
 		client.Resolvers = dnsquery.SystemResolvers()

@@ -107,7 +107,7 @@ func (w *Watcher) poll(ctx context.Context, s *policy.State, req lookupRequest) 
 	}
 
 	local := func(ctx context.Context) (results, error) { return w.lookUp(ctx, req), nil }
-	replies := rpc.Broadcast(ctx, w.Peers, find.Nodes(s, ""), req.Timeout+replyMargin, Call, req, local)
+	replies := rpc.Broadcast(ctx, w.Peers, find.Nameservers(s, ""), req.Timeout+replyMargin, Call, req, local)
 	for _, key := range req.Keys {
 		var votes []policy.EntryPoint
 		for _, r := range replies {

@@ -151,7 +151,7 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 	}
 
 	local := func(context.Context) (bool, error) { return i.DNS.CanSign() == nil, nil }
-	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nodes(s, ""), rpc.ConfirmTimeout, "can-sign", nil, local) {
+	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nameservers(s, ""), rpc.ConfirmTimeout, "can-sign", nil, local) {
 		if !r.Value {
 			list = append(list, "node "+r.Node)
 		}

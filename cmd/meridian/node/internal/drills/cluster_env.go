@@ -74,7 +74,9 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 
 	nodes := env.Settle(ctx, index)
 	for _, p := range nodes {
-		switch {
+		switch stop, _ := s.Stops.Get(p.ID); {
+		case !p.Reachable && stop.Confirmed != nil:
+			until = timing.Later(until, time.Now().Add(env.clock().Until(stop.Confirmed.At)))
 		case p.PublishedAt.After(until):
 			until = p.PublishedAt
 		case p.PublishedAt.IsZero() && p.Reachable:

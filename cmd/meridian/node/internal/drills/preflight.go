@@ -103,7 +103,10 @@ func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.Dri
 
 	left := 0
 	for _, m := range c.Members {
-		if !m.Agent && m.Reachable && !silent[m.Node] {
+		if m.Witness && silent[m.Node] {
+			return policy.DrillCheck{Name: drill.CheckServers, Result: policy.CheckFail, Text: m.Node + " is a witness, and gives no answers to silence; name another node"}
+		}
+		if m.ServesDNS() && m.Reachable && !silent[m.Node] {
 			left++
 		}
 	}

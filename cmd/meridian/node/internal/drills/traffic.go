@@ -44,7 +44,7 @@ func (d *Runner) awaitTraffic(ctx context.Context, r *policy.Drill, step int) (p
 			facts = d.destinationFacts(endpoints)
 		}
 		if len(lost) > 0 {
-			facts.Doubts = []string{"cannot reach " + strings.Join(lost, ", ")}
+			facts.Doubts = []string{"cannot reach " + strings.Join(lost, ", ") + " (" + tail.ConfirmAdvice(lost) + ")"}
 		}
 
 		twins := twinsOf(s, r.Plan.Targets(), endpoints)

@@ -19,6 +19,11 @@ func Nodes(s *policy.State, except string) []policy.Member {
 	return list
 }
 
+// Nameservers is like [Nodes], but also leaves out the witnesses.
+func Nameservers(s *policy.State, except string) []policy.Member {
+	return slices.DeleteFunc(Nodes(s, except), func(m policy.Member) bool { return m.Witness })
+}
+
 // Vantages returns all members, since both nodes and agents probe.
 func Vantages(s *policy.State) []policy.Member {
 	var list []policy.Member

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
@@ -188,7 +189,7 @@ func (a *reporter) failoverReport(
 
 	f.Undecided = f.Elected != 0 && !confirmed && f.Committed == 0
 	f.Minority = f.Undecided && a.isMinority(slices.Sorted(maps.Keys(first.seenBy)), first.From)
-	a.addNodes(&f, first, d)
+	a.addNodes(s, &f, first, d)
 
 	f.Unconfirmed = append(f.Unconfirmed, drill.LaggingSecondaries(departures)...)
 	for i := range departures {
@@ -201,15 +202,19 @@ func (a *reporter) failoverReport(
 	return nil, 0
 }
 
-// addNodes adds each node's part in a wave to a failover, with what the other nodes' test queries saw of that node's
+// addNodes adds each nameserver's part in a wave to a failover, with what the other nodes' test queries saw of its
 // answers. A node that did not make all the removals is listed as unconfirmed.
-func (a *reporter) addNodes(f *drill.Failover, w *wave, d *policy.Departures) {
+func (a *reporter) addNodes(s *policy.State, f *drill.Failover, w *wave, d *policy.Departures) {
 	decided := map[int64]bool{}
 	for _, p := range w.removals {
 		decided[p.Decided] = true
 	}
 
 	for _, node := range sortedSet(slices.AppendSeq(slices.Clone(a.nodes), maps.Keys(w.seenBy))) {
+		if m, _ := find.Member(s, node, ""); m.Witness {
+			continue
+		}
+
 		part, complete := w.partOf(a.story, node)
 		part.Reachable = complete || !slices.Contains(d.Missing, node)
 		for _, o := range d.Outside {

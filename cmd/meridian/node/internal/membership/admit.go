@@ -77,6 +77,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 		ID: r.NodeID, Node: r.NodeLabel, Region: r.Region, Cluster: r.ClusterAddr, API: r.APIAddr, DNS: r.DNS, Feature: r.Feature, Agent: r.Agent, Budget: r.Budget,
 		DNSAddress: r.DNSAddress, Memory: r.Memory,
 	}, s.Feature)
+	next.Witness = r.Witness // refused below its level, because drains would wait for it
 
 	body := change.PutMember{Member: next}
 	if err := next.Check(); err != nil {

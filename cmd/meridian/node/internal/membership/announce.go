@@ -113,6 +113,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 		member.DNS = nil
 		member.DNSAddress = ""
 		member.Memory = 0
+		member.Witness = false
 	}
 	if reflect.DeepEqual(member, record) {
 		return nil, nil

@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/raftstore"
@@ -31,7 +32,8 @@ var ErrNotCalled = errors.New("the other nodes cannot connect to this one")
 // Enrollment prepares the data of a new node before its first start, which then needs neither bootstrap nor a token.
 // The data takes effect with Commit, as a whole or not at all.
 type Enrollment struct {
-	Config nodeconfig.Config // the node's, but with the directory in which the data is prepared
+	Config  nodeconfig.Config // the node's, but with the directory in which the data is prepared
+	Members []policy.Member   // of the cluster, including this node; set by Join
 
 	dir  *datadir.Dir
 	lock *os.File
@@ -131,6 +133,12 @@ func (e *Enrollment) Join(ctx context.Context, addr, token string, retrying func
 	})
 	if err != nil {
 		return 0, err
+	}
+
+	e.Members = reply.Members
+	if e.Config.Witness && slices.ContainsFunc(e.Members, func(m policy.Member) bool { return m.ID == id && !m.Witness }) {
+		err := fmt.Errorf("the node at %s is too old to admit a witness; upgrade every member, and run meridian cluster upgrade", addr)
+		return 0, errors.Join(err, cancelJoin(ctx, port, addr, reply, key))
 	}
 
 	limit, cancel := context.WithTimeout(ctx, enrollTimeout)

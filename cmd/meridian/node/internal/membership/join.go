@@ -145,6 +145,7 @@ func joinRequest(c nodeconfig.Config, id string, csr []byte) peer.JoinRequest {
 	return peer.JoinRequest{
 		NodeID: id, NodeLabel: member.Node, Region: member.Region, ClusterAddr: member.Cluster, APIAddr: member.API,
 		DNS: member.DNS, DNSAddress: nodeconfig.DNSAddress(c), CSR: csr, Feature: member.Feature, Budget: member.Budget,
+		Witness: c.Witness,
 	}
 }
 

@@ -296,6 +296,7 @@ func (m *Manager) ownRecord() policy.Member {
 	member := MemberRecord(m.Config, m.ID.Get())
 	member.DNSAddress = nodeconfig.DNSAddress(m.Config)
 	member.Memory = m.Memory
+	member.Witness = m.Config.Witness
 	return member
 }
 
@@ -311,10 +312,13 @@ func atLevel(member policy.Member, level int) policy.Member {
 	if level < feature.Memory || member.Agent {
 		member.Memory = 0
 	}
+	if level < feature.Witnesses {
+		member.Witness = false
+	}
 	return member
 }
 
-// MemberRecord returns the member record of a node with the given configuration and ID. It lacks the DNS address, which
+// MemberRecord returns the member record of a node with the given configuration and ID. It lacks the fields that
 // not every feature level can store.
 func MemberRecord(c nodeconfig.Config, id string) policy.Member {
 	return policy.Member{

@@ -29,6 +29,10 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, force bool, c 
 		return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q; meridian cluster status lists them", label)
 	case member.ID == m.ID.Get():
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
+	case member.ServesDNS() && len(find.Nameservers(m.State(), member.ID)) == 0 && !force:
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is the last node that serves DNS, because the others are witnesses; join another node first, or one under the same name", label)
+	case member.Voter && countVoters(m.State()) == 2 && (m.ReportedRecently(member.ID) || m.Leaders.Leaderless() > 0):
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is one of two voters, and the other alone is no majority, so it cannot be removed; join a third node first, or stop both and run meridian recover on the one that stays", label)
 	case !member.Agent && m.ReportedRecently(member.ID): // an agent neither votes nor serves DNS, so it may be running
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
 	case !member.Agent && m.mayBeRunning(member.ID):
@@ -49,6 +53,15 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, force bool, c 
 		_, _ = m.Publisher.Wait(limit, out.Index) // so that later writes do not wait for the removed node
 	}
 	return out, err
+}
+
+func countVoters(s *policy.State) (n int) {
+	for _, member := range s.Members.Refs {
+		if member.Voter {
+			n++
+		}
+	}
+	return n
 }
 
 // ForceRemove removes a member permanently, without checking whether it still runs. It leaves Raft first, so that it

@@ -1,6 +1,8 @@
 package membership
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -57,5 +59,19 @@ func TestRemovedNodeStopsBeforeItWritesToDisk(t *testing.T) {
 	m.CheckRemoved(peer.NotMemberError("m2"), "192.0.2.1:7946")
 	if !stoppedFirst || !m.RemovalRecorded() || !m.IsRemoved() {
 		t.Errorf("stopped first: %v, recorded: %v, removed: %v; want all three", stoppedFirst, m.RemovalRecorded(), m.IsRemoved())
+	}
+}
+
+func TestRemovalThatWouldStrandTheCluster(t *testing.T) {
+	for want, witness := range map[string]bool{"the last node that serves DNS": true, "run meridian recover": false} {
+		s := nodetest.State(2)
+		s.Members.Set("m1", policy.Member{ID: "m1", Node: "ns1", Voter: true, Witness: witness})
+		reports := vantage.NewReportTable()
+		reports.Add(nodetest.Report(s, "m2", 1, policy.Up, policy.Up, policy.Up))
+
+		m := New(Deps{ID: new(ID), State: func() *policy.State { return s }, Reports: reports})
+		if _, err := m.RemoveMember(t.Context(), "ns2", false, change.Change{}); !strings.Contains(fmt.Sprint(err), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
 	}
 }

@@ -36,6 +36,8 @@ type Config struct {
 	// Role is `node`, or `agent` for a [member that only probes](/docs/operate/nodes#add-an-agent), and runs no DNS, API or
 	// Raft. Default `node`.
 	Role string `json:"role,omitempty"`
+	// Witness makes a node a [witness](/docs/operate/nodes#add-a-witness), which votes and probes, but serves no DNS.
+	Witness bool `json:"witness,omitempty"`
 	// Region is the region from which the node probes, as named in the configuration. A monitor's `vantages` and
 	// `quorum` refer to it.
 	Region string `json:"region,omitempty"`
@@ -210,7 +212,11 @@ func (c *Config) setDefaults() {
 	}
 
 	if c.Role != RoleAgent {
+		listen := c.DNS.Listen
 		c.DNS = c.DNS.WithDefaults()
+		if c.Witness {
+			c.DNS.Listen = listen
+		}
 		if c.API.Listen == "" {
 			c.API.Listen = "127.0.0.1:8080"
 		}
@@ -262,6 +268,10 @@ func (c *Config) Validate() error {
 		c.validateAgent(&p)
 	default:
 		p.Add("/role", "%q is not a role; use node or agent", c.Role)
+	}
+
+	if c.Witness {
+		c.validateWitness(&p)
 	}
 
 	if t := c.API.TLS; t != nil && (t.Cert == "" || t.Key == "") {
@@ -355,6 +365,19 @@ func (c *Config) validateExposure(p *apierr.Problems, why string) {
 
 // maxBudget is the upper limit of probing.budget.
 const maxBudget = 1_000_000
+
+// validateWitness rejects settings that do not apply to a witness.
+func (c *Config) validateWitness(p *apierr.Problems) {
+	if c.Role == RoleAgent {
+		p.Add("/witness", `a witness votes on changes, which an agent does not; remove "witness" or "role: agent"`)
+	}
+	if len(c.DNS.Listen) > 0 || len(c.DNS.TLS.Listen) > 0 || c.DNS.Advertise != "" {
+		p.Add("/dns", `a witness does not serve DNS; remove the "dns" section, or "witness: true"`)
+	}
+	if c.Cluster.Bootstrap {
+		p.Add("/cluster/bootstrap", "a witness cannot start a cluster; start with a node that serves DNS, and list it in cluster.join")
+	}
+}
 
 // validateAgent rejects settings that do not apply to an agent.
 func (c *Config) validateAgent(p *apierr.Problems) {

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
@@ -25,10 +26,12 @@ type Confirmer struct {
 }
 
 // Confirm waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
-// node's result.
+// nameserver's result. It waits for witnesses too, because they serve the API.
 func (c *Confirmer) Confirm(ctx context.Context, index uint64) []policy.Publication {
 	local := func(ctx context.Context) (policy.Publication, error) { return c.ConfirmLocal(ctx, index), nil }
 	replies := rpc.Broadcast(ctx, c.Peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, "settle", rpc.ConfirmRequest{Index: index}, local)
+	replies = slices.DeleteFunc(replies, func(r rpc.Reply[policy.Publication]) bool { return r.Witness })
+
 	list := make([]policy.Publication, len(replies))
 	for i, r := range replies {
 		list[i] = r.Value

@@ -16,6 +16,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // statusTimeout is how long a member whose reports still arrive may take to give its status. It allows for a few lost
@@ -120,6 +121,10 @@ func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 		st.LastHeard = units.Duration(time.Since(svc.Started))
 		if age, ok := found.ages[r.ID]; ok {
 			st.LastHeard = age
+		}
+
+		if stop, _ := svc.State().Stops.Get(r.ID); stop.Confirmed != nil && !st.Reachable {
+			st.Stopped = wording.ConfirmedStop(svc.State(), &stop)
 		}
 
 		for _, seen := range r.Value.Expiring {

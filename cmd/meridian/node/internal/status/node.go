@@ -28,6 +28,8 @@ func (svc *Service) Ready() error {
 		return errors.New("this node's copy of the cluster's data differed from the majority's, so the node is not ready; it will be ready again after it rejoins the cluster and fetches a correct copy")
 	case svc.Stranded.Withholding():
 		return errors.New("this node withholds its DNS answers, because it receives no changes; check that its cluster port accepts connections")
+	case at.Index > 0 && svc.Config.Witness:
+		return nil
 	case at.Index > 0: // even with older answers: all nodes fail to compile together, and a load balancer would drop them all
 		return svc.DNS.CheckSigning()
 	case err != nil:
@@ -112,7 +114,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	if _, _, err := svc.Publisher.Position(); err != nil {
 		a.RaiseCritical("compile-failed", "the cluster's newest data cannot be compiled into DNS answers, so this node serves older answers: %v", err)
 	}
-	if err := svc.DNS.CheckSigning(); err != nil {
+	if err := svc.DNS.CheckSigning(); err != nil && !svc.Config.Witness {
 		a.RaiseCritical("signing-failed", "cannot sign answers, so validating resolvers get SERVFAIL from this node: %v", err)
 	}
 

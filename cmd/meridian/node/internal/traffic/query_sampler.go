@@ -242,7 +242,7 @@ func (svc *Queries) configureLocal(r querystats.SampleRequest) querystats.QueryS
 
 // gatherSamples makes a sampling call to every node, and merges the replies.
 func (svc *Queries) gatherSamples(ctx context.Context, call string, req any, local func() querystats.QuerySample, limit int) querystats.QuerySample {
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, call, req, func(context.Context) (querystats.QuerySample, error) { return local(), nil })
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Nameservers(svc.State(), ""), time.Second, call, req, func(context.Context) (querystats.QuerySample, error) { return local(), nil })
 	out := querystats.QuerySample{Items: []querystats.SampledQuery{}, Missing: []string{}}
 	for _, r := range replies {
 		if r.Err != nil {

@@ -156,7 +156,7 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 	l.before = nil // release the snapshot, which is large
 	began := time.Now()
 	var all sync.WaitGroup
-	for _, m := range find.Nodes(p.state(), "") {
+	for _, m := range find.Nameservers(p.state(), "") {
 		addr := dnsaddr.Of(m)
 		if m.Node == p.node {
 			addr = dnsaddr.Local(m)

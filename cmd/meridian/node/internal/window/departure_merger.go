@@ -85,17 +85,17 @@ func (svc *Service) Departures(ctx context.Context) policy.Departures {
 
 // departures is like Departures, but returns at most limit departures, the newest ones.
 func (svc *Service) departures(ctx context.Context, limit int) policy.Departures {
-	members := find.Nodes(svc.State(), "")
+	members := find.Nameservers(svc.State(), "")
 	var outside []rpc.Reply[[]observedReply] // earlier releases do not answer this call
 	var both sync.WaitGroup
 	var hasLeader []rpc.Reply[leaderPeriodsReply] // nor this one
 	both.Go(func() {
-		hasLeader = rpc.Broadcast(ctx, svc.Peers, members, time.Second, "led", struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.LocalLeaderPeriods(), nil })
+		hasLeader = rpc.Gather(ctx, svc.Peers, members, time.Second, "led", struct{}{}, func(context.Context) (leaderPeriodsReply, error) { return svc.LocalLeaderPeriods(), nil })
 	})
 	both.Go(func() {
-		outside = rpc.Broadcast(ctx, svc.Peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]observedReply, error) { return svc.Recorder.Prober.results(), nil })
+		outside = rpc.Gather(ctx, svc.Peers, members, time.Second, "outside", struct{}{}, func(context.Context) ([]observedReply, error) { return svc.Recorder.Prober.results(), nil })
 	})
-	replies := rpc.Broadcast(ctx, svc.Peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
+	replies := rpc.Gather(ctx, svc.Peers, members, time.Second, "departures", struct{}{}, func(context.Context) ([]departureReply, error) { return svc.LocalDepartures(), nil })
 	both.Wait()
 	out := policy.Departures{Leaderless: leaderlessPeriods(hasLeader), Running: runningSince(hasLeader)}
 	j := newDepartureMerger()
@@ -117,6 +117,12 @@ func (svc *Service) departures(ctx context.Context, limit int) policy.Departures
 
 	out.Items = j.list()
 	out.Items = out.Items[:min(len(out.Items), limit)]
+	for _, r := range replies {
+		if r.Err != nil {
+			svc.addStopped(out.Items, r.Member)
+		}
+	}
+
 	svc.Recorder.Tracker.addSecondaries(out.Items)
 	return out
 }
@@ -181,7 +187,7 @@ func (m *departureMerger) list() []policy.Departure {
 
 	list := make([]policy.Departure, 0, len(m.byDecision))
 	for _, d := range m.byDecision {
-		slices.SortFunc(d.Nodes, func(a, b policy.NodeDeparture) int { return cmp.Compare(a.Node, b.Node) })
+		slices.SortFunc(d.Nodes, byNode)
 		list = append(list, *d)
 	}
 	slices.SortFunc(list, func(a, b policy.Departure) int {
@@ -189,6 +195,8 @@ func (m *departureMerger) list() []policy.Departure {
 	})
 	return list
 }
+
+func byNode(a, b policy.NodeDeparture) int { return cmp.Compare(a.Node, b.Node) }
 
 // LastPromotion returns when an endpoint last left this node's answers because another was promoted, or the zero
 // time. Drains count too, because the drain of a primary ends in a promotion.

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/tail"
 )
@@ -95,7 +96,8 @@ func backdateLogs(all []tail.Series, seconds int64) {
 	}
 }
 
-// gather returns the series that q selects, merged from all nodes, and the nodes that did not answer.
+// gather returns the series that q selects, merged from all nodes, and the nodes that did not answer. Unless q asks for
+// all logs, those are only the nodes for which a drain waits.
 func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Series, missing []string) {
 	remote := q
 	if svc.Started.Add(-svc.Clock.Lag()).Unix() < q.Since { // loads are replicated, so this node has seen them all
@@ -103,14 +105,20 @@ func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Seri
 	}
 
 	var parts []tail.Series
-	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
-		if r.Err != nil {
+	for _, r := range rpc.Gather(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
+		if r.Err != nil && (q.AllLogs || svc.mayHideLogs(r.Member)) {
 			missing = append(missing, r.Node)
 		}
 		parts = append(parts, r.Value...)
 	}
 
 	return mergeSeries(parts), missing
+}
+
+// mayHideLogs reports whether a node that does not answer casts doubt on the traffic that the others see. A stopped node
+// or a witness must not hold up drains. A log that reported to one shows as silent, because the state remembers it.
+func (svc *Residual) mayHideLogs(m policy.Member) bool {
+	return !m.Witness && svc.Stops.of(m.ID) == nil
 }
 
 // mergeSeries merges the series that several nodes have from the same source.

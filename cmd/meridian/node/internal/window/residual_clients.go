@@ -27,6 +27,7 @@ type Residual struct {
 	Commit   func(context.Context, change.Body) error
 	Clock    timing.ClusterClock
 	Log      *slog.Logger
+	Stops    Stops
 
 	BaselinePath string // of the file with the usual rates of drained servers; "" for none
 
@@ -69,7 +70,7 @@ func (svc *Residual) sources(q policy.ResidualQuery) logSources {
 
 // Find asks every node which clients still came to drained targets in a period, and adds their locations.
 func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out policy.Residuals) {
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "residual", q, func(context.Context) ([]policy.ResidualTraffic, error) { return svc.observed.find(q), nil })
+	replies := rpc.Gather(ctx, svc.Peers, svc.nodesSince(q.Since), time.Second, "residual", q, func(context.Context) ([]policy.ResidualTraffic, error) { return svc.observed.find(q), nil })
 	sum := map[observationKey]*policy.ResidualTraffic{}
 	for _, from := range replies {
 		if from.Err != nil {
@@ -107,11 +108,19 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 	return out
 }
 
+// nodesSince returns the nodes that may have received logs since a time of the wall clock.
+func (svc *Residual) nodesSince(since time.Time) []policy.Member {
+	return slices.DeleteFunc(find.Nodes(svc.State(), ""), func(m policy.Member) bool {
+		stop := svc.Stops.of(m.ID)
+		return stop != nil && stop.Confirmed != nil && time.Unix(0, stop.Confirmed.At).Add(svc.Clock.Lag()).Before(since)
+	})
+}
+
 // logsCover reports whether there is a log that has named a query's targets, and every such log continued into its
 // period. A log that merely ends may no longer be sent.
 func (svc *Residual) logsCover(ctx context.Context, q policy.ResidualQuery) bool {
 	naming, current := map[string]bool{}, map[string]bool{}
-	for _, r := range rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "sources", q, func(context.Context) (logSources, error) { return svc.sources(q), nil }) {
+	for _, r := range rpc.Gather(ctx, svc.Peers, svc.nodesSince(q.Since), time.Second, "sources", q, func(context.Context) (logSources, error) { return svc.sources(q), nil }) {
 		if r.Err != nil {
 			return false
 		}

@@ -61,8 +61,10 @@ type Service struct {
 	ConfirmLocal func(ctx context.Context, index uint64) policy.Publication
 	Leaderless   func() time.Duration // returns how long the node has had no leader
 	Started      time.Time            // when this process started
+	Stops        Stops
 
 	cache replyCache
+	ttls  ttlCache
 }
 
 // Publications knows when this node received each change.
@@ -76,7 +78,7 @@ func (svc *Service) Window(ctx context.Context, q policy.WindowQuery) policy.Win
 	return svc.Windows(ctx, []policy.WindowQuery{q}, true)[0]
 }
 
-// Windows asks every node about several windows, and merges the replies with what this node knows of the listed
+// Windows asks every nameserver about several windows, and merges the replies with what this node knows of the listed
 // secondaries. If wait is set, nodes wait for publication.
 func (svc *Service) Windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
 	limit := rpc.ConfirmTimeout
@@ -85,7 +87,7 @@ func (svc *Service) Windows(ctx context.Context, list []policy.WindowQuery, wait
 	}
 
 	req := Request{list, wait}
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), limit, "window", req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
+	replies := rpc.Gather(ctx, svc.Peers, find.Nameservers(svc.State(), ""), limit, "window", req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
 	windows := make([]policy.Window, len(list))
 	for k, q := range list {
 		nodes := make([]policy.NodeWindow, len(replies))
@@ -96,6 +98,10 @@ func (svc *Service) Windows(ctx context.Context, list []policy.WindowQuery, wait
 		known := svc.cache.merge(q, nodes)
 		if !svc.mayServeAgain(q) {
 			nodes = known
+		}
+
+		for i := range nodes {
+			nodes[i] = svc.withStop(q, nodes[i])
 		}
 		windows[k] = svc.Recorder.Tracker.withSecondaries(q, policy.MergeNodeWindows(q, nodes, time.Now()))
 	}
@@ -270,7 +276,7 @@ func (c *replyCache) merge(q policy.WindowQuery, replies []policy.NodeWindow) []
 		}
 	}
 
-	c.byQuery[key] = nodes
+	c.byQuery[key] = slices.Clone(nodes) // the caller adds stops, which can end
 	return nodes
 }
 

@@ -5,12 +5,14 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -165,7 +167,12 @@ func (w *Watcher) watch(ctx context.Context, g decisionGroup) {
 			pause = max(time.Millisecond, time.Until(v.ClosesAt))
 		default:
 			if time.Since(began) > watchGiveUp {
-				w.emit(g.event(v, fmt.Sprintf("the TTL window of %s is incomplete: cannot reach %v", servers, v.Unreachable())))
+				text := fmt.Sprintf("the TTL window of %s is incomplete: cannot reach %v", servers, v.Unreachable())
+				if v.State == policy.WindowIncomplete {
+					text += "; " + tail.ConfirmAdvice(v.Unreachable())
+				}
+
+				w.emit(g.event(v, text))
 				return
 			}
 		}
@@ -208,6 +215,8 @@ func (g *decisionGroup) forServices() string {
 
 // event returns the event for the group's window v.
 func (g *decisionGroup) event(v policy.Window, text string) notification.Event {
+	text = strings.Join(append([]string{text}, v.Facts().Notes...), "; ")
+
 	object := g.by
 	if object == "" || g.cause == policy.DepartureVerdict {
 		object = g.query.Endpoints[0]
