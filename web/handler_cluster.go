@@ -118,6 +118,41 @@ func (s *server) auditStepDown(c *gin.Context, note change.Change, previous, lea
 	}
 }
 
+// stopChecker is implemented by a [Node] that can check whether other nodes run.
+type stopChecker interface {
+	// StopConfirmation returns the change which states that the nodes with some labels or IDs are off, or an error if
+	// one of them is seen to run.
+	StopConfirmation(ctx context.Context, names []string) (change.ConfirmStopped, error)
+}
+
+// ConfirmStopped records the caller's statement that some silent nodes are off.
+func (s *server) ConfirmStopped(c *gin.Context, params api.ConfirmStoppedParams) {
+	var in api.StoppedNodes
+	data, err := readJSON(c, maxSmallBody, &in)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	ch, err := s.newChange(c, "", params.IdempotencyKey, data)
+	node, ok := s.cfg.Node.(stopChecker)
+	switch {
+	case err != nil:
+	case !ok:
+		err = apierr.Errorf(apierr.Unsupported, "this node cannot check whether other nodes run")
+	case len(in.Nodes) == 0:
+		err = apierr.Errorf(apierr.Invalid, `name the nodes that are off, as in {"nodes": ["ns3"]}`)
+	default:
+		ch.Body, err = node.StopConfirmation(c.Request.Context(), in.Nodes)
+	}
+
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.proposeAndRespond(c, http.StatusOK, ch)
+}
+
 // forceExpeller is implemented by a [Node] whose Expel refuses a member that still answers DNS queries.
 type forceExpeller interface {
 	// ForceExpel is like Expel, but does not query the member's DNS address.

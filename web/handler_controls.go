@@ -5,7 +5,6 @@ import (
 	"context"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 
@@ -166,7 +165,7 @@ func (s *server) ListControls(c *gin.Context) {
 
 	controls = append(controls, s.cfg.Local.Controls()...)
 	slices.SortFunc(controls, func(a, b policy.Control) int {
-		return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(creationIndex(a), creationIndex(b)))
+		return cmp.Or(cmp.Compare(a.CreatedAt, b.CreatedAt), cmp.Compare(a.CreationIndex(), b.CreationIndex()))
 	})
 	list, overlaps := api.ControlList{Items: []api.Control{}}, s.controlOverlaps(state)
 	windows := s.controlWindows(c.Request.Context(), state, controls)
@@ -278,16 +277,6 @@ func (s *server) DeleteControl(c *gin.Context, id string, params api.DeleteContr
 	s.proposeAndRespond(c, http.StatusOK, ch)
 }
 
-// creationIndex returns the log index of the change that created a control, which is part of the control's ID.
-func creationIndex(v policy.Control) uint64 {
-	id, _, _ := strings.Cut(strings.TrimPrefix(v.ID, "c"), "-") // c17-2 is the second control created at index 17
-	index, err := strconv.ParseUint(id, 10, 64)
-	if err != nil {
-		return 0 // treat it as published everywhere long ago
-	}
-	return index
-}
-
 // ListWindows responds with the endpoints that recently left answers, and their TTL windows.
 func (s *server) ListWindows(c *gin.Context) {
 	f, ok := s.readListFilter(c)
@@ -313,6 +302,7 @@ func (s *server) ListWindows(c *gin.Context) {
 		for _, n := range v.Nodes {
 			out.Nodes = append(out.Nodes, api.NodeDeparture{
 				Node: n.Node, Index: n.Index, PublishedAt: apiTime(n.PublishedAt), MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer),
+				Stopped: n.Stopped,
 			})
 		}
 		list.Items = append(list.Items, out)

@@ -2913,6 +2913,27 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/LeaderChange'}
         default: {$ref: '#/components/responses/Refused'}
+  /cluster/confirm-stopped:
+    post:
+      operationId: confirmStopped
+      tags: [seeing]
+      summary: State that silent nodes are off
+      description: |
+        TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+        Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+        A node that is confirmed already keeps its first statement.
+        Needs feature level 17, and a caller without scopes.
+      parameters:
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema: {$ref: '#/components/schemas/StoppedNodes'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
   /cluster/members/{node}:
     delete:
       operationId: removeMember
@@ -6867,7 +6888,7 @@ components:
             publishing: the control has not started, or some reachable nodes have not published it.
             draining: all nodes have published it and written it to disk, but old answers may be cached or some endpoints are still served (stillServed).
             drained: no resolver that respects TTLs has the endpoints cached.
-            incomplete: all reachable nodes have published it, but some nodes are unreachable.
+            incomplete: all reachable nodes have published it, but some nodes are unreachable, and not known to be off.
         decidedAt: {type: string, format: date-time, description: 'When it was decided, by the cluster''s clock.'}
         committedAt: {type: string, format: date-time, description: When the leader applied the change. Absent if no node has a record of it.}
         publishedAt: {type: string, format: date-time, description: When the last node published the change. Absent until all have.}
@@ -6887,6 +6908,7 @@ components:
             closesAt: {type: string, format: date-time, description: When this node's old answers expire. Absent until it has published and stopped serving the endpoints.}
             lastAnswerAt: {type: string, format: date-time, description: 'When the node last returned any of the endpoints, to about 1 ms. Absent if it has not since it started.'}
             stillServed: {type: array, items: {type: string}, description: The endpoints that this node still serves.}
+            stopped: {type: string, description: 'Whose word these times rest on, if the node is off: an operator''s, or its own at its shutdown.'}
     Departure:
       type: object
       description: The removal of an endpoint from a service's answers.
@@ -6918,6 +6940,7 @@ components:
         maxTTL: {type: integer, minimum: 0, maximum: 2147483647, description: 'The highest TTL that this node served for the affected endpoints, in seconds.', examples: [30]}
         closesAt: {type: string, format: date-time, description: When this node's old answers expire in resolvers that respect TTLs.}
         lastAnswerAt: {type: string, format: date-time, description: When the endpoint was last returned in an answer.}
+        stopped: {type: string, description: 'Whose word these times rest on, if the node is off: an operator''s, or its own at its shutdown.'}
       examples: [{"node": "ns1", "publishedAt": "2026-01-02T03:04:06Z", "maxTTL": 30, "closesAt": "2026-01-02T03:04:37Z"}]
     DepartureList:
       type: object
@@ -8689,6 +8712,14 @@ components:
         level: {type: integer, description: The level that would be active.}
         warnings: {type: array, items: {type: string}, description: One for each share or gradual drain in force whose clients would move.}
       examples: [{"level": 16, "warnings": []}]
+    StoppedNodes:
+      type: object
+      description: The nodes that an operator knows to be off.
+      required: [nodes]
+      additionalProperties: false
+      properties:
+        nodes: {type: array, minItems: 1, items: {type: string}, description: Their labels or IDs.}
+      examples: [{"nodes": ["ns3"]}]
     MemberStatus:
       type: object
       description: A member as this node sees it.
@@ -8704,6 +8735,8 @@ components:
         feature: {type: integer, description: The highest feature level that the member supports.}
         voter: {type: boolean, description: The member votes in Raft.}
         agent: {type: boolean, description: 'The member only runs probes. It has no DNS, API or Raft role.'}
+        witness: {type: boolean, description: 'The node votes and probes, but serves no DNS.'}
+        stopped: {type: string, description: 'Who has confirmed that the unreachable node is off, and when.'}
         budget: {type: integer, description: The maximum probes per second assigned to the member.}
         memory: {type: integer, format: int64, description: 'The bytes of memory that the node may use. Absent for an agent, if it is unknown, and below feature level 17.'}
         absent: {type: boolean, description: 'The agent has been silent for a minute. Others take over its probes, and quorums exclude it until it reports again.'}

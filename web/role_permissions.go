@@ -32,7 +32,7 @@ var requiredRoles = func() map[string]string {
 			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
 		},
 		policy.RoleOperator: {
-			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume", "POST /bypasses/:name/dismiss",
+			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume", "POST /bypasses/:name/dismiss", "POST /cluster/confirm-stopped",
 			"PUT /latency", "PUT /load", "PUT /signals/:name", "DELETE /signals/:name", "POST /beacons", "DELETE /sources", "DELETE /load/peaks",
 			"POST /notifications/:name/test", "POST /drills", "POST /drills/:id/abort", "POST /drills/:id/approve",
 		},

@@ -80,6 +80,7 @@ var declaredRoutes = map[*routeClass][]string{
 	controlClass: {
 		"DELETE /controls/:id", "POST /health/:endpoint/resume", "PUT /switches/:name", "DELETE /switches/:name",
 		"POST /drills/:id/abort", "POST /drills/:id/approve", "POST /cluster/step-down", "DELETE /cluster/members/:node",
+		"POST /cluster/confirm-stopped",
 	},
 	feedClass: {
 		"GET /pools/:name/endpoints/:endpoint", "PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",

@@ -160,6 +160,7 @@ var examples = map[string]example{
 	"upgradeCluster": {path: "/cluster/upgrade"},
 	"previewUpgrade": {path: "/cluster/upgrade"},
 	"stepDown":       {path: "/cluster/step-down?from=ns1&to=ns2"},
+	"confirmStopped": {path: "/cluster/confirm-stopped", body: `{"nodes":["ns3"]}`},
 	"removeMember":   {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
 
 	"dismissBypass":        {path: "/bypasses/www.example.org/dismiss", before: recordBypass},

@@ -10,9 +10,9 @@ import (
 // controlWindow asks every node for a control's TTL window, and waits for those that have yet to publish the control.
 func (s *server) controlWindow(ctx context.Context, state *policy.State, v policy.Control) policy.Window {
 	if v.Active() {
-		return s.cfg.Node.Window(ctx, state.WindowOf(v, creationIndex(v)))
+		return s.cfg.Node.Window(ctx, state.WindowOf(v, v.CreationIndex()))
 	}
-	return pendingWindow(s.cfg.Node.Settle(ctx, creationIndex(v)))
+	return pendingWindow(s.cfg.Node.Settle(ctx, v.CreationIndex()))
 }
 
 // knownWindow returns a TTL window without waiting long for a dead node. It waits only if a reachable node has yet to
@@ -41,7 +41,7 @@ func (s *server) controlWindows(ctx context.Context, state *policy.State, contro
 	for i, v := range controls {
 		list[i] = pendingWindow(nil)
 		if !v.Local() && v.Active() {
-			ask, at = append(ask, state.WindowOf(v, creationIndex(v))), append(at, i)
+			ask, at = append(ask, state.WindowOf(v, v.CreationIndex())), append(at, i)
 		}
 	}
 
@@ -65,7 +65,7 @@ func renderWindow(w policy.Window) api.Window {
 		n := &w.Nodes[i]
 		out.Nodes = append(out.Nodes, api.NodeWindow{
 			Node: n.Node, Id: n.ID, Reachable: n.Reachable, PublishedAt: apiTime(n.PublishedAt), JournalledAt: apiTime(n.JournalledAt), Error: n.Error,
-			MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer), StillServed: n.StillServed,
+			MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer), StillServed: n.StillServed, Stopped: n.Stopped,
 		})
 	}
 	return out

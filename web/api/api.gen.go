@@ -5295,6 +5295,9 @@ type MemberStatus struct {
 	// Region The region that the member probes from.
 	Region string `json:"region,omitempty,omitzero"`
 
+	// Stopped Who has confirmed that the unreachable node is off, and when.
+	Stopped string `json:"stopped,omitempty,omitzero"`
+
 	// Version The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.
 	//
 	// Examples: v0.7.0
@@ -5308,6 +5311,9 @@ type MemberStatus struct {
 
 	// Withheld Up to 1,000 targets that this node alone keeps out of its answers, by break-glass drains or in island mode.
 	Withheld []string `json:"withheld,omitempty,omitzero"`
+
+	// Witness The node votes and probes, but serves no DNS.
+	Witness bool `json:"witness,omitempty,omitzero"`
 }
 
 // Mistake One validation error.
@@ -5749,6 +5755,9 @@ type NodeDeparture struct {
 
 	// PublishedAt When the node's last DNS worker stopped serving the endpoint.
 	PublishedAt time.Time `json:"publishedAt"`
+
+	// Stopped Whose word these times rest on, if the node is off: an operator's, or its own at its shutdown.
+	Stopped string `json:"stopped,omitempty,omitzero"`
 }
 
 // NodeStats One node's traffic. Rates are per second, averaged over the last 10 seconds or since startup.
@@ -5824,6 +5833,9 @@ type NodeWindow struct {
 
 	// StillServed The endpoints that this node still serves.
 	StillServed []string `json:"stillServed,omitempty,omitzero"`
+
+	// Stopped Whose word these times rest on, if the node is off: an operator's, or its own at its shutdown.
+	Stopped string `json:"stopped,omitempty,omitzero"`
 }
 
 // OIDC The settings for OpenID Connect log-in.
@@ -9308,6 +9320,14 @@ type Steering struct {
 // `replica` sends readers to the replicas.
 type SteeringRole string
 
+// StoppedNodes The nodes that an operator knows to be off.
+//
+// Examples: {"nodes":["ns3"]}
+type StoppedNodes struct {
+	// Nodes Their labels or IDs.
+	Nodes []string `json:"nodes"`
+}
+
 // Switch An on/off switch that gates safety rules. It is off until first set.
 //
 // Examples: {"actor":"0a1b2c3d","at":"2026-01-02T03:04:05Z","name":"change-window","on":true,"reason":"CHG-4711","rules":["gated"]}
@@ -10552,7 +10572,7 @@ type Window struct {
 	// PublishedAt When the last node published the change. Absent until all have.
 	PublishedAt time.Time `json:"publishedAt,omitempty,omitzero"`
 
-	// State publishing: the control has not started, or some reachable nodes have not published it. draining: all nodes have published it and written it to disk, but old answers may be cached or some endpoints are still served (stillServed). drained: no resolver that respects TTLs has the endpoints cached. incomplete: all reachable nodes have published it, but some nodes are unreachable.
+	// State publishing: the control has not started, or some reachable nodes have not published it. draining: all nodes have published it and written it to disk, but old answers may be cached or some endpoints are still served (stillServed). drained: no resolver that respects TTLs has the endpoints cached. incomplete: all reachable nodes have published it, but some nodes are unreachable, and not known to be off.
 	State WindowState `json:"state"`
 
 	// StillServed Endpoints that some node still serves, because nothing else is left or another control takes precedence. If no node lists any, these are the endpoints that a secondary may still serve. The state cannot be drained while any remain. `GET /windows` lists the zones whose secondaries are awaited under `awaitedZones`.
@@ -10561,7 +10581,7 @@ type Window struct {
 	StillServed []string `json:"stillServed,omitempty,omitzero"`
 }
 
-// WindowState publishing: the control has not started, or some reachable nodes have not published it. draining: all nodes have published it and written it to disk, but old answers may be cached or some endpoints are still served (stillServed). drained: no resolver that respects TTLs has the endpoints cached. incomplete: all reachable nodes have published it, but some nodes are unreachable.
+// WindowState publishing: the control has not started, or some reachable nodes have not published it. draining: all nodes have published it and written it to disk, but old answers may be cached or some endpoints are still served (stillServed). drained: no resolver that respects TTLs has the endpoints cached. incomplete: all reachable nodes have published it, but some nodes are unreachable, and not known to be off.
 type WindowState string
 
 // WriteResult The result of a successful write.
@@ -11108,6 +11128,17 @@ type ProbeChangesParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+}
+
+// ConfirmStoppedParams defines parameters for ConfirmStopped.
+type ConfirmStoppedParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // KeepFormerAddressParams defines parameters for KeepFormerAddress.
@@ -12857,6 +12888,9 @@ type PlanChangesJSONRequestBody = Changes
 // ProbeChangesJSONRequestBody defines body for ProbeChanges for application/json ContentType.
 type ProbeChangesJSONRequestBody = Changes
 
+// ConfirmStoppedJSONRequestBody defines body for ConfirmStopped for application/json ContentType.
+type ConfirmStoppedJSONRequestBody = StoppedNodes
+
 // PutConfigJSONRequestBody defines body for PutConfig for application/json ContentType.
 type PutConfigJSONRequestBody = Config
 
@@ -13356,6 +13390,30 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /cluster (the `GetCluster` operationId).
 	GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ConfirmStoppedWithBody State that silent nodes are off
+	//
+	// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+	// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+	// A node that is confirmed already keeps its first statement.
+	// Needs feature level 17, and a caller without scopes.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+	ConfirmStoppedWithBody(ctx context.Context, params *ConfirmStoppedParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ConfirmStopped State that silent nodes are off
+	//
+	// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+	// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+	// A node that is confirmed already keeps its first statement.
+	// Needs feature level 17, and a caller without scopes.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+	ConfirmStopped(ctx context.Context, params *ConfirmStoppedParams, body ConfirmStoppedJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// KeepFormerAddress Confirm that a node's former address is still right
 	//
@@ -16081,6 +16139,50 @@ func (c *Client) ProbeChanges(ctx context.Context, params *ProbeChangesParams, b
 // Corresponds with GET /cluster (the `GetCluster` operationId).
 func (c *Client) GetCluster(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewGetClusterRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ConfirmStoppedWithBody State that silent nodes are off
+//
+// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+// A node that is confirmed already keeps its first statement.
+// Needs feature level 17, and a caller without scopes.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+func (c *Client) ConfirmStoppedWithBody(ctx context.Context, params *ConfirmStoppedParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewConfirmStoppedRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ConfirmStopped State that silent nodes are off
+//
+// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+// A node that is confirmed already keeps its first statement.
+// Needs feature level 17, and a caller without scopes.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+func (c *Client) ConfirmStopped(ctx context.Context, params *ConfirmStoppedParams, body ConfirmStoppedJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewConfirmStoppedRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -21954,6 +22056,68 @@ func NewGetClusterRequest(server string) (*http.Request, error) {
 	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
 	if err != nil {
 		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewConfirmStoppedRequest calls the generic ConfirmStopped builder with application/json body
+func NewConfirmStoppedRequest(server string, params *ConfirmStoppedParams, body ConfirmStoppedJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewConfirmStoppedRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewConfirmStoppedRequestWithBody constructs an http.Request for the ConfirmStopped method, with any body, and a specified content type
+func NewConfirmStoppedRequestWithBody(server string, params *ConfirmStoppedParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/cluster/confirm-stopped")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
 	}
 
 	return req, nil

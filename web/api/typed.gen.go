@@ -1433,6 +1433,30 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /cluster (the `GetCluster` operationId).
 	GetClusterWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetClusterResponse, error)
 
+	// ConfirmStoppedWithBodyWithResponse State that silent nodes are off
+	//
+	// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+	// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+	// A node that is confirmed already keeps its first statement.
+	// Needs feature level 17, and a caller without scopes.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+	ConfirmStoppedWithBodyWithResponse(ctx context.Context, params *ConfirmStoppedParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ConfirmStoppedResponse, error)
+
+	// ConfirmStoppedWithResponse State that silent nodes are off
+	//
+	// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+	// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+	// A node that is confirmed already keeps its first statement.
+	// Needs feature level 17, and a caller without scopes.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+	ConfirmStoppedWithResponse(ctx context.Context, params *ConfirmStoppedParams, body ConfirmStoppedJSONRequestBody, reqEditors ...RequestEditorFn) (*ConfirmStoppedResponse, error)
+
 	// KeepFormerAddressWithResponse Confirm that a node's former address is still right
 	//
 	// Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
@@ -4927,6 +4951,62 @@ func (r GetClusterResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r GetClusterResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ConfirmStoppedResponse200Headers the declared response headers of an HTTP 200 response for ConfirmStopped
+type ConfirmStoppedResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type ConfirmStoppedResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ConfirmStoppedResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ConfirmStoppedResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ConfirmStoppedResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ConfirmStoppedResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ConfirmStoppedResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ConfirmStoppedResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ConfirmStoppedResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16349,6 +16429,42 @@ func (c *ClientWithResponses) GetClusterWithResponse(ctx context.Context, reqEdi
 	return ParseGetClusterResponse(rsp)
 }
 
+// ConfirmStoppedWithBodyWithResponse State that silent nodes are off
+//
+// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+// A node that is confirmed already keeps its first statement.
+// Needs feature level 17, and a caller without scopes.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+func (c *ClientWithResponses) ConfirmStoppedWithBodyWithResponse(ctx context.Context, params *ConfirmStoppedParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ConfirmStoppedResponse, error) {
+	rsp, err := c.ConfirmStoppedWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseConfirmStoppedResponse(rsp)
+}
+
+// ConfirmStoppedWithResponse State that silent nodes are off
+//
+// TTL windows then count from this statement instead of waiting for the nodes, until those are heard again.
+// Returns `conflict`, and confirms none, if one of them was heard in the last 3 seconds or its DNS address answers for the cluster's zones.
+// A node that is confirmed already keeps its first statement.
+// Needs feature level 17, and a caller without scopes.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /cluster/confirm-stopped (the `ConfirmStopped` operationId).
+func (c *ClientWithResponses) ConfirmStoppedWithResponse(ctx context.Context, params *ConfirmStoppedParams, body ConfirmStoppedJSONRequestBody, reqEditors ...RequestEditorFn) (*ConfirmStoppedResponse, error) {
+	rsp, err := c.ConfirmStopped(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseConfirmStoppedResponse(rsp)
+}
+
 // KeepFormerAddressWithResponse Confirm that a node's former address is still right
 //
 // Nameservers at this address are no longer reported or corrected, until a node has it and leaves it again.
@@ -21182,6 +21298,59 @@ func ParseGetClusterResponse(rsp *http.Response) (*GetClusterResponse, error) {
 	switch {
 	case rsp.StatusCode == 200:
 		var headers GetClusterResponse200Headers
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseConfirmStoppedResponse parses an HTTP response from a ConfirmStoppedWithResponse call
+func ParseConfirmStoppedResponse(rsp *http.Response) (*ConfirmStoppedResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ConfirmStoppedResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ConfirmStoppedResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
 		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
 			var value uint64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {

@@ -71,6 +71,9 @@ type ServerInterface interface {
 	// GetCluster Read the cluster status as this node sees it
 	// (GET /cluster)
 	GetCluster(c *gin.Context)
+	// ConfirmStopped State that silent nodes are off
+	// (POST /cluster/confirm-stopped)
+	ConfirmStopped(c *gin.Context, params ConfirmStoppedParams)
 	// KeepFormerAddress Confirm that a node's former address is still right
 	// (POST /cluster/former-addresses/{host}/keep)
 	KeepFormerAddress(c *gin.Context, host string, params KeepFormerAddressParams)
@@ -1266,6 +1269,46 @@ func (siw *ServerInterfaceWrapper) GetCluster(c *gin.Context) {
 	}
 
 	siw.Handler.GetCluster(c)
+}
+
+// ConfirmStopped operation middleware
+func (siw *ServerInterfaceWrapper) ConfirmStopped(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params ConfirmStoppedParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ConfirmStopped(c, params)
 }
 
 // KeepFormerAddress operation middleware
@@ -7008,6 +7051,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/changes/plan", wrapper.PlanChanges)
 	router.POST(options.BaseURL+"/changes/probe", wrapper.ProbeChanges)
 	router.GET(options.BaseURL+"/cluster", wrapper.GetCluster)
+	router.POST(options.BaseURL+"/cluster/confirm-stopped", wrapper.ConfirmStopped)
 	router.POST(options.BaseURL+"/cluster/former-addresses/:host/keep", wrapper.KeepFormerAddress)
 	router.DELETE(options.BaseURL+"/cluster/members/:node", wrapper.RemoveMember)
 	router.POST(options.BaseURL+"/cluster/step-down", wrapper.StepDown)

@@ -317,6 +317,16 @@ func (n *Node) Expel(ctx context.Context, label string, c change.Change) (policy
 	return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q", label)
 }
 
+// StopConfirmation returns the change which states that some nodes are off, without checking them.
+func (n *Node) StopConfirmation(_ context.Context, names []string) (body change.ConfirmStopped, err error) {
+	for id, m := range n.State().Members.All {
+		if slices.Contains(names, m.Node) {
+			body.Nodes = append(body.Nodes, change.StoppedNode{ID: id, Node: m.Node})
+		}
+	}
+	return body, nil
+}
+
 // StepDown reports that the lead has moved from ns1 to the given node, or to ns2. The fake's status does not change.
 func (n *Node) StepDown(_ context.Context, _, to string) (previous, leader string, err error) {
 	n.mu.Lock()

@@ -336,7 +336,7 @@ func (r *readiness) laggingNode(ctx context.Context) (string, error) {
 	r.unreachable = nil
 	for _, m := range cluster.Members {
 		switch {
-		case m.Agent:
+		case m.Agent, m.Witness, m.Stopped != "":
 		case !m.Reachable:
 			r.unreachable = append(r.unreachable, m.Node)
 		case m.Published.Index < r.readyAt:

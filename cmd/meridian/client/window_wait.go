@@ -106,7 +106,7 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 			inForce = time.Now()
 		}
 
-		text := cmp.Or(pending, windowText(w, v.Covers, progress.live)+overrideAdvice(v))
+		text := cmp.Or(pending, windowText(w, v.Covers, progress.live)+overrideAdvice(v)+stopAdvice(w))
 		done := pending == "" && (w.State == api.WindowStateDrained || v.GaveWay)
 		if done && wait.below > 0 && checkSafeToPowerOff(v, wait) == nil && !trafficLeft(v, wait) {
 			done, text = false, trafficWaitText(v, progress.live)
@@ -131,7 +131,7 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 			}
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get drain %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(inForce) > unreachableTimeout(w):
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others", strings.Join(unconfirmedNodes(w), ", "))
+			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others%s", strings.Join(unconfirmedNodes(w), ", "), stopAdvice(w))
 		}
 
 		select {
@@ -139,6 +139,21 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 		case <-time.After(pollDelay(w)):
 		}
 	}
+}
+
+// stopAdvice returns the end of a line about a window: how to go on without its unreachable nodes, or whose word it
+// rests on.
+func stopAdvice(w api.Window) (text string) {
+	if w.State == api.WindowStateIncomplete {
+		return "; " + tail.ConfirmAdvice(unconfirmedNodes(w))
+	}
+
+	for _, n := range w.Nodes {
+		if n.Stopped != "" {
+			text += "; " + n.Stopped
+		}
+	}
+	return text
 }
 
 // overrideAdvice returns the end of a line about a drain that other controls keep in the answers, and otherwise "".
@@ -256,6 +271,8 @@ func printWindow(w io.Writer, v api.Control) {
 	for _, n := range slices.SortedFunc(slices.Values(v.Window.Nodes), func(a, b api.NodeWindow) int { return strings.Compare(a.Node, b.Node) }) {
 		state := "live"
 		switch {
+		case n.Stopped != "":
+			state = n.Stopped
 		case !n.Reachable:
 			state = "cannot be reached: " + n.Error
 		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
@@ -293,6 +310,12 @@ var windowsKind = resourceKind{
 		}
 		if awaited := slices.Concat(d.Unconfirmed, policy.SecondaryWindow{Behind: d.AwaitedZones}.Serving()); len(awaited) > 0 {
 			closes = "unknown: not confirmed by " + strings.Join(awaited, ", ")
+		}
+
+		for _, n := range d.Nodes {
+			if n.Stopped != "" {
+				closes += "; " + n.Stopped
+			}
 		}
 
 		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}

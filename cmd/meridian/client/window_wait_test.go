@@ -27,7 +27,7 @@ func TestDrainWaits(t *testing.T) {
 	runLine(t, s.URL, "undrain region/us-east", "")
 	node.SetUnreachable("ns3", true)
 	out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait", "")
-	if code != 1 || !strings.Contains(out, "incomplete: ns3 cannot be reached\n") || !strings.Contains(out, "Error: cannot confirm the drain on unreachable nodes: ns3") {
+	if code != 1 || !strings.Contains(out, "incomplete: ns3 cannot be reached; if it is off, run meridian cluster confirm-stopped ns3\n") || !strings.Contains(out, "Error: cannot confirm the drain on unreachable nodes: ns3") {
 		t.Errorf("drain --wait without ns3: exit code %d, want 1 and an error that names ns3: %s", code, out)
 	}
 	if out, code = runLine(t, s.URL, "drain region/us-east --reason x --wait --in 1h", ""); code != 1 || !strings.Contains(out, "--wait cannot be used with --in") {

@@ -129,6 +129,24 @@ func backupAdvice(c policy.ClusterStatus, s *policy.State) []problem {
 	}}}
 }
 
+// voterAdvice says what would stop with a region that holds half of the voters.
+func voterAdvice(c policy.ClusterStatus) []problem {
+	var members []policy.Member
+	for _, m := range c.Members {
+		members = append(members, m.Member)
+	}
+
+	risk, ok := wording.SiteRiskOf(members)
+	if !ok {
+		return nil
+	}
+
+	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+		Kind: "set-up", Tone: toneUnknown, Summary: risk.Summary, Cause: risk.Effect, Next: risk.Next,
+		Manual: "/docs/operate/nodes#add-a-witness",
+	}}}
+}
+
 // memberProblems returns the lines about a missing leader, and missing nodes and agents.
 func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	add := func(r rank, tone api.EndpointState, summary, cause, next string) {
@@ -137,7 +155,11 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 		}})
 	}
 
-	const frozen = "it still answers DNS, but takes no changes"
+	frozen, alone := "it still answers DNS, but takes no changes", "it still answers DNS, and fails over by itself"
+	if slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ID == c.ID && m.Witness }) {
+		frozen, alone = "it is a witness, and takes no changes", "it is a witness, so no client depends on it"
+	}
+
 	n := membershipOf(c)
 	needed := n.voters/2 + 1
 	switch {
@@ -158,19 +180,23 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	case c.Problem != "":
 		add(rankBlind, toneUnknown, c.Node+" does not follow the cluster, so what it knows may be out of date", c.Problem, "Ask another node, and read this node's log")
 	case c.StateAge > 0:
-		add(rankBlind, toneUnknown, c.Node+" is behind the cluster, so what it knows may be out of date", "it still answers DNS, and fails over by itself", "Ask another node")
+		add(rankBlind, toneUnknown, c.Node+" is behind the cluster, so what it knows may be out of date", alone, "Ask another node")
 	case !judgesHealth(c):
 		add(rankBlind, toneUnknown, "Too few nodes and agents vote on health, so nothing can fail over", c.Spare.DescribeVerdicts(), "Bring the missing ones back, and check their probing.reference")
 	}
 
 	if k := len(n.lostNodes); k > 0 {
 		cause := "a node that is down slows lookups, and one that is cut off misses changes"
+		lostDNS := slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ServesDNS() && !m.Reachable })
+		if !lostDNS {
+			cause = "a witness only votes and probes, so lookups and drains go on"
+		}
 		if c.Leader != "" && c.Spare != nil {
 			cause = c.Spare.DescribeChanges() + "; " + cause
 		}
 		add(rankMember, toneDegraded, fmt.Sprintf("%s %s cannot be reached from %s", verb(k, "Node", "Nodes"), joinNames(n.lostNodes), c.Node), cause, "Check the machine and the network to its cluster port")
 
-		if name := anyServiceName(from.State); name != "" {
+		if name := anyServiceName(from.State); name != "" && lostDNS {
 			p := &list[len(list)-1]
 			p.Next += ". To see which nodes answer DNS"
 			p.Command = "meridian dig " + wording.ShellQuote(name)

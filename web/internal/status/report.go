@@ -145,6 +145,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 	}
 	problems = slices.Concat(problems, nameserverProblems(from.State), scheduleProblems(from.State), tokenAdvice(from), auditAdvice(from), keepNamesAdvice(from.State))
 	problems = append(problems, backupAdvice(cluster, from.State)...)
+	problems = append(problems, voterAdvice(cluster)...)
 
 	sortProblems(problems)
 	report.Ok = len(problems) == 0 || problems[0].rank >= rankDepleted

@@ -131,8 +131,10 @@ function blocker(c: Control): string | undefined {
       : 'A switchover is under way.'
     return `Waiting for a new primary in ${some(c.handovers.map((h) => h.pool))}. ${next}`
   }
-  if (state === 'incomplete')
-    return `Cannot reach ${some(nodes.filter((n) => !n.reachable).map((n) => `node ${n.node}`))}, which may still send clients here.`
+  if (state === 'incomplete') {
+    const silent = nodes.filter((n) => !n.reachable && !n.journalledAt).map((n) => n.node)
+    return `Cannot reach ${some(silent.map((name) => `node ${name}`))}, which may still send clients here. If ${silent.length > 1 ? 'they are' : 'it is'} off, run meridian cluster confirm-stopped ${silent.join(' ')}.`
+  }
   if (state !== 'draining' || c.phase === 'ramping' || !stillServed?.length) return undefined
   if (onlySecondariesServe(c.window))
     return `Secondary nameservers may still return ${some(stillServed.map(bare))}. Either their copy of the zone is out of date, or the outgoing transfer is not set to pass drains on to them.`

@@ -23,7 +23,8 @@ func clusterCommand(g *cli.GlobalFlags) *cobra.Command {
 		Args:  cobra.NoArgs,
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterStepDownCommand(g), clusterUpgradeCommand(g), clusterRemoveCommand(g))
+	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterStepDownCommand(g), clusterUpgradeCommand(g),
+		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g))
 	return c
 }
 
@@ -97,7 +98,9 @@ Stop a node first. You cannot remove a node that was heard from in the last 10 s
 the node you are connected to. Agents can be removed while they run.
 
 The removal is also refused while the node's DNS address answers for your zones, because
-drains would no longer wait for it. Use --force if another server has taken that address.`,
+drains would no longer wait for it. Use --force if another server has taken that address.
+
+To go from two voters to one, use meridian recover, because one is no majority of two.`,
 		Example:           "  meridian cluster remove ns3",
 		Args:              cli.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"),
 		ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
@@ -130,7 +133,7 @@ drains would no longer wait for it. Use --force if another server has taken that
 			}
 
 			return cli.SendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
-				isNode := func(m api.MemberStatus) bool { return !m.Agent && (m.Node == args[0] || m.Id == args[0]) }
+				isNode := func(m api.MemberStatus) bool { return !m.Agent && !m.Witness && (m.Node == args[0] || m.Id == args[0]) }
 				if i := slices.IndexFunc(status.Members, isNode); i >= 0 {
 					fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
 						"To take it out of them instead: meridian zone nameservers --remove %s\n", status.Members[i].Node)
@@ -165,15 +168,19 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 		}
 	}
 
-	m := s.Members[i]
+	m, work := s.Members[i], "serving DNS"
+	if m.Witness {
+		work = "probing"
+	}
+
 	switch {
 	case m.Agent:
 		return fmt.Sprintf("%s (%s) stops probing, leaving %s",
 			m.Node, cli.OrDash(m.Region), cli.CountText(agents-1, "agent"))
 	case m.Voter:
-		return fmt.Sprintf("%s (%s) stops serving DNS and voting, leaving %s; changes will need %d of them up", m.Node, cli.OrDash(m.Region), cli.CountText(voters-1, "voter"), (voters-1)/2+1)
+		return fmt.Sprintf("%s (%s) stops %s and voting, leaving %s; changes will need %d of them up", m.Node, cli.OrDash(m.Region), work, cli.CountText(voters-1, "voter"), (voters-1)/2+1)
 	}
-	return fmt.Sprintf("%s (%s) stops serving DNS; it is not a voter", m.Node, cli.OrDash(m.Region))
+	return fmt.Sprintf("%s (%s) stops %s; it is not a voter", m.Node, cli.OrDash(m.Region), work)
 }
 
 func printClusterStatus(w io.Writer, s api.ClusterStatus) {
@@ -218,7 +225,15 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 			published = strconv.FormatUint(m.Published.Index, 10)
 		}
 
-		rows = append(rows, []string{m.Node, cli.OrDash(m.Region), role, reach, applied, published, cli.RoundDuration(m.LastHeard) + " ago", cli.OrDash(strings.Join(m.Dns, ","))})
+		dns := cli.OrDash(strings.Join(m.Dns, ","))
+		if m.Witness {
+			dns = "none (witness)"
+		}
+		if m.Stopped != "" {
+			fmt.Fprintln(w, m.Stopped)
+		}
+
+		rows = append(rows, []string{m.Node, cli.OrDash(m.Region), role, reach, applied, published, cli.RoundDuration(m.LastHeard) + " ago", dns})
 		machines = append(machines, []string{m.Node, cli.OrDash(m.Version), clockOffsetText(m), certificateExpiryText(m.Certificate)})
 	}
 

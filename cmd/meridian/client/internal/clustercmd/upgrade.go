@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -46,7 +47,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 				return errors.New("this node runs an older version or is not in a cluster, so it cannot enable new cluster features: upgrade it, or choose another node with --addr")
 			}
 			if len(f.Behind) > 0 {
-				return fmt.Errorf("these members still run an older version: %s. Upgrade them first", strings.Join(f.Behind, ", "))
+				return fmt.Errorf("these members still run an older version: %s. Upgrade them first%s", strings.Join(f.Behind, ", "), removalAdvice(status))
 			}
 			if f.Able == f.Level {
 				fmt.Fprintf(cmd.OutOrStdout(), "Nothing to do: feature level %d is already the highest this version supports.\n", f.Level)
@@ -81,6 +82,16 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 	cli.AddYesFlag(c, &yes)
 	cli.AddReasonFlag(c, g)
 	return c
+}
+
+// removalAdvice returns a line for each unreachable member that holds back the feature level.
+func removalAdvice(s api.ClusterStatus) (text string) {
+	for _, m := range s.Members {
+		if !m.Reachable && slices.Contains(s.Feature.Behind, m.Node) {
+			text += fmt.Sprintf("\n%[1]s cannot be reached. If it is gone for good, run meridian cluster remove %[1]s", m.Node)
+		}
+	}
+	return text
 }
 
 // featureLevelText describes the active feature level, and what the next level is waiting for.

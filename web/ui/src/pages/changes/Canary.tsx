@@ -46,7 +46,7 @@ export function CanaryNow({ draft, conditions }: { draft: Draft; conditions: Sch
 
 /** Puts a draft in use at some nodes before all others. */
 export function StartCanary({ draft, etag, fits, problem, effects }: { draft: Draft; etag: string; fits: boolean; problem?: string; effects: Schemas['Effect'][] }) {
-  const members = useCluster().data?.body.members.filter((m) => !m.agent) ?? []
+  const members = useCluster().data?.body.members.filter((m) => !m.agent && !m.witness) ?? []
   const signals = useQuery(get('/signals')).data?.body.items ?? []
   const pools = useQuery(get('/pools')).data?.body.items ?? []
   const [nodes, setNodes] = useState<string[]>([])

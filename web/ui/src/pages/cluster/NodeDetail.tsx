@@ -34,6 +34,8 @@ export function NodeDetail({ c, name, stats }: { c: Cluster; name: string; stats
         <div><dt>Cluster port</dt><dd className="mono">{m.cluster || 'none'}</dd></div>
         {m.api && <div><dt>API</dt><dd className="mono">{m.api}</dd></div>}
         {m.dns?.length ? <div><dt>DNS</dt><dd className="mono">{m.dns.join(', ')}</dd></div> : null}
+        {m.witness && <div><dt>DNS</dt><dd>None: a witness only votes and probes</dd></div>}
+        {m.stopped && <div><dt>Stopped</dt><dd>{m.stopped}</dd></div>}
         {m.budget ? <div><dt>Max probes per second</dt><dd className="num">{m.budget}</dd></div> : null}
         {m.applied !== undefined && <div><dt>Applied index</dt><dd className="num">{m.applied}{lag(m, c) ? `, ${lag(m, c)} behind` : ''}</dd></div>}
         {m.published && <div><dt>Published index</dt><dd className="num">{m.published.index}, epoch {m.published.epoch}, generation {m.published.generation}</dd></div>}

@@ -6,8 +6,8 @@ export type Cluster = Schemas['ClusterStatus']
 export type Member = Schemas['MemberStatus']
 
 /** What a member is in the cluster. */
-export function roleOf(m: Member, c: Cluster): 'leader' | 'voter' | 'learner' | 'agent' {
-  return m.agent ? 'agent' : m.node === c.leader ? 'leader' : m.voter ? 'voter' : 'learner'
+export function roleOf(m: Member, c: Cluster): 'leader' | 'voter' | 'witness' | 'learner' | 'agent' {
+  return m.agent ? 'agent' : m.node === c.leader ? 'leader' : m.voter ? (m.witness ? 'witness' : 'voter') : 'learner'
 }
 
 /** How far a member's state is behind the newest that any has, in the log; undefined where it could not be asked. What is committed may be further: not all of the log is state. */

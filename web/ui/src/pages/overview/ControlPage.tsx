@@ -91,7 +91,8 @@ function FailureElsewhere({ control }: { control: string }) {
 
 /** A reminder that a region's drain says nothing about Meridian's own nodes there. */
 function NodesInRegion({ target }: { target: string }) {
-  const nodes = useCluster().data?.body.members.filter((m) => `region/${m.region}` === target) ?? []
+  const members = useCluster().data?.body.members ?? []
+  const nodes = members.filter((m) => `region/${m.region}` === target && !m.agent && !m.witness && !m.stopped)
   if (nodes.length === 0) return null
   return (
     <Text size="xs" c="dimmed" mt="xs">
@@ -219,6 +220,7 @@ function Facts({ control: c }: { control: Control }) {
 }
 
 function NodeStatus({ node }: { node: Schemas['NodeWindow'] }) {
+  if (node.stopped) return <span title={node.stopped}>{node.stopped}</span>
   if (!node.reachable) return <StatusBadge state="down" word="unreachable" />
   if (node.error) return <StatusBadge state="degraded" word={node.error} />
   if (!node.publishedAt) return <StatusBadge state="unknown" word="applying" />
