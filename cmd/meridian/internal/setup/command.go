@@ -50,6 +50,7 @@ func newCommand(c *cobra.Command, run func(*machine) error) *cobra.Command {
 	flags.SortFlags = false
 	for _, flag := range settingFlags {
 		switch {
+		case flag.only != "" && flag.only != c.Name():
 		case flag.list:
 			flags.StringSlice(flag.name, nil, flag.usage)
 		case flag.boolean:

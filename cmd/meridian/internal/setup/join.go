@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
@@ -30,11 +31,16 @@ func JoinCommand() *cobra.Command {
 and wait until it is ready. Three nodes survive the loss of one. To replace a dead node,
 join under its name.
 
+If two sites have the same number of nodes, join one more elsewhere with --witness, so that
+either site can be lost. A witness votes and probes, but serves no DNS and needs no port 53.
+Like any node, it holds all of the cluster's data and keys.
+
 It asks for the token that init printed, or reads it from standard input or --token-file.
 The token holds the address of the node that printed it, and its values of --allow and
 --reference, which are the defaults here. If that node takes the daily backups that init
 schedules, so does this one. With --peer, any token with the role node will do.`,
 		Example: `  sudo meridian join --region eu-central
+  sudo meridian join --region office --witness
   sudo meridian join --region us-west --public-address 203.0.113.53 --token-file join.token`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 { // it may be the token, so it is not shown
@@ -79,6 +85,7 @@ func runJoin(m *machine) error {
 	}
 
 	nodes := 0
+	var members []policy.Member
 	if m.isMember() {
 		err = m.update()
 	} else {
@@ -87,6 +94,7 @@ func runJoin(m *machine) error {
 			nodes, err = e.Join(ctx, token.Address, token.Secret, func(err error) {
 				m.say("Trying for a few more seconds: %v", m.explainJoin(err, token))
 			})
+			members = e.Members
 			return m.explainJoin(err, token)
 		})
 	}
@@ -103,11 +111,16 @@ func runJoin(m *machine) error {
 		return err
 	}
 
+	if !running {
+		m.adviseOnVoters(members)
+	}
 	if running || !m.isMember() {
 		m.pruneContexts(running)
 	}
 	if !m.isMember() {
 		m.say("Commands need no token here, as in: %s", m.asAdmin("status"))
+	}
+	if !m.isMember() && !m.cfg.Witness {
 		m.say("If the cluster has zones, correct their nameservers, and then your DNS provider's records:")
 		m.say("  %s    # if this node replaces one at another address", m.asAdmin("zone nameservers"))
 		m.say("  %s    # if it is an additional node", m.asAdmin("zone nameservers --add "+m.cfg.Node))
@@ -210,6 +223,8 @@ func (m *machine) explainJoin(err error, token joinToken) error {
 		return fmt.Errorf("%w\nOpen %s (TCP) to them, or check --public-address, and run this again", err, m.cfg.Cluster.Advertise)
 	case apierr.KindOf(err) == apierr.Invalid:
 		return fmt.Errorf("%w\nIf the token has expired or was revoked, %s", err, newTokenHint)
+	case apierr.KindOf(err) == apierr.Conflict && m.cfg.Witness: // the cause may be the feature level
+		return fmt.Errorf("%w\nIf the name %s is taken, pass another with --name", err, m.cfg.Node)
 	case apierr.KindOf(err) == apierr.Conflict:
 		return fmt.Errorf("%w\nTo join under another name than %s, pass --name", err, m.cfg.Node)
 	case apierr.KindOf(err) == apierr.Unavailable:

@@ -247,6 +247,11 @@ func (m *machine) update() error {
 			return err
 		}
 
+		if m.cfg.Witness && !m.old.Witness {
+			impact += "\nThe node stops serving DNS. First take it out of your zones (meridian zone nameservers --remove " +
+				m.cfg.Node + ") and their delegations, and wait for the TTL of those NS records."
+		}
+
 		ctx, cancel := context.WithTimeout(m.cmd.Context(), quietWait)
 		defer cancel()
 		if status, err := node.LocalStatus(ctx, *m.old); err == nil && status.Spare.Voters < 1 {
@@ -271,7 +276,7 @@ func (m *machine) saveConfig() error {
 
 	m.say("Wrote %s.", m.file)
 	m.describeHTTPS()
-	if addr := m.settings.reachedAt(); !isPublic(addr) && !addr.IsLoopback() {
+	if addr := m.settings.reachedAt(); !isPublic(addr) && !addr.IsLoopback() && !m.cfg.Witness {
 		m.say("note: the Internet cannot reach %s. If this machine is behind NAT, run this again with --public-address.", addr)
 	}
 	return nil

@@ -28,6 +28,7 @@ type settings struct {
 	Reference, Join               []string
 	HTTPS                         httpsSettings
 	Backups                       bool // daily, with a generated passphrase
+	Witness                       bool
 }
 
 var defaults = settings{
@@ -39,10 +40,14 @@ func settingsOf(cfg *node.Config) settings {
 	s := settings{
 		Name: cfg.Node, Region: cfg.Region, DataDir: cfg.DataDir, HTTPS: httpsOf(cfg),
 		Allow: cfg.Probing.Allow, Reference: cfg.Probing.Reference, Join: cfg.Cluster.Join,
+		Witness: cfg.Witness, DNSPort: defaults.DNSPort,
 	}
 
 	s.Address, s.ClusterPort = splitAddress(cfg.Cluster.Listen)
-	_, s.DNSPort = splitAddress(cfg.DNS.Listen[0])
+	if !cfg.Witness {
+		_, s.DNSPort = splitAddress(cfg.DNS.Listen[0])
+	}
+
 	_, s.APIPort = splitAddress(localAPI(cfg))
 	s.Backups = cfg.Backup.PassphraseFile == s.PassphraseFile()
 	if cfg.Cluster.Advertise != cfg.Cluster.Listen {
@@ -71,10 +76,14 @@ var configTemplate = template.Must(template.New("").Funcs(template.FuncMap{
 }).Parse(`node: {{quote .Name}}
 region: {{quote .Region}}
 dataDir: {{quote .DataDir}}
+{{- if .Witness}}
+witness: true
+{{- else}}
 dns:
   listen: ["{{at .Address .DNSPort}}"]
 {{- if .Public.IsValid}}
   advertise: "{{at .Public .DNSPort}}"
+{{- end}}
 {{- end}}
 api:
 {{- if .HTTPS.Enabled}}
@@ -136,14 +145,17 @@ func (s settings) render() string {
 // settingFlags lists the flags that change a setting.
 var settingFlags = []struct {
 	name, usage string
-	list        bool // it may be repeated
-	boolean     bool // it takes no value
+	list        bool   // it may be repeated
+	boolean     bool   // it takes no value
+	only        string // the command that has it, if not both
 	set         func(s *settings, value string) error
 }{
 	{name: "region", usage: "the region that this machine is in, such as us-east (required at first)",
 		set: func(s *settings, v string) error { return setLabel(&s.Region, v) }},
 	{name: "name", usage: "the node's name, unique in the cluster (default: the host name)",
 		set: func(s *settings, v string) error { return setLabel(&s.Name, v) }},
+	{name: "witness", usage: "vote and probe, but serve no DNS", only: "join",
+		boolean: true, set: func(s *settings, v string) error { return assign(&s.Witness, v == "true") }},
 	{name: "address", usage: "the `IP` address to listen on (default: the machine's own)",
 		set: func(s *settings, v string) error { return setAddress(&s.Address, v) }},
 	{name: "public-address", usage: "behind NAT, as on EC2, the `IP` address at which others reach this machine",
@@ -200,6 +212,10 @@ func (s *settings) applyFlags(cmd *cobra.Command) (changed []string, err error) 
 		if s.render() != before {
 			changed = append(changed, "--"+flag.name)
 		}
+	}
+
+	if s.Witness && cmd.Flags().Changed("dns-port") {
+		return nil, errors.New("a witness serves no DNS; leave out --dns-port")
 	}
 	return changed, s.HTTPS.check()
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 const (
@@ -117,7 +118,9 @@ func (m *machine) awaitReady() error {
 	}
 
 	nodes := 0
+	var members []policy.Member
 	for _, member := range status.Members {
+		members = append(members, member.Member)
 		if !member.Agent {
 			nodes++
 		}
@@ -133,7 +136,20 @@ func (m *machine) awaitReady() error {
 	}
 
 	m.say("%s is ready. The cluster has %s", m.cfg.Node, describeTolerance(nodes, status.Spare.Voters))
+	m.adviseOnVoters(members)
 	return nil
+}
+
+// adviseOnVoters says what would stop with a region that holds half of the voters, once all nodes vote.
+func (m *machine) adviseOnVoters(members []policy.Member) {
+	members = slices.Clone(members)
+	for i := range members {
+		members[i].Voter = !members[i].Agent
+	}
+
+	if risk, ok := wording.SiteRiskOf(members); ok {
+		m.say("note: %s, so %s.\n%s.", risk.Summary, risk.Effect, risk.Next)
+	}
 }
 
 // checkVoting returns an error unless the cluster has a leader, and every node that can be reached is a voter.
