@@ -68,6 +68,11 @@ func (w *Watcher) ownView() (view notify.View) {
 		return view
 	}
 
+	if self, _ := snap.State.Members.Get(w.Peers.Self()); self.Witness {
+		view.Remark = "and is a witness, which cannot tell what the nameservers answer"
+		return view
+	}
+
 	a := assess.WithLogs(snap, w.Clock.Now(), w.Logs())
 	view.Findings = a.Detected()
 	if w.ProberStalled() || w.Vantage.References.Abstaining() {
