@@ -21,6 +21,7 @@ const (
 	DrillWindow     = "window"
 	DrillHolding    = "holding"
 	DrillRunning    = "running" // in a step that has no phase of its own
+	DrillPaused     = "paused"  // a real run waits for an operator; from feature.Failovers
 	DrillRestoring  = "restoring"
 	DrillRecovering = "recovering"
 	DrillDone       = "done"
@@ -59,6 +60,12 @@ type Drill struct {
 	Silent    []string       `json:"silent,omitempty"`   // nodes that currently answer no queries
 	Reported  bool           `json:"reported,omitempty"` // its EvacuationReport exists
 	Led       string         `json:"led,omitempty"`      // label of the leader that last advanced it
+
+	// Real marks a real failover, whose drains are ordinary ones that outlast it. Its Plan ends before the first
+	// restore, and passing ExpiresAt only adds a warning. It and the fields below need feature.Failovers.
+	Real      bool          `json:"real,omitempty"`
+	Override  []string      `json:"override,omitempty"`  // the safety rules that its drains may break
+	Overrider *StepApprover `json:"overrider,omitempty"` // the admin who allowed that
 }
 
 // DrillStepRun is the progress of one step in a run. Parallel steps have the same Group.
@@ -82,6 +89,12 @@ type DrillStepRun struct {
 	Kind      string         `json:"kind"`
 
 	DetectedAt int64 `json:"detectedAt,omitempty"` // when the first endpoint of a simulated outage was found down
+
+	// These are set only in a real failover.
+	Paused       bool `json:"paused,omitempty"`       // it has failed, and waits for an operator
+	Retries      int  `json:"retries,omitempty"`      // how often an operator has retried it
+	Forced       bool `json:"forced,omitempty"`       // it drains at once, even if no other server works
+	MayHaveActed bool `json:"mayHaveActed,omitempty"` // a failed call of its webhook may have had an effect
 }
 
 // The states of a step. A step that has not started has the state "".
@@ -142,6 +155,14 @@ type DrillNote struct {
 	Phase string  `json:"phase"`
 	Text  string  `json:"text"`
 	Why   *Reason `json:"why,omitempty"` // from feature.Codes
+}
+
+// Noun returns what people call the run: "drill" or "failover".
+func (r *Drill) Noun() string {
+	if r.Real {
+		return "failover"
+	}
+	return "drill"
 }
 
 // Ended reports whether the run has ended.
@@ -227,6 +248,9 @@ type EvacuationReport struct {
 	// comes from. Both need feature.Incidents.
 	Summary   []string `json:"summary,omitempty"`
 	Incidents []string `json:"incidents,omitempty"`
+
+	// Real marks the report of a plan that was run as a real failover. It needs feature.Failovers.
+	Real bool `json:"real,omitempty"`
 }
 
 // EvacuationTimes holds the milestones of an evacuation by the state clock. Unknown times are 0.

@@ -82,6 +82,10 @@ var examples = []example{
 	{NoDestination, "control/c1", func(d *deployment) {
 		d.state.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/eu", Action: policy.Drain, AwaitsDestination: true})
 	}},
+	{FailoverPaused, "drill/d1", func(d *deployment) {
+		plan := policy.DrillPlan{Evacuate: []string{"pool/us"}}
+		d.state.Drills.Set("d1", policy.Drill{ID: "d1", Plan: plan, Real: true, Phase: policy.DrillPaused, Steps: []policy.DrillStepRun{{Paused: true}}})
+	}},
 	{RoleAssumed, "pool/us", func(d *deployment) { d.state.Primaries.Set("us", policy.Primary{Endpoint: "a", Assumed: true}) }},
 	{AddressDown, "endpoint/eu/a", func(d *deployment) { d.setVerdicts(policy.Down, d.addAddress()) }},
 	{AddressUnverified, "endpoint/eu/a", func(d *deployment) { d.frozen = map[string]bool{d.addAddress(): true} }},

@@ -58,6 +58,8 @@ const (
 	// NoDestination means that a scheduled or restored drain gives way, because some of its clients have no other working
 	// server.
 	NoDestination Code = "no-destination"
+	// FailoverPaused means that a step of a real failover has failed, and the run waits for an operator.
+	FailoverPaused Code = "failover-paused"
 
 	// RoleAssumed means that a MySQL or MariaDB server passes as a primary although it may be a replica, because the probe
 	// may not read its replication status.
@@ -276,6 +278,15 @@ var kinds = []Kind{
 		Command:   "meridian undrain {name}",
 		Manual:    "/docs/operate/troubleshooting#a-scheduled-drain-gives-way",
 		findRisks: findWaitingDrains,
+	},
+	{
+		Code: FailoverPaused, Severity: policy.SeverityCritical, State: StateUp,
+		NoticeKey: "paused", Delay: time.Second,
+		Singular: "is paused", Plural: "are paused",
+		Next:      "Retry the step, skip it or abort the run; its drains stay. To see how",
+		Command:   "meridian failover show {name}",
+		Manual:    "/docs/operate/failover#when-a-run-pauses",
+		findRisks: findPausedFailovers,
 	},
 	{
 		Code: RoleAssumed, Severity: policy.SeverityNote, State: StateUp,

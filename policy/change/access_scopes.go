@@ -95,6 +95,7 @@ var scopeRules = map[string]scopeRule{
 	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
 	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "failing.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
 	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,
+	"failover.start": unscopedOnly, "failover.retry": unscopedOnly, "failover.skip": unscopedOnly,
 	"drill.outage": unscopedOnly, "drill.detect": unscopedOnly, "drill.judge": unscopedOnly,
 	"drill.schedule": unscopedOnly, "report.put": unscopedOnly, "weights.record": unscopedOnly,
 	"draft.put": unscopedOnly, "draft.review": unscopedOnly, "draft.publish": unscopedOnly, "draft.close": unscopedOnly, "canary.start": unscopedOnly, "canary.end": unscopedOnly,

@@ -143,6 +143,12 @@ func subject(b Body) string {
 		return "drill-plan/" + b.Plan
 	case *StartOutage:
 		return drill.Abridge(b.Targets)
+	case *StartFailover:
+		return "drill-plan/" + b.Plan
+	case *RetryStep:
+		return "drill/" + b.ID
+	case *SkipStep:
+		return "drill/" + b.ID
 	case *JudgeDrill:
 		return "drill/" + b.ID
 	case *StepDrill:

@@ -38,6 +38,10 @@ type SettleDrill struct {
 	Nodes   []string            `json:"nodes,omitempty"`
 	Code    int                 `json:"code,omitempty"`
 	Problem string              `json:"problem,omitempty"`
+
+	// These are as in drill.Result, and are set only for a real failover.
+	Retries  int  `json:"retries,omitempty"`
+	NoEffect bool `json:"noEffect,omitempty"`
 }
 
 // JudgeDrill records what the leader has found about the clients of a running drill. A failed check ends the run.
@@ -77,6 +81,7 @@ type auditedDrill struct {
 	Code     string         `json:"code,omitempty"`
 	Problem  string         `json:"problem,omitempty"`
 	Why      *policy.Reason `json:"why,omitempty"`
+	Real     bool           `json:"real,omitempty"`
 }
 
 // missedAfter is how late a scheduled run may start before it counts as missed.
@@ -185,6 +190,8 @@ func (tx *txn) activeDrill(id string) (policy.Drill, error) {
 	switch {
 	case !ok:
 		return r, apierr.Errorf(apierr.NotFound, "there is no drill %q", id)
+	case r.Ended() && r.Real:
+		return r, apierr.Errorf(apierr.Conflict, "failover %s has already ended; see meridian failover show %[1]s", id)
 	case r.Ended():
 		return r, apierr.Errorf(apierr.Conflict, "drill %s has already ended: %s", id, r.Phase)
 	}
@@ -199,20 +206,30 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 		m.SetLeader(label, was.Led, tx.Clock)
 	}
 
+	if was.Real {
+		tx.failingOver, tx.checkPerControl = true, true
+		defer tx.syncHandovers(tx.Clone())
+	}
+
+	for _, r := range m.Displaced {
+		tx.Drills.Set(r.ID, r)
+	}
 	for _, id := range m.Lift {
 		tx.Controls.Delete(id)
 	}
 
 	for n, put := range m.Put {
 		c := put.Control
-		c.ID = fmt.Sprintf("c%d-%d", tx.Index, n+1)
+		c.ID = cmp.Or(c.ID, fmt.Sprintf("c%d-%d", tx.Index, n+1))
 		for _, id := range m.Lift {
 			if ahead, _ := before.Controls.Get(id); ahead.Phase == policy.Imminent && ahead.Target == c.Target {
 				c.LoweredAt = ahead.LoweredAt
 			}
 		}
 
-		if c.Phase != policy.InForce {
+		if len(m.Displaced) > 0 { // it keeps out what was out already
+			tx.Controls.Set(c.ID, c)
+		} else if c.Phase != policy.InForce {
 			tx.markTTLLowered(&c)
 			tx.Controls.Set(c.ID, c)
 		} else if err := tx.startControl(c); err != nil {
@@ -220,9 +237,12 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 			return tx.applyDrillTransition(was, drill.RejectStep(tx.State, was, tx.Clock, put.Step, message.Of(err)))
 		}
 
-		st := &m.Run.Steps[put.Step]
-		st.Controls = append(slices.Clip(st.Controls), c.ID)
+		if st := &m.Run.Steps[put.Step]; put.Control.ID == "" {
+			st.Controls = append(slices.Clip(st.Controls), c.ID)
+		}
 	}
+
+	tx.unpaced = was.Real && (len(m.Displaced) > 0 || len(m.Put) == 0)
 
 	for _, back := range m.Back {
 		if c, ok := tx.Controls.Get(back.Control); ok {
@@ -271,7 +291,7 @@ func (b SettleDrill) apply(tx *txn) error {
 		return err
 	}
 
-	m, ok := drill.RecordResult(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem, Forecasts: &tx.forecasts})
+	m, ok := drill.RecordResult(tx.State, r, tx.Clock, b.Step, drill.Result{Checks: b.Checks, Until: b.Until, Nodes: b.Nodes, Code: b.Code, Problem: b.Problem, Retries: b.Retries, NoEffect: b.NoEffect, Forecasts: &tx.forecasts})
 	if !ok {
 		return apierr.Errorf(apierr.Conflict, "a check result for step %d of drill %s was ignored, because the drill is no longer waiting for that step's result", b.Step, b.ID)
 	}

@@ -132,7 +132,7 @@ func (dc *drillCluster) checkInvariants() {
 
 	var acting []string
 	for id, r := range dc.s.Drills.All {
-		if r.Active() {
+		if r.Active() && !r.Real {
 			acting = append(acting, id)
 		}
 		if r.Ended() && (len(r.Vantages) > 0 || len(r.Silent) > 0) {

@@ -141,6 +141,9 @@ var kinds = []kind{
 	{"entries.record", 1, func() Body { return new(RecordEntryPoints) }},     // from feature.Bypasses
 	{"bypass.dismiss", 1, func() Body { return new(DismissBypass) }},         // likewise
 	{"schedules.resume", 1, func() Body { return new(ResumeSchedules) }},     // likewise
+	{"failover.start", 1, func() Body { return new(StartFailover) }},         // from feature.Failovers
+	{"failover.retry", 1, func() Body { return new(RetryStep) }},             // likewise
+	{"failover.skip", 1, func() Body { return new(SkipStep) }},               // likewise
 	{"token.touch", 1, func() Body { return new(TouchToken) }},               // from feature.Nodes
 	{"address.keep", 1, func() Body { return new(KeepAddress) }},             // likewise
 	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints

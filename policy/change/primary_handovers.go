@@ -101,6 +101,9 @@ func (tx *txn) checkPrimaryDrains(before *policy.State) error {
 		if id := now.DrainedBy(&o.Spec, primary.Endpoint); hasFollowed(before.Controls.Ref(id), tx.Controls.Ref(id)) {
 			continue
 		}
+		if primary.Lost != 0 && tx.isFailoverDrain(now.DrainedBy(&o.Spec, primary.Endpoint)) {
+			continue
+		}
 
 		if o.Spec.OnDrain == policy.DrainRefuse {
 			p.Add("", "cannot drain the database server: %s is the primary of pool %s, which has onDrain: refuse to forbid that; promote another server first", primary.Endpoint, name)

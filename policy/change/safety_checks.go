@@ -117,7 +117,9 @@ func (tx *txn) checkControlSafety(before *policy.State, c policy.Control, starts
 // rules that no longer need them.
 func (tx *txn) recordPacedRules(before *policy.State) {
 	for _, rule := range safety.PacedRules(before, tx.State) {
-		tx.Paces.Set(rule, tx.Clock)
+		if !tx.unpaced {
+			tx.Paces.Set(rule, tx.Clock)
+		}
 	}
 
 	if before.SafetyRules.Sum() != tx.SafetyRules.Sum() {

@@ -25,6 +25,8 @@ type txn struct {
 	isTransfer      bool // the change records zone transfers, the only way to modify a fetched zone
 	namesJudged     bool // the maxRemoved rules have been checked
 	automatic       bool // the leader changes the configuration by itself
+	failingOver     bool // the change advances a real failover, which may drain a primary that is down
+	unpaced         bool // the change only exchanges or tidies controls, so it does not count for minBetween
 	sketching       bool // skip the checks whose cost grows with the state; see Sketch
 	// byEndpoint collects the IDs of the pools whose endpoints the change writes one at a time. It is nil if the change
 	// is not audited that way.

@@ -99,3 +99,21 @@ func countUsable(s *policy.State, serviceID string, side *policy.Service, affect
 	}
 	return before, after
 }
+
+// anyOperatorControl is operatorConflict below feature.Failovers, where every control on one of the plan's endpoints counts.
+func anyOperatorControl(s *policy.State, p *policy.DrillPlan) message.Text {
+	affected := affectedEndpoints(s, p)
+	for _, c := range s.Controls.All {
+		if c.Source != policy.ByOperator || c.Phase == policy.Refused {
+			continue
+		}
+
+		for pool, e := range s.CoveredEndpoints(c.Selection()) { // for a service, the endpoints that it uses
+			if affected[policy.EndpointID(pool.Name, e.Name)] {
+				return message.Coded(CodeControl, "%s already has a manual override on %s that affects the same endpoints as the drill (action %s, ID %s)", c.Actor, c.Target, c.Action, c.ID)
+			}
+		}
+	}
+
+	return message.Text{}
+}

@@ -29,9 +29,9 @@ const (
 	// CheckFailure fails if the clients' new place is down or unreliable, or has lost most of its servers. It warns if
 	// clients of the same services already avoid another place.
 	CheckFailure = CodeFailure
-	// CheckBusy fails if a drill is already running.
+	// CheckBusy fails if a drill or a real failover is already running.
 	CheckBusy = CodeBusy
-	// CheckControl fails if an operator has a drain or other control on a target.
+	// CheckControl fails if a server of a target is forced up, or if an operator has a control in force on a whole target.
 	CheckControl = CodeControl
 	// CheckSafety fails if the drill would violate a safety rule, or take out all of a service's endpoints.
 	CheckSafety = "safety"
@@ -183,25 +183,6 @@ func poolHasAny(s *policy.State, pool string, affected map[string]bool) bool {
 	return ok && slices.ContainsFunc(o.Spec.Endpoints, func(e policy.Endpoint) bool { return affected[policy.EndpointID(pool, e.Name)] })
 }
 
-// operatorConflict describes an operator's control on one of the plan's endpoints. The result is empty if there is
-// none.
-func operatorConflict(s *policy.State, p *policy.DrillPlan) message.Text {
-	affected := affectedEndpoints(s, p)
-	for _, c := range s.Controls.All {
-		if c.Source != policy.ByOperator || c.Phase == policy.Refused {
-			continue
-		}
-
-		for pool, e := range s.CoveredEndpoints(c.Selection()) { // for a service, the endpoints that it uses
-			if affected[policy.EndpointID(pool.Name, e.Name)] {
-				return message.Coded(CodeControl, "%s already has a manual override on %s that affects the same endpoints as the drill (action %s, ID %s)", c.Actor, c.Target, c.Action, c.ID)
-			}
-		}
-	}
-
-	return message.Text{}
-}
-
 // Preflight runs the checks that need only the state, for a run of the plan at the time now. id is the run's ID, or ""
 // if the run does not exist yet.
 func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
@@ -232,7 +213,7 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 	if s.Feature < feature.Outages {
 		check(CheckFailure, FailureText(s, p), message.Sprintf("nothing else is down"))
 	}
-	check(CheckControl, operatorConflict(s, p), message.Sprintf("no operator has a control (a manual override, such as a drain) on the drill's targets"))
+	check(CheckControl, operatorConflict(s, p), noConflictText(s))
 
 	for _, text := range p.AbortWhen {
 		check(CheckAbort, s.Violation(text, now), message.Sprintf("abort condition %s is not met", text))
@@ -286,6 +267,9 @@ func BusyText(s *policy.State, id string) message.Text {
 	for _, r := range s.Drills.All {
 		if r.ID == id || r.Ended() || r.Practice || r.StartedAt == 0 {
 			continue
+		}
+		if r.Real {
+			return message.Coded(CodeBusy, "the real failover %s (%s) has not ended, and no drill runs beside one", r.ID, r.Plan.Name)
 		}
 		if !known || r.Acted() || r.StartedAt < me.StartedAt || (r.StartedAt == me.StartedAt && r.ID < id) {
 			return message.Coded(CodeBusy, "drill %s (%s) is running, and only one can run at a time", r.ID, r.Plan.Name)

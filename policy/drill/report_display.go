@@ -16,6 +16,9 @@ func displayCopy(stored *policy.EvacuationReport) *policy.EvacuationReport {
 		v.Kind = "practice run: no traffic was moved, and step times are estimates"
 		v.Title = "Practice run: " + v.Title
 	}
+	if v.Real {
+		v.Kind = "real failover"
+	}
 	return &v
 }
 

@@ -6,6 +6,8 @@
 // sequence number (compare-and-set). Some steps need information from outside the state: preflight, webhooks and the
 // TTL window. The leader finds those with [PendingSteps], and commits each result as a change.
 // It also assesses where the clients are, and commits what it finds through [RecordFindings].
+//
+// A real failover is a run of the same engine. What differs is in the files named real*.go; start with [RealRun].
 package drill
 
 import (
@@ -25,7 +27,7 @@ const (
 	CodeOperator   = "operator"         // an operator aborted the run
 	CodeCondition  = "abort-condition"  // one of the plan's abort conditions was met
 	CodeFailure    = "real-failure"     // something outside the drill failed
-	CodeControl    = "operator-control" // an operator has a control on the same target
+	CodeControl    = "operator-control" // an operator's control contradicts the drill, or takes its target over
 	CodeLifted     = "control-lifted"   // an operator lifted one of the drill's controls
 	CodeExpired    = "expired"          // the run reached its time limit
 	CodeStep       = "step-failed"      // a step failed
@@ -43,6 +45,9 @@ type Transition struct {
 	Put  []Put    // controls to create
 	Lift []string // IDs of controls to lift at once
 	Back []Back   // controls to lift gradually
+
+	// Displaced holds the drills that a real run ends. Put then only replaces their controls.
+	Displaced []policy.Drill
 
 	s *policy.State // the state that the transition was computed from
 }
@@ -72,7 +77,7 @@ func (m *Transition) SetLeader(label, before string, now int64) {
 	r.Timeline = slices.Insert(slices.Clone(r.Timeline), at, note)
 }
 
-// Put is a control that a step creates. The caller assigns its ID.
+// Put is a control that a step creates. The caller assigns its ID. If it has one, it replaces that control.
 type Put struct {
 	Step    int
 	Control policy.Control
@@ -91,7 +96,11 @@ func Next(s *policy.State, r policy.Drill, now int64) (Transition, bool) {
 	}
 
 	m := newRunner(s, r, now)
-	if code, problem := m.stopReason(); code != "" {
+	if r.Real {
+		if m.watchReal() {
+			return m.result()
+		}
+	} else if code, problem := m.stopReason(); code != "" {
 		m.end(code, problem)
 		return m.result()
 	}
@@ -110,8 +119,10 @@ func Next(s *policy.State, r policy.Drill, now int64) (Transition, bool) {
 
 		switch m.Run.Steps[i].State {
 		case "":
-			m.startStep(i)
-			moved = true
+			if m.Run.Phase != policy.DrillPaused || m.Run.Steps[i].Retries > 0 {
+				m.startStep(i)
+				moved = true
+			}
 		case policy.StepRunning:
 			moved = m.pollStep(i) || moved
 		}
@@ -138,7 +149,7 @@ func (rn *runner) result() (Transition, bool) {
 // currentGroup returns the first group that has an unfinished step, or false if all steps have finished.
 func (rn *runner) currentGroup() (int, bool) {
 	for i := range rn.Run.Steps {
-		if st := &rn.Run.Steps[i]; st.State == "" || st.State == policy.StepRunning {
+		if st := &rn.Run.Steps[i]; st.State == "" || st.State == policy.StepRunning || st.Paused {
 			return st.Group, true
 		}
 	}
@@ -168,8 +179,11 @@ func truncate(text string) string {
 	return text
 }
 
-// enterPhase sets the run's phase, and records the time if the phase changed.
+// enterPhase sets the run's phase, and records the time if the phase changed. A run stays paused while any step is.
 func (rn *runner) enterPhase(phase string) {
+	if slices.ContainsFunc(rn.Run.Steps, func(st policy.DrillStepRun) bool { return st.Paused }) {
+		phase = policy.DrillPaused
+	}
 	if rn.Run.Phase != phase {
 		rn.Run.Phase, rn.Run.PhaseAt = phase, rn.now
 	}
@@ -239,7 +253,7 @@ func without(list []string, one string) []string {
 	return slices.DeleteFunc(slices.Clone(list), func(v string) bool { return v == one })
 }
 
-// end finishes the run and undoes all its effects. An empty code means success.
+// end finishes the run and undoes all its effects, except the drains of a real run. An empty code means success.
 func (rn *runner) end(code string, problem message.Text) {
 	r := &rn.Run
 	phase := policy.DrillDone
@@ -258,7 +272,7 @@ func (rn *runner) end(code string, problem message.Text) {
 	}
 
 	for i := range r.Steps {
-		r.Steps[i].Restored = r.Steps[i].Restored || len(r.Steps[i].Controls) > 0
+		r.Steps[i].Restored = r.Steps[i].Restored || (len(r.Steps[i].Controls) > 0 && !r.Real)
 	}
 
 	rn.lift(func(*policy.Control) bool { return true })
@@ -269,7 +283,7 @@ func (rn *runner) end(code string, problem message.Text) {
 
 	for i := range r.Steps {
 		st := &r.Steps[i]
-		st.Returning = false
+		st.Returning, st.Paused = false, false
 		switch st.State {
 		case "":
 			st.State = policy.StepSkipped

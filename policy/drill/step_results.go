@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,6 +21,8 @@ import (
 type PendingStep struct {
 	Step int
 	Kind string // policy.StepPreflight, StepOutage, StepWindow, StepUntilBelow or StepWebhook
+
+	Retries int // as in the step, so that each attempt is a request of its own
 }
 
 // PendingSteps returns the steps of a run that wait for a result from outside the state.
@@ -36,10 +39,10 @@ func PendingSteps(r *policy.Drill) (list []PendingStep) {
 
 		switch st.Kind {
 		case policy.StepPreflight, policy.StepWebhook, policy.StepUntilBelow, policy.StepOutage:
-			list = append(list, PendingStep{i, st.Kind})
+			list = append(list, PendingStep{i, st.Kind, st.Retries})
 		case policy.StepWindow:
 			if st.Until == 0 {
-				list = append(list, PendingStep{i, st.Kind})
+				list = append(list, PendingStep{i, st.Kind, st.Retries})
 			}
 		}
 	}
@@ -55,18 +58,24 @@ type Result struct {
 	Code    int                 // webhook: the HTTP status
 	Problem string              // empty on success
 
+	Retries  int  // as in the PendingStep
+	NoEffect bool // webhook: the failed call is known not to have acted
+
 	Forecasts *safety.ForecastCache // preflight: the cache of the change that records the result; may be nil
 }
 
 // RecordResult returns the transition that records a step's result, or false if the step no longer waits for one.
 func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Result) (Transition, bool) {
-	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(PendingSteps(&r), func(a PendingStep) bool { return a.Step == step }) {
+	if step < 0 || step >= len(r.Steps) || !slices.ContainsFunc(PendingSteps(&r), func(a PendingStep) bool { return a.Step == step && a.Retries == res.Retries }) {
 		return Transition{}, false
 	}
 
 	m := newRunner(s, r, now)
 	st := &m.Run.Steps[step]
 	st.Code, st.Nodes = res.Code, res.Nodes
+	if r.Real && st.Kind == policy.StepWebhook && res.Problem != "" && !res.NoEffect {
+		st.MayHaveActed = true
+	}
 
 	switch {
 	case st.Kind == policy.StepPreflight:
@@ -109,7 +118,15 @@ func (rn *runner) finishPreflight(step int, res Result) {
 	}
 
 	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, res.Forecasts, rn.s.Explain), res.Checks...)
+	if r.Real {
+		r.Checks = RealChecks(rn.s, r, r.Checks)
+	}
+
 	for _, c := range r.Checks {
+		if c.Result == policy.CheckFail && r.Real {
+			rn.failStep(step, c.Name, message.Raw(c.Text).WithReason(c.Why))
+			return
+		}
 		if c.Result == policy.CheckFail {
 			r.Steps[step].State = policy.StepFailed
 			r.Steps[step].EndedAt = rn.now
@@ -230,10 +247,15 @@ func ApproveAs(s *policy.State, r policy.Drill, now int64, by policy.Login) (Tra
 }
 
 // Webhook returns the HTTP call for a webhook step. Every leader builds the same call, with the same idempotency key.
+// Only an operator's retry changes that.
 func Webhook(r *policy.Drill, step int) notification.WebhookCall {
 	st := &r.Steps[step]
 	w := st.Webhook
-	call := notification.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: withForecast(w.Body, policy.ForecastOf(r.Checks))}
+	call := notification.WebhookCall{URL: w.URL, Secret: w.Secret, Key: r.ID + "/" + st.Name, Body: fillBody(w.Body, r)}
+	if st.Retries > 0 {
+		call.Key += "/" + strconv.Itoa(st.Retries+1)
+	}
+
 	if w.Body == "" {
 		call.Body, _ = json.Marshal(struct { // strings and finite numbers always encode
 			Drill  string `json:"drill"`
@@ -241,26 +263,33 @@ func Webhook(r *policy.Drill, step int) notification.WebhookCall {
 			Step   string `json:"step"`
 			Actor  string `json:"actor"`
 			Reason string `json:"reason,omitempty"`
+			Real   bool   `json:"real,omitempty"`
 
 			Forecast *policy.LoadForecast `json:"forecast,omitempty"`
-		}{r.ID, r.Plan.Name, st.Name, r.Actor, r.Reason, policy.ForecastOf(r.Checks)})
+		}{r.ID, r.Plan.Name, st.Name, r.Actor, r.Reason, r.Real, policy.ForecastOf(r.Checks)})
 	}
 
 	return call
 }
 
-// forecastPlaceholder is the JSON value that stands for the predicted loads in a webhook's own body.
-const forecastPlaceholder = `"{{forecast}}"`
+// The JSON values that are replaced in a webhook's own body.
+const (
+	forecastPlaceholder = `"{{forecast}}"` // the predicted loads, or null
+	realPlaceholder     = `"{{real}}"`     // whether the run is a real failover
+)
 
 // jsonString matches a string in valid JSON. It includes the colon after a key, so that a key is never a placeholder.
 var jsonString = regexp.MustCompile(`"(?:[^"\\]|\\.)*"(?:\s*:)?`)
 
-// withForecast returns a JSON body with each placeholder replaced by f, which may be nil. Nothing is added to a body
+// fillBody returns a JSON body with each placeholder replaced by its value in a run. Nothing is added to a body
 // without one, because its receiver may reject fields that it does not know.
-func withForecast(body string, f *policy.LoadForecast) []byte {
+func fillBody(body string, r *policy.Drill) []byte {
 	return jsonString.ReplaceAllFunc([]byte(body), func(value []byte) []byte {
-		if string(value) == forecastPlaceholder {
-			value, _ = json.Marshal(f) // strings and finite numbers always encode
+		switch string(value) {
+		case forecastPlaceholder:
+			value, _ = json.Marshal(policy.ForecastOf(r.Checks)) // strings and finite numbers always encode
+		case realPlaceholder:
+			value = strconv.AppendBool(nil, r.Real)
 		}
 		return value
 	})

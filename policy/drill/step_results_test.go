@@ -26,3 +26,21 @@ func TestWebhookBodyGetsForecast(t *testing.T) {
 		}
 	}
 }
+
+func TestWebhookBodySaysIfReal(t *testing.T) {
+	for _, c := range []struct {
+		real       bool
+		body, want string
+	}{
+		{true, `{"live": "{{real}}"}`, `{"live": true}`},
+		{false, `{"live": "{{real}}"}`, `{"live": false}`},
+		{true, "", `{"drill":"","plan":"","step":"","actor":"","real":true}`},
+		{false, "", `{"drill":"","plan":"","step":"","actor":""}`},
+	} {
+		r := &policy.Drill{Real: c.real, Steps: make([]policy.DrillStepRun, 1)}
+		r.Steps[0].Webhook = &policy.DrillWebhook{Body: c.body}
+		if got := string(Webhook(r, 0).Body); got != c.want {
+			t.Errorf("%q is sent as %s, want %s", c.body, got, c.want)
+		}
+	}
+}

@@ -27,6 +27,10 @@ func (rn *runner) startStep(i int) {
 		st.Until = rn.now + int64(d)
 	}
 
+	if rn.Run.Real && rn.startRealStep(i) {
+		return
+	}
+
 	switch st.Kind {
 	case policy.StepApproval:
 		rn.note("awaiting-approval", "%s waits for %s", st.Name, approvalsText(st.ApprovalsNeeded))
@@ -109,6 +113,10 @@ func (rn *runner) awaitsWindow(st *policy.DrillStepRun) bool {
 
 // pollStep finishes or fails running step i if it is due, and reports whether the step changed.
 func (rn *runner) pollStep(i int) bool {
+	if rn.Run.Real && rn.pollRealStep(i) {
+		return true
+	}
+
 	st := &rn.Run.Steps[i]
 	due := st.Until != 0 && rn.now >= st.Until
 	switch st.Kind {
@@ -153,6 +161,7 @@ func (rn *runner) pollStep(i int) bool {
 	}
 
 	if due {
+		st.MayHaveActed = rn.Run.Real && st.Kind == policy.StepWebhook
 		rn.failStep(i, CodeTimeout, message.Coded(CodeTimeout, "timed out after %v", time.Duration(st.Until-st.StartedAt)))
 	}
 	return due
@@ -187,13 +196,18 @@ func (rn *runner) finishStep(i int, text message.Text) {
 	}
 }
 
-// failStep marks step i as failed, and ends the run unless the step has onFailure: continue.
+// failStep marks step i as failed, and ends a drill or pauses a real run, unless the step has onFailure: continue.
 func (rn *runner) failStep(i int, code string, problem message.Text) {
 	st := &rn.Run.Steps[i]
 	st.State, st.EndedAt = policy.StepFailed, rn.now
 	st.Problem, st.Why = explain(rn.s, problem)
 	rn.note(CodeStep, "%s failed: %s", st.Name, problem)
-	if st.OnFailure != "continue" {
+
+	switch {
+	case st.OnFailure == "continue":
+	case rn.Run.Real:
+		rn.pause(i)
+	default:
 		rn.end(code, message.Coded(CodeStep, "%s: %s", st.Name, problem))
 	}
 }
@@ -207,11 +221,14 @@ func (rn *runner) addControls(i int, targets []string, action policy.Action, pha
 		}
 
 		c := policy.Control{
-			Target: t, Action: action, Reason: truncate(strings.TrimSpace("drill " + r.ID + " (" + r.Plan.Name + ") " + r.Reason)), Actor: r.Actor, Person: r.Person,
+			Target: t, Action: action, Reason: truncate(strings.TrimSpace(r.Noun() + " " + r.ID + " (" + r.Plan.Name + ") " + r.Reason)), Actor: r.Actor, Person: r.Person,
 			CreatedAt: rn.now, ExpiresAt: r.ExpiresAt, Phase: phase, Source: policy.ByDrill, Drill: r.ID,
 		}
+		if r.Real {
+			rn.makeReal(&c)
+		}
 		if phase == policy.Imminent {
-			c.StartsAt = r.ExpiresAt // so that it never starts by itself
+			c.StartsAt = c.ExpiresAt // so that it never starts by itself
 		}
 		if r.Steps[i].Kind == policy.StepOutage {
 			c.Outage = newOutage(rn.s, t)
@@ -229,7 +246,7 @@ func (rn *runner) pollDrain(i int) bool {
 	st := &rn.Run.Steps[i]
 	problem, ramping := message.Text{}, false
 	for _, id := range st.Controls {
-		c, _ := rn.s.Controls.Get(id) // a lifted control would already have ended the run
+		c, _ := rn.s.Controls.Get(id) // a lifted control would already have stopped the run
 		ramping = ramping || c.Phase != policy.InForce
 		if problem.Empty() && c.Phase == policy.Paused {
 			problem = message.Coded("ramp-paused", "the gradual traffic move for %[1]s is paused, and %[1]s now gets %[2]d %% of its usual traffic: %[3]s", c.Target, c.KeptPercent(), message.Raw(c.Problem).WithReason(c.Why))

@@ -1,0 +1,182 @@
+package drill
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/wording"
+)
+
+// Drains returns the drains of a real run that nobody has lifted.
+func Drains(s *policy.State, r *policy.Drill) (list []policy.Control) {
+	for i := range r.Steps {
+		list = append(list, liveDrains(s, &r.Steps[i])...)
+	}
+	return list
+}
+
+// NextActions says what an operator can do about a real run that is paused or has ended.
+func NextActions(s *policy.State, r *policy.Drill) (list []string) {
+	for i := range r.Steps {
+		st := &r.Steps[i]
+		if r.Phase == policy.DrillDone && st.State != policy.StepDone {
+			list = append(list, undrainedText(s, st)...)
+		}
+		if st.Paused {
+			list = append(list, choicesText(r, st)...)
+		}
+	}
+
+	switch {
+	case r.Phase == policy.DrillPaused:
+		list = append(list, "To end the run and keep its drains: meridian failover abort "+r.ID)
+	case r.Ended():
+		list = append(list, returnText(s, r))
+	}
+	return list
+}
+
+// choicesText lists the ways to go on from a paused step.
+func choicesText(r *policy.Drill, st *policy.DrillStepRun) []string {
+	args := r.ID + " --step " + st.Name
+	list := append(mayHaveActedText(st), "To try again: meridian failover retry "+args)
+	if st.Kind == policy.StepDrain {
+		list = append(list, "To drain at once, even if no other server works: meridian failover retry "+args+" --force")
+	}
+	if st.Kind != policy.StepApproval && st.Kind != policy.StepPreflight {
+		list = append(list, "To go on without it: meridian failover skip "+args)
+	}
+	return list
+}
+
+// mayHaveActedText returns the warning for the retry of a step, if it needs one.
+func mayHaveActedText(st *policy.DrillStepRun) []string {
+	if !st.MayHaveActed {
+		return nil
+	}
+	return []string{fmt.Sprintf("An earlier call of step %s may have acted. A retry has a new Idempotency-Key, so the receiver may act twice.", st.Name)}
+}
+
+// undrainedText returns the warning for a step that has left targets without a drain, if it has.
+func undrainedText(s *policy.State, st *policy.DrillStepRun) []string {
+	targets := st.Drain
+	for _, c := range s.Controls.Refs {
+		if c.Action == policy.Drain && c.ExpiresAt == 0 && c.Phase == policy.InForce && !c.GivesWay() {
+			targets = without(targets, c.Target)
+		}
+	}
+
+	if len(targets) == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("Step %s has not fully drained %s, so clients can stay or return there until you run `%s`.", st.Name, Abridge(targets), drainCommands(targets, ""))}
+}
+
+// returnText says how to return the clients of a real run.
+func returnText(s *policy.State, r *policy.Drill) string {
+	var commands []string
+	for _, c := range Drains(s, r) {
+		if command := "meridian undrain " + wording.ShellQuote(c.Target); !slices.Contains(commands, command) {
+			commands = append(commands, command)
+		}
+	}
+
+	if len(commands) == 0 {
+		return "No drain of this run is in force."
+	}
+	return "Its drains stay until a person lifts them. To return the clients, once the old site has current data: " + strings.Join(commands, "; ")
+}
+
+// drainCommands returns the commands that drain some targets, each followed by flags.
+func drainCommands(targets []string, flags string) string {
+	if len(targets) == 0 {
+		targets = []string{"TARGET"}
+	}
+
+	var list []string
+	for _, target := range targets {
+		list = append(list, "meridian drain "+wording.ShellQuote(target)+" --reason outage"+flags)
+	}
+	return strings.Join(list, "; ")
+}
+
+// LeaderlessAdvice says what to do instead of a real run while the cluster has no leader.
+func LeaderlessAdvice(r *policy.Drill) string {
+	drains := drainCommands(r.Plan.Targets(), " --for 24h --break-glass --token-file /var/lib/meridian/breakglass.token")
+	return "No plan can run without a leader. If none returns within a minute, run `" + drains +
+		"` as root on every node that still answers, and then do the other steps by hand; see /docs/operate/failover#without-a-leader"
+}
+
+// StepEffect says what a step of a real run would do if it started now.
+func StepEffect(s *policy.State, st *policy.DrillStepRun) string {
+	switch st.Kind {
+	case policy.StepApproval:
+		return "waits for " + approvalsText(st.ApprovalsNeeded).String()
+	case policy.StepPreflight:
+		return "repeats the checks"
+	case policy.StepLowerTTL:
+		if len(targetsOut(s, st.LowerTTL)) > 0 {
+			return "is skipped, because its target is down or drained"
+		}
+		return "lowers TTLs, and waits for longer ones to expire"
+	case policy.StepDrain:
+		return drainEffect(s, st)
+	case policy.StepWindow:
+		return "waits for cached answers to expire"
+	case policy.StepWebhook:
+		return "calls it; Meridian cannot undo that"
+	}
+	return "waits"
+}
+
+// drainEffect is StepEffect for a drain.
+func drainEffect(s *policy.State, st *policy.DrillStepRun) string {
+	if service := strandedService(withoutDrills(s), st.Drain); service != "" {
+		return "pauses, unless clients of " + service + " have another working server by then"
+	}
+	if st.Ramp != nil && len(targetsOut(s, st.Drain)) < len(st.Drain) {
+		return "moves its clients gradually, and keeps them away"
+	}
+	return "moves its clients at once, and keeps them away"
+}
+
+// RealWording returns a copy of a real run for reading. Its texts are stored in the words of a drill.
+func RealWording(r policy.Drill) policy.Drill {
+	words := strings.NewReplacer("the drill", "the failover", "forbids it to start", "forbids drills")
+
+	r.Checks = slices.Clone(r.Checks)
+	for i := range r.Checks {
+		r.Checks[i].Text = words.Replace(r.Checks[i].Text)
+	}
+
+	r.Steps = slices.Clone(r.Steps)
+	for i := range r.Steps {
+		r.Steps[i].Problem = words.Replace(r.Steps[i].Problem)
+	}
+
+	r.Timeline = slices.Clone(r.Timeline)
+	for i, n := range r.Timeline {
+		if n.Why.GetCode() != "ended" { // which quotes an operator
+			r.Timeline[i].Text = words.Replace(n.Text)
+		}
+	}
+	return r
+}
+
+// RealReport turns a report that was built as a drill's into that of a real run.
+func RealReport(s *policy.State, r *policy.Drill, v policy.EvacuationReport) policy.EvacuationReport {
+	worded := RealWording(*r)
+	v.Checks, v.Steps, v.Timeline = worded.Checks, worded.Steps, worded.Timeline
+
+	v.Real = true
+	v.Title = "Real failover: " + v.Title
+	v.Summary = []string{truncate(strings.Join(NextActions(s, r), " "))}
+	v.At.Restored = 0
+
+	if len(v.Nodes) == 0 { // the clients had left before the run, so it did not measure their move
+		v.Reached = 0
+	}
+	return shrinkReport(v)
+}
