@@ -144,6 +144,16 @@ groups:
           description: "Stop the planned work, because the servers still have clients. Then run `meridian status`."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrainwithoutdestination
 
+      # A step of a real failover has failed, and the run [waits for an operator](/docs/operate/failover#when-a-run-pauses).
+      - alert: MeridianFailoverPaused
+        expr: max by (job) (meridian_findings{code="failover-paused", severity="critical", planned="false"}) > 0
+        for: 5s
+        labels: {severity: critical}
+        annotations:
+          summary: "A real failover is paused"
+          description: "Run `meridian status`, and then retry the step, skip it or abort the run."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianfailoverpaused
+
       # Clients are still sent to an unreliable pool.
       - alert: MeridianUnreliablePoolInUse
         expr: max by (job) (meridian_findings{code="unreliable", severity="critical", planned="false"}) > 0

@@ -211,6 +211,23 @@ tests:
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiandrainwithoutdestination
       - {alertname: MeridianDrainWithoutDestination, eval_time: 130m}
 
+  - name: MeridianFailoverPaused
+    interval: 1m
+    input_series:
+      - series: meridian_findings{job="meridian", instance="ns1", code="failover-paused", severity="critical", planned="false"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianFailoverPaused, eval_time: 45m}
+      - alertname: MeridianFailoverPaused
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "A real failover is paused"
+              description: "Run `meridian status`, and then retry the step, skip it or abort the run."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianfailoverpaused
+      - {alertname: MeridianFailoverPaused, eval_time: 130m}
+
   - name: MeridianUnreliablePoolInUse
     interval: 1m
     input_series:

@@ -16,8 +16,8 @@ var (
 	controlKeptDesc  = newDesc("meridian_control_traffic_ratio", "The share of its usual traffic that a control in force leaves its target.", "action", "target", "source")
 	controlPauseDesc = newDesc("meridian_control_paused", "1 while a gradual control is paused.", "action", "target", "source")
 
-	drillRunningDesc = newDesc("meridian_drill_running", "1 while a drill of a plan is running. Practice runs are left out.", "plan")
-	drillEndDesc     = newDesc("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and with which result. Practice runs are left out.", "plan", "result")
+	drillRunningDesc = newDesc("meridian_drill_running", "1 while a drill of a plan is running. Practice runs and real failovers are left out.", "plan")
+	drillEndDesc     = newDesc("meridian_drill_last_end_timestamp_seconds", "When the latest drill of a plan ended, and with which result. Practice runs and real failovers are left out.", "plan", "result")
 )
 
 // sendControls sends the series of active controls, merging those with the same labels. An ID label would create a new
@@ -61,7 +61,8 @@ func (s sink) sendControls(state *policy.State) {
 	}
 }
 
-// sendDrills sends, for each plan, whether a drill is running and how the last one ended. It ignores practice runs.
+// sendDrills sends, for each plan, whether a drill is running and how the last one ended. It ignores practice runs
+// and real failovers.
 func (s sink) sendDrills(state *policy.State) {
 	running, last := map[string]bool{}, map[string]*policy.Drill{}
 	for plan := range state.DrillPlans.Refs {
@@ -70,7 +71,7 @@ func (s sink) sendDrills(state *policy.State) {
 
 	for _, run := range state.Drills.Refs {
 		switch plan := run.Plan.Name; {
-		case run.Practice, run.Phase == policy.DrillApproval:
+		case run.Practice, run.Real, run.Phase == policy.DrillApproval:
 		case !run.Ended():
 			running[plan] = true
 		case last[plan] == nil || last[plan].EndedAt < run.EndedAt:

@@ -218,7 +218,7 @@ func diffConditions(next *policy.State, oldConds, nextConds conditions) (list []
 	}
 
 	slices.SortFunc(list, func(a, b notification.Notice) int { return strings.Compare(a.Key, b.Key) })
-	return withSuspects(next, list)
+	return withPlans(next, withSuspects(next, list))
 }
 
 // lostMonitor reports whether a pool, or a pool of a service, has just come to rely on endpoints without a monitor.
@@ -295,7 +295,7 @@ func (l *noticeList) addRefusals(old, next *policy.State) {
 func (l *noticeList) addDrills(old, next *policy.State) {
 	for id, r := range next.Drills.All {
 		before, known := old.Drills.Get(id)
-		text := fmt.Sprintf("drill %s (%s)", id, r.Plan.Name)
+		text := fmt.Sprintf("%s %s (%s)", r.Noun(), id, r.Plan.Name)
 		switch {
 		case r.Practice:
 		case r.Ended() && !(known && before.Ended()):
@@ -308,6 +308,9 @@ func (l *noticeList) addDrills(old, next *policy.State) {
 				for _, warning := range drill.BypassWarnings(r.Checks) {
 					text += ". " + strings.TrimSuffix(warning, ".")
 				}
+			}
+			if r.Real {
+				text += ". " + strings.Join(drill.NextActions(next, &r), " ")
 			}
 			l.add("drill", r.Phase, "drill/"+id, severity, text, r.EndedAt)
 		case !known:

@@ -2,6 +2,8 @@ package notify
 
 import (
 	"context"
+	"errors"
+	"net"
 	"net/http"
 	"time"
 
@@ -17,9 +19,34 @@ func (n *Notifier) Call(ctx context.Context, call notification.WebhookCall) (cod
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	a := retry(ctx, time.Now().Add(callTimeout), func() attempt { return n.call(ctx, call) })
+	mayHaveActed := false
+	a := retry(ctx, time.Now().Add(callTimeout), func() attempt {
+		a := n.call(ctx, call)
+		mayHaveActed = mayHaveActed || !a.turnedAway()
+		return a
+	})
+
+	if a.err != nil && !mayHaveActed {
+		return a.code, noEffectError{a.err}
+	}
 	return a.code, a.err
 }
+
+// turnedAway reports whether a request found no server, or was rejected as the caller's mistake. A conflict does not
+// count, because it can mean that the work is under way.
+func (a attempt) turnedAway() bool {
+	if op, ok := errors.AsType[*net.OpError](a.err); ok {
+		return op.Op == "dial"
+	}
+	return a.code/100 == 4 && a.code != http.StatusConflict
+}
+
+// A noEffectError is the error of a call whose attempts were all turned away.
+type noEffectError struct{ error }
+
+func (noEffectError) NoEffect() bool { return true }
+
+func (e noEffectError) Unwrap() error { return e.error }
 
 // CallOnce is like Call, but makes a single attempt.
 func (n *Notifier) CallOnce(ctx context.Context, call notification.WebhookCall) (code int, err error) {

@@ -181,6 +181,9 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 		if event == "region" {
 			w.Regions = []string{name}
 		}
+		if f.Code == assess.FailoverPaused {
+			w.Regions = conds.regionsOf(f.Services)
+		}
 	}
 
 	servers := wording.ServersOf(s)

@@ -20,7 +20,11 @@ func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, plan 
 		}
 	}
 
-	s, decided, undecided := env.Recheck(ctx, s, targets)
+	var decided, undecided int
+	if !isFailingOver(s) { // a real failover waits for no lookup
+		s, decided, undecided = env.Recheck(ctx, s, targets)
+	}
+
 	if texts := assess.BypassesOf(s).At(s, targets...); len(texts) > 0 {
 		list = append(list, policy.DrillCheck{Name: drill.CheckBypass, Result: policy.CheckWarn, Text: strings.Join(texts, "; ")})
 	} else if decided > 0 && undecided == 0 {
@@ -32,4 +36,14 @@ func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, plan 
 		list = append(list, policy.DrillCheck{Name: drill.CheckUnresolved, Result: policy.CheckOK, Text: text})
 	}
 	return list
+}
+
+// isFailingOver reports whether a real failover is in its preflight.
+func isFailingOver(s *policy.State) bool {
+	for _, r := range s.Drills.Refs {
+		if r.Real && r.Phase == policy.DrillPreflight {
+			return true
+		}
+	}
+	return false
 }

@@ -48,7 +48,7 @@ func (d *Runner) destinationFacts(endpoints []string) (facts tail.Facts) {
 // watchClients assesses a drill between its steps, if anything has changed that could affect its clients.
 func (d *Runner) watchClients(ctx context.Context, s *policy.State, r *policy.Drill) {
 	began := time.Now()
-	if s.Feature < feature.Outages || !r.Active() || began.Before(d.assessAt) || d.env.served() == nil {
+	if s.Feature < feature.Outages || r.Real || !r.Active() || began.Before(d.assessAt) || d.env.served() == nil {
 		return
 	}
 
@@ -73,7 +73,7 @@ func (d *Runner) watchClients(ctx context.Context, s *policy.State, r *policy.Dr
 // clearStep assesses a drill before a step that moves clients, and reports whether the step may be taken. It assumes
 // that the step's targets are out already, and that what it restores is still out.
 func (d *Runner) clearStep(ctx context.Context, s *policy.State, r *policy.Drill, next drill.Transition) bool {
-	if s.Feature < feature.Outages || next.Run.Code != "" || len(next.Put)+len(next.Lift)+len(next.Back) == 0 {
+	if s.Feature < feature.Outages || r.Real || next.Run.Code != "" || len(next.Put)+len(next.Lift)+len(next.Back) == 0 {
 		return true
 	}
 

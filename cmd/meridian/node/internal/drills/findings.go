@@ -21,7 +21,7 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan
 
 	out := drill.TakenOut(assumed)
 	ev := assess.WithLogs(snap, s.Clock, env.Logs()).Evacuation(out, len(plan.Nodes()) > 0)
-	list := []policy.DrillCheck{checkFailures(ev, outageEndpoints(s), since)}
+	list := []policy.DrillCheck{checkFailures(ev, withoutDrained(s, outageEndpoints(s)), since)}
 	if len(out) == 0 {
 		return list
 	}
@@ -65,6 +65,17 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan
 		unseen += ", nor the clients of a database's services until its primary has moved"
 	}
 	return append(list, policy.DrillCheck{Name: drill.CheckUnseen, Result: policy.CheckOK, Text: unseen})
+}
+
+// withoutDrained removes the drained endpoints from a list of IDs.
+func withoutDrained(s *policy.State, endpoints []string) []string {
+	controls := s.ActiveControls("")
+	return slices.DeleteFunc(endpoints, func(id string) bool {
+		for pool, e := range s.EndpointsNamed(id) {
+			return controls.EffectOn(pool, e).Drained != ""
+		}
+		return false
+	})
 }
 
 // cannotCompile returns the failed check of a state that does not compile.

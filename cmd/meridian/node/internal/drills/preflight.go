@@ -20,7 +20,7 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *
 	status := env.Status(ctx)
 	list = append(list, checkQuorum(status), checkNameservers(status, plan))
 	for pool := range drill.EvacuatedPrimaryPools(s, plan) {
-		if w := pool.Switchover; w != nil && w.Patroni != nil {
+		if w := pool.Switchover; w != nil && w.Patroni != nil && s.Primaries.Ref(pool.Name).Lost == 0 {
 			list = append(list, env.PatroniChecks(ctx, s, pool, drill.EvacuatedFunc(s, plan, pool))...)
 		}
 	}

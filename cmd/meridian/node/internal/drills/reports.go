@@ -44,6 +44,10 @@ func (d *Runner) reportDrill(ctx context.Context, id string) {
 	}
 
 	v.WithoutPrimary = drill.WithoutPrimary(s, &r)
+	if r.Real {
+		v = drill.RealReport(s, &r, v)
+	}
+
 	d.TryCommit(ctx, change.PutReport{Report: v})
 }
 

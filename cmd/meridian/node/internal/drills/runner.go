@@ -2,6 +2,7 @@ package drills
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
@@ -68,8 +69,9 @@ type Runner struct {
 	idle         bool                // the last check found no promotion to report, now or later
 
 	// Tick owns these.
-	assessed assessment
-	assessAt time.Time
+	assessed   assessment
+	assessAt   time.Time
+	firstIndex uint64 // of the state at the first tick
 
 	mu      sync.Mutex
 	running map[taskKey]bool
@@ -109,6 +111,10 @@ func (d *Runner) Tick(ctx context.Context) {
 	s := d.State()
 	if s.Feature < feature.Drill {
 		return
+	}
+
+	if d.firstIndex == 0 {
+		d.firstIndex = s.Index
 	}
 
 	d.startScheduled(ctx, s)
@@ -197,7 +203,7 @@ func (d *Runner) startRequest(ctx context.Context, s *policy.State, r policy.Dri
 
 // runRequest runs a step's preflight, outage, window, traffic or webhook request. ok is false if there is no result yet.
 func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Drill, a drill.PendingStep) (out change.SettleDrill, ok bool) {
-	out = change.SettleDrill{ID: r.ID, Step: a.Step}
+	out = change.SettleDrill{ID: r.ID, Step: a.Step, Retries: a.Retries}
 	switch a.Kind {
 	case policy.StepPreflight:
 		out.Checks = d.env.CheckCluster(ctx, s, &r.Plan)
@@ -219,10 +225,18 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 		out.Code = code
 		if err != nil {
 			out.Problem = err.Error()
+			out.NoEffect = r.Real && d.hadNoEffect(&r.Steps[a.Step], err)
 		}
 	}
 
 	return out, true
+}
+
+// hadNoEffect reports whether a step's webhook, whose call failed with err, is known not to have acted. An earlier leader
+// may have called it too.
+func (d *Runner) hadNoEffect(st *policy.DrillStepRun, err error) bool {
+	var call interface{ NoEffect() bool }
+	return st.Index > d.firstIndex && errors.As(err, &call) && call.NoEffect()
 }
 
 // startScheduled starts the scheduled drills that are due, once for each scheduled time.

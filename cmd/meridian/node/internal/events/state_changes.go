@@ -85,7 +85,7 @@ func (log *Log) emitDrills(old, next *policy.State) {
 			continue
 		}
 
-		kind := "drill"
+		kind := r.Noun()
 		if r.Practice {
 			kind = "practice run"
 		}

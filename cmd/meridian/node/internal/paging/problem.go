@@ -56,6 +56,8 @@ type Facts interface {
 	Destinations(places []notification.Notice) string
 	// Suspect returns the sentences about a revision that may have caused any of the problems, or "".
 	Suspect(problems []notification.Notice) string
+	// Plan returns the sentences about a stored plan that would fail over any of the problems, or "".
+	Plan(problems []notification.Notice) string
 }
 
 // A width is the kind of object that a problem is about. When several objects fail together, the widest stands for the

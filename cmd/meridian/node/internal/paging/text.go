@@ -141,6 +141,9 @@ func (b batch) describe(affected []string, facts Facts) string {
 	}
 
 	sentences = append(sentences, remarks...)
+	if plan := facts.Plan(alike); plan != "" {
+		sentences = append(sentences, plan)
+	}
 	if suspect := facts.Suspect(alike); suspect != "" {
 		sentences = append(sentences, suspect)
 	}

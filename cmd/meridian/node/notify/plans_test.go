@@ -1,0 +1,44 @@
+package notify
+
+import (
+	"context"
+	"net"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+func TestNoticeNamesPlan(t *testing.T) {
+	s := newScenario(t)
+	s.step(setVerdict("eu", policy.Up))
+	s.step(func(next *policy.State) {
+		next.Feature = feature.Failovers
+		steps := []policy.DrillStep{{Drain: []string{"region/us"}}, {Webhook: new(policy.DrillWebhook)}}
+		next.DrillPlans.Set("leave", policy.Object[policy.DrillPlan]{Spec: policy.DrillPlan{Name: "leave", Steps: steps}})
+	})
+
+	const want = "meridian failover start leave"
+	if text := s.step(setVerdict("us", policy.Down), "pool/us down", "region/us down"); strings.Count(text, want) != 2 {
+		t.Errorf("want %q for the pool and the region, got:\n%s", want, text)
+	}
+}
+
+func TestOnlyRefusedCallsHadNoEffect(t *testing.T) {
+	for _, tc := range []struct {
+		attempt attempt
+		want    bool
+	}{
+		{attempt{code: 400}, true},
+		{attempt{code: 409}, false},
+		{attempt{code: 504}, false},
+		{attempt{err: &net.OpError{Op: "dial"}}, true},
+		{attempt{err: &net.OpError{Op: "read"}}, false},
+		{attempt{err: context.DeadlineExceeded}, false},
+	} {
+		if got := tc.attempt.turnedAway(); got != tc.want {
+			t.Errorf("turnedAway of %#v = %v, want %v", tc.attempt, got, tc.want)
+		}
+	}
+}
