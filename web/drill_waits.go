@@ -37,7 +37,7 @@ func (s *server) awaitedBy(ctx context.Context, state *policy.State, r *policy.D
 	case policy.StepUntilBelow:
 		return cmp.Or(openWindow(), window+", and for traffic to fall below "+stepText(st))
 	case policy.StepApproval:
-		return fmt.Sprintf("approval %d of %d: meridian drill approve %s", len(st.Approvals)+1, st.ApprovalsNeeded, r.ID)
+		return fmt.Sprintf("approval %d of %d: meridian %s approve %s", len(st.Approvals)+1, st.ApprovalsNeeded, r.Noun(), r.ID)
 	case policy.StepPreflight:
 		return "the checks"
 	case policy.StepLowerTTL:

@@ -13,6 +13,8 @@ import (
 // drillStart returns the change that starts a drill. One without a stored plan needs the role that could store it.
 func drillStart(who caller, in api.DrillStart) (change.Body, error) {
 	switch {
+	case in.Real:
+		return failoverStart(in)
 	case in.Outage == nil && in.Rto == "" && in.Hold == "":
 		return change.StartDrill{Plan: in.Plan, Practice: in.Practice}, nil
 	case in.Plan != "":

@@ -38,7 +38,7 @@ func (s *server) ListReports(c *gin.Context) {
 
 	wanted := f.planMatcher(state)
 	all, more := firstMatches(all, f.limit, func(v *policy.EvacuationReport) bool {
-		return (f.kind == "" || f.kind == v.Kind) && (!f.measured || v.Reached > 0) && wanted(v.Plan)
+		return f.wantsKindOf(v) && (!f.measured || v.Reached > 0) && wanted(v.Plan)
 	})
 
 	list := api.ReportList{Items: []api.Report{}, More: more}
@@ -115,6 +115,10 @@ func (s *server) renderReport(v *policy.EvacuationReport, practice bool) api.Rep
 			Node: n.Node, Reachable: n.Reachable, PublishedAt: clockTime(n.Published), MaxTTL: int(n.MaxTTL), ClosesAt: clockTime(n.Closes), LastAnswerAt: clockTime(n.LastNamed),
 			Asked: n.Asked, Answered: n.Answered, LastSeenAt: clockTime(n.LastSeen),
 		})
+	}
+
+	if v.Real {
+		out.Kind, out.Real = "failover", true
 	}
 
 	out.Tail = renderTail(v.Tail)

@@ -37,8 +37,9 @@ func (s *server) StartDrill(c *gin.Context, params api.StartDrillParams) {
 		return
 	}
 
-	out, ok := s.proposeOrAbort(c, ch)
-	if !ok {
+	out, err := s.propose(c, ch)
+	if err != nil {
+		s.writeError(c, s.withLeaderlessAdvice(err, in))
 		return
 	}
 
@@ -85,7 +86,9 @@ func (s *server) ListDrills(c *gin.Context) {
 	})
 
 	wanted := f.planMatcher(state)
-	all, more := firstMatches(all, f.limit, func(r *policy.Drill) bool { return (!f.open || !r.Ended()) && wanted(r.Plan.Name) })
+	all, more := firstMatches(all, f.limit, func(r *policy.Drill) bool {
+		return r.Real == f.real && (!f.open || !r.Ended()) && wanted(r.Plan.Name)
+	})
 
 	list := struct {
 		Items []drillResponse `json:"items"`
@@ -149,6 +152,10 @@ func (s *server) renderDrill(state *policy.State, r *policy.Drill) drillResponse
 		Phase: api.DrillPhase(r.Phase), Over: r.Ended(), Code: r.Code, Problem: s.displayRun(r.Problem), CreatedAt: clockTime(r.CreatedAt), StartedAt: clockTime(r.StartedAt),
 		EndedAt: clockTime(r.EndedAt), ExpiresAt: clockTime(r.ExpiresAt), Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(r.Checks), Timeline: s.renderNotes(r.Timeline),
 	}}
+	if r.Real {
+		s.addFailover(state, r, &v.Drill)
+	}
+
 	v.Finished = drill.Finished(r)
 	if !v.Finished {
 		return v
@@ -179,6 +186,7 @@ func (s *server) renderSteps(steps []policy.DrillStepRun) []api.DrillStepRun {
 			Name: st.Name, Kind: api.DrillStepRunKind(st.Kind), Text: stepText(st), Group: st.Group, Phase: st.Phase, State: api.DrillStepRunState(cmp.Or(st.State, "waiting")),
 			StartedAt: clockTime(st.StartedAt), EndedAt: clockTime(st.EndedAt), Controls: st.Controls, Code: st.Code, Unreachable: st.Nodes, Problem: s.displayRun(st.Problem),
 			ProblemCode: st.Why.GetCode(), Approvals: st.ApprovalsNeeded,
+			Paused: st.Paused, Retries: st.Retries, MayHaveActed: st.MayHaveActed,
 		}
 
 		if st.State == policy.StepRunning {

@@ -1481,6 +1481,7 @@ paths:
       summary: List drill runs
       parameters:
         - {name: open, in: query, description: 'Only runs that have not ended.', schema: {type: boolean}}
+        - {name: real, in: query, description: 'List the real failovers instead of the drills.', schema: {type: boolean}}
         - {name: plan, in: query, description: 'Only the runs of this plan.', schema: {type: string}}
         - {name: latest, in: query, description: 'Only the newest matching run of each stored plan.', schema: {type: boolean}}
         - {name: brief, in: query, description: 'Leave `steps`, `checks` and `timeline` empty.', schema: {type: boolean}}
@@ -1496,13 +1497,15 @@ paths:
     post:
       operationId: startDrill
       tags: [drills]
-      summary: Start a drill
+      summary: Start a drill or a real failover
       description: |
         Only one drill can act on a cluster at a time; starting another returns `conflict`.
         A run first collects any required approvals and runs its preflight checks.
         A failed check ends it.
         A `practice` run does the preflight and schedules the steps, but changes nothing else.
         With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+        With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+        An admin can let its drains break safety rules with `X-Override`.
         The run survives a change of leader.
         Wait for its result with `GET /drills/{id}?until=finished`.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
@@ -1541,6 +1544,18 @@ paths:
           description: The checks and the planned steps.
           content: {application/json: {schema: {$ref: '#/components/schemas/Preflight'}}}
         default: {$ref: '#/components/responses/Refused'}
+  /drill-plans/{name}/failover:
+    parameters: [{name: name, in: path, required: true, description: 'The name of the drill plan.', schema: {type: string}, example: weekly}]
+    get:
+      operationId: previewFailover
+      tags: [drills]
+      summary: Preview a plan as a real failover
+      description: Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
+      responses:
+        '200':
+          description: The checks, the steps that would run, and their effect on clients.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Preflight'}}}
+        default: {$ref: '#/components/responses/Refused'}
   /drills/{id}:
     parameters: [{$ref: '#/components/parameters/DrillPath'}]
     get:
@@ -1560,8 +1575,37 @@ paths:
       operationId: abortDrill
       tags: [drills]
       summary: Abort a drill
-      description: Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks.
+      description: Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /drills/{id}/retry:
+    parameters: [{$ref: '#/components/parameters/DrillPath'}]
+    post:
+      operationId: retryDrillStep
+      tags: [drills]
+      summary: Retry the step at which a real failover is paused
+      description: A webhook gets a new Idempotency-Key, and the response warns if an earlier call may have acted. An admin can add `X-Override`.
+      parameters:
+        - {name: step, in: query, description: 'The name of the step. Required if several are paused.', schema: {type: string}}
+        - {name: force, in: query, description: 'Let a drain take full effect at once, even if its clients have no other working server.', schema: {type: boolean}}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+  /drills/{id}/skip:
+    parameters: [{$ref: '#/components/parameters/DrillPath'}]
+    post:
+      operationId: skipDrillStep
+      tags: [drills]
+      summary: Skip the step at which a real failover is paused
+      description: The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+      parameters:
+        - {name: step, in: query, description: 'The name of the step. Required if several are paused.', schema: {type: string}}
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
@@ -1631,7 +1675,7 @@ paths:
       summary: List reports
       parameters:
         - {name: kind, in: query, description: 'Only reports of this kind.', schema: {type: string, enum: [drill, failover]}}
-        - {name: plan, in: query, description: 'Only the reports of this plan.', schema: {type: string}}
+        - {name: plan, in: query, description: 'Only the reports of this plan. Its real failovers are left out, unless `kind` is failover.', schema: {type: string}}
         - {name: measured, in: query, description: 'Only reports that have `achieved`.', schema: {type: boolean}}
         - {name: latest, in: query, description: 'Only the newest matching report of each stored plan.', schema: {type: boolean}}
         - {name: from, in: query, description: 'Only the report with this ID, and older ones.', schema: {type: string}}
@@ -5975,7 +6019,7 @@ components:
             The default is 15m for `webhook`, `waitFor` and `untilBelow`, and twice the detection time plus 75s for `outage`.
             Other steps have no limit by default.
           examples: [10m]
-        onFailure: {type: string, enum: [abort, continue], x-default: abort, description: 'Whether a failure of this step aborts the run and restores everything, or lets the run continue.'}
+        onFailure: {type: string, enum: [abort, continue], x-default: abort, description: 'Whether a failure of this step aborts the run and restores everything, or lets the run continue. A real failover pauses instead of aborting.'}
       examples: [{"name": "drain-a", "drain": ["region/us-east"]}]
     Switchover:
       type: object
@@ -6053,6 +6097,7 @@ components:
         It is signed like a notification, and has the same limits on private addresses.
         A switchover calls it only once.
         A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+        If an operator retries the step of a real failover, the key gets the number of the attempt, as in d17/promote/2.
         A call that an abort interrupts counts as failed, although the receiver may have acted on it.
       additionalProperties: false
       required: [url]
@@ -6065,6 +6110,8 @@ components:
           description: |-
             The JSON body.
             In a drill, `"{{forecast}}"` in it is replaced with the predicted loads, or with null if there are none.
+            `"{{real}}"` is replaced with true in a real failover, and with false in a drill.
+            In a real failover, the default body also has `"real": true`.
             A drill's default body looks like `{"drill": "d17", "plan": "out", "step": "scale", "actor": "anna", "forecast": {"sources": ["requests"], "loads": [{"target": "region/eu", "limit": 2000, "before": 700, "predicted": 1400}]}}`.
       examples: [{"url": "https://ops.example.com/promote"}]
     DrillStart:
@@ -6077,6 +6124,7 @@ components:
         rto: {type: string, description: 'With outage: the recovery time objective, 1s to 24h.', examples: [1m]}
         hold: {type: string, x-default: 1m, description: 'With outage: how long it lasts after the TTL window closes, 1s to 12h, 1m by default.', examples: [5m]}
         practice: {type: boolean, x-default: false, description: 'Do the preflight and schedule the steps, but change nothing.'}
+        real: {type: boolean, x-default: false, description: 'Run the plan as a real failover, whose drains stay until a person lifts them. Needs feature level 17.'}
         reason: {type: string, description: 'Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.', examples: [weekly CI job]}
       examples: [{"plan": "weekly"}]
     DrillCheck:
@@ -6099,6 +6147,7 @@ components:
         ok: {type: boolean, description: No check failed.}
         checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: The preflight results.}
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: The planned steps.}
+        effects: {type: array, items: {$ref: '#/components/schemas/Effect'}, description: 'For a real failover: the effect of all its drains on answers, for the 100 services that matter most.'}
       examples: [{"plan": "weekly", "ok": true, "checks": [], "steps": []}]
     DrillNote:
       type: object
@@ -6124,6 +6173,10 @@ components:
         startedAt: {type: string, format: date-time, description: When the step started. Absent until then.}
         endedAt: {type: string, format: date-time, description: When the step ended. Absent until then.}
         until: {type: string, format: date-time, description: 'When the step will finish or time out, if known.'}
+        paused: {type: boolean, description: 'The step has failed, and its real failover waits for a retry, a skip or an abort.'}
+        retries: {type: integer, description: How often an operator has retried it.}
+        mayHaveActed: {type: boolean, description: 'In a real failover: a failed call of its webhook may have had an effect.'}
+        effect: {type: string, description: 'In the preview of a real failover: what the step would do now.'}
         waitingFor: {type: string, description: 'What a running step waits for, in words. Lists of drills leave it out.', examples: [cached answers to expire]}
         controls: {type: array, items: {type: string}, description: 'The IDs of the step''s controls, including those already lifted by a restore.'}
         approvedBy: {type: array, items: {type: string}, description: Who approved it.}
@@ -6146,7 +6199,10 @@ components:
         reason: {type: string, description: The reason given.}
         due: {type: string, format: date-time, description: The scheduled time. Absent for manual runs.}
         practice: {type: boolean, description: 'This is a practice run, which changes nothing.'}
-        phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.'}
+        real: {type: boolean, description: 'This is a real failover. Only such a run can be paused, and its drains outlast it.'}
+        drains: {type: array, items: {type: string}, description: 'For a real failover: the IDs of its drains that have not been lifted.'}
+        next: {type: array, items: {type: string}, description: 'For a real failover that is paused or has ended: what an operator can do now, in sentences.'}
+        phase: {type: string, enum: [waiting-approval, preflight, lowering, draining, window, holding, running, paused, restoring, recovering, done, aborted, failed, skipped, expired], description: 'The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.'}
         over: {type: boolean, description: The run has ended.}
         finished: {type: boolean, x-omitempty: false, x-omitzero: false, description: 'The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.'}
         met: {type: boolean, x-go-type: '*bool', description: 'Whether the run completed and its measured recovery time was within the plan''s `rto`. Absent until the run has finished, and if the plan has no `rto`.'}
@@ -6157,7 +6213,7 @@ components:
         createdAt: {type: string, format: date-time, description: The creation time.}
         startedAt: {type: string, format: date-time, description: 'When the first step started, not counting approvals. Absent until then.'}
         endedAt: {type: string, format: date-time, description: When the run ended. Absent until then.}
-        expiresAt: {type: string, format: date-time, description: The hard deadline.}
+        expiresAt: {type: string, format: date-time, description: 'The hard deadline of a drill. A real failover only gets a warning then.'}
         steps: {type: array, items: {$ref: '#/components/schemas/DrillStepRun'}, description: 'The steps, in order.'}
         checks: {type: array, items: {$ref: '#/components/schemas/DrillCheck'}, description: The preflight results.}
         timeline: {type: array, items: {$ref: '#/components/schemas/DrillNote'}, description: 'Up to 300 events, oldest first.'}
@@ -6199,6 +6255,7 @@ components:
         problem: {type: string, description: 'A readable explanation of `code`.'}
         actor: {type: string, description: Who started it.}
         actorName: {type: string, description: 'The name of the token, if the actor is one.', examples: [ci]}
+        real: {type: boolean, description: 'The report is from a plan that was run as a real failover. Its kind is failover, and its result is the final phase.'}
         practice: {type: boolean, description: 'The report is from a practice run, which changed nothing.'}
         reason: {type: string, description: The reason given.}
         missing: {type: array, items: {type: string}, description: 'Nodes that were unreachable or have no record of the removal, as after a partition, and entries such as `the secondaries of example.com` for listed secondaries that had not followed. If there are any, the publish time, window close and achieved recovery time are unknown. A figure without data is absent from the report.'}
@@ -8620,7 +8677,7 @@ components:
       description: One line of the status, with the next step.
       required: [kind, tone, summary, next, manual]
       properties:
-        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
+        kind: {type: string, description: 'About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.', examples: [down]}
         tone: {$ref: '#/components/schemas/EndpointState', description: The state to draw it with.}
         urgent: {type: boolean, description: 'Users are affected or on a fallback, or that cannot be ruled out.'}
         advice: {type: boolean, description: It is about the set-up and not about a fault.}
@@ -8636,6 +8693,8 @@ components:
         next: {type: string, description: 'What to do, without a final full stop. A colon and `command` can follow it.'}
         command: {type: string, description: The command for that step.}
         revision: {type: integer, format: uint64, description: The revision that `command` undoes.}
+        plan: {type: string, description: 'A stored plan that covers the failed target, and has steps beyond draining.'}
+        planText: {type: string, description: 'A sentence that names `plan`, and says when it last met its target.'}
         manual: {type: string, description: The path of the manual's page on this node., examples: ['/docs/operate/troubleshooting#a-server-is-down']}
       examples: [{"kind": "down", "tone": "down", "urgent": true, "summary": "us-east is down; its clients are sent to eu-central", "cause": "connection refused", "services": ["www.example.com"], "serviceCount": 1, "destinations": ["eu-central"], "next": "Repair it", "manual": "/docs/operate/troubleshooting#a-server-is-down"}]
     StatusWork:
@@ -8643,7 +8702,7 @@ components:
       description: A drill that has not ended, or a drain or other control.
       required: [kind, id, summary, detail, since, command]
       properties:
-        kind: {type: string, description: '`drill`, or the action of a control.', examples: [drain]}
+        kind: {type: string, description: '`drill`, `failover`, or the action of a control.', examples: [drain]}
         id: {type: string, description: The ID of the drill or control.}
         target: {type: string, description: The target of a control.}
         summary: {type: string, description: What it does.}

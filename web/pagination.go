@@ -29,9 +29,9 @@ func pageLimit(limit, fallback int) (int, error) {
 // listFilter holds the parameters of the lists that grow with a cluster's age. Its zero value selects everything.
 // queryParameters says which of them each route takes.
 type listFilter struct {
-	open, measured, latest, brief bool
-	kind, plan, from              string
-	limit                         int
+	open, measured, latest, brief, real bool
+	kind, plan, from                    string
+	limit                               int
 }
 
 // readListFilter returns the request's filter. If that is invalid, it responds with the error and returns false.
@@ -49,7 +49,7 @@ func parseListFilter(c *gin.Context) (f listFilter, err error) {
 		return f, apierr.Errorf(badRequest, `the parameter "kind" must be drill or failover, not %q`, f.kind)
 	}
 
-	for name, to := range map[string]*bool{"open": &f.open, "measured": &f.measured, "latest": &f.latest, "brief": &f.brief} {
+	for name, to := range map[string]*bool{"open": &f.open, "measured": &f.measured, "latest": &f.latest, "brief": &f.brief, "real": &f.real} {
 		if *to, err = strconv.ParseBool(c.DefaultQuery(name, "false")); err != nil {
 			return f, apierr.Errorf(badRequest, "the parameter %q must be true or false, not %q", name, c.Query(name))
 		}

@@ -93,12 +93,15 @@ var queryParameters = map[string][]string{
 	"GET /incidents":                   {"service", "country", "since", "until", "limit"},
 	"GET /services/:name/availability": {"over", "month"},
 
-	"GET /drills":                   {"open", "plan", "latest", "brief", "limit"},
+	"GET /drills":                   {"open", "real", "plan", "latest", "brief", "limit"},
 	"GET /reports":                  {"kind", "plan", "measured", "latest", "from", "brief", "limit"},
 	"GET /drafts":                   {"open", "limit"},
 	"GET /windows":                  {"open", "limit"},
 	"GET /audit/node":               {"limit"},
 	"GET /notifications/deliveries": {"limit"},
+
+	"POST /drills/:id/retry": {"step", "force"},
+	"POST /drills/:id/skip":  {"step"},
 
 	"GET /drills/:id":       {"until"},
 	"GET /outage-preflight": {"outage", "rto"},

@@ -63,7 +63,7 @@ var neverBehindReads = regexp.MustCompile(`^(` + strings.Join([]string{
 	`\w+ /pools/{name}/endpoints/{endpoint}`,
 	`GET /(events|openapi.json|ended-drains|targets|residual|drained|probe-traits|load|latency|signals/{name}|drills/{id}|zones/{zone}(/delegation)?)`,
 	`GET /(cluster|status|stats|queries|transfers|notifications(/deliveries)?|incidents.*|health/.*|.*/availability)`,
-	`GET /(drafts/{id}|.*preflight|revisions/.*)`,
+	`GET /(drafts/{id}|.*preflight|.*/failover|revisions/.*)`,
 	`PUT /(observations|load|latency|signals/{name})`,
 	`POST /(beacons|cluster/(step-down|confirm-stopped)|drills.*|health/.*|notifications/{name}/test|zones/{zone}/dnssec/export)`,
 	`DELETE /(signals/{name}|cluster/members/{node})`,

@@ -26,7 +26,7 @@ var requiredRoles = func() map[string]string {
 			"GET /incidents", "GET /incidents/:id", "GET /services/:name/availability",
 			"GET /drafts", "GET /drafts/:id",
 			"GET /secondary-status", "GET /secondary-zones/:name/status",
-			"GET /drill-plans/:name/preflight", "GET /outage-preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
+			"GET /drill-plans/:name/preflight", "GET /drill-plans/:name/failover", "GET /outage-preflight", "GET /drills", "GET /drills/:id", "GET /reports", "GET /reports/:id", "GET /transfers",
 			"GET /zones/:zone/dnssec",
 			"POST /suggestions/service", "POST /suggestions/zone", "POST /suggestions/nameservers", "GET /suggestions/monitor", "POST /suggestions/edit", "GET /servers",
 			planRoute, "POST /changes/plan", "GET /geo/points", "GET /geo/cities", "GET /session", "DELETE /session", "PUT /session/password", "GET /notifications/deliveries",
@@ -34,7 +34,7 @@ var requiredRoles = func() map[string]string {
 		policy.RoleOperator: {
 			"POST /controls", "DELETE /controls/:id", "POST /health/:endpoint/probe", "POST /health/:endpoint/resume", "POST /bypasses/:name/dismiss", "POST /cluster/confirm-stopped",
 			"PUT /latency", "PUT /load", "PUT /signals/:name", "DELETE /signals/:name", "POST /beacons", "DELETE /sources", "DELETE /load/peaks",
-			"POST /notifications/:name/test", "POST /drills", "POST /drills/:id/abort", "POST /drills/:id/approve",
+			"POST /notifications/:name/test", "POST /drills", "POST /drills/:id/abort", "POST /drills/:id/approve", "POST /drills/:id/retry", "POST /drills/:id/skip",
 		},
 		policy.RoleEditor: {
 			"PUT /config", "PUT /zones/:zone", "DELETE /zones/:zone", "PUT /zones/:zone/rrsets/:name/:type", "DELETE /zones/:zone/rrsets/:name/:type", "POST /changes", "POST /changes/probe",

@@ -57,7 +57,7 @@ var declaredRoutes = map[*routeClass][]string{
 
 	readClass: {"POST /suggestions/service", "POST /suggestions/edit", "POST /suggestions/zone", "POST /backup"},
 	previewClass: {
-		"GET /drafts/:id", "GET /outage-preflight", "GET /drill-plans/:name/preflight",
+		"GET /drafts/:id", "GET /outage-preflight", "GET /drill-plans/:name/preflight", "GET /drill-plans/:name/failover",
 		"GET /revisions/:revision", "GET /revisions/:revision/config",
 	},
 	planClass: {
@@ -81,6 +81,7 @@ var declaredRoutes = map[*routeClass][]string{
 		"DELETE /controls/:id", "POST /health/:endpoint/resume", "PUT /switches/:name", "DELETE /switches/:name",
 		"POST /drills/:id/abort", "POST /drills/:id/approve", "POST /cluster/step-down", "DELETE /cluster/members/:node",
 		"POST /cluster/confirm-stopped",
+		"POST /drills/:id/retry", "POST /drills/:id/skip",
 	},
 	feedClass: {
 		"GET /pools/:name/endpoints/:endpoint", "PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",

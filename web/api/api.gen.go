@@ -178,6 +178,7 @@ const (
 	DrillPhaseFailed          DrillPhase = "failed"
 	DrillPhaseHolding         DrillPhase = "holding"
 	DrillPhaseLowering        DrillPhase = "lowering"
+	DrillPhasePaused          DrillPhase = "paused"
 	DrillPhasePreflight       DrillPhase = "preflight"
 	DrillPhaseRecovering      DrillPhase = "recovering"
 	DrillPhaseRestoring       DrillPhase = "restoring"
@@ -2965,13 +2966,16 @@ type Drill struct {
 	// CreatedAt The creation time.
 	CreatedAt time.Time `json:"createdAt"`
 
+	// Drains For a real failover: the IDs of its drains that have not been lifted.
+	Drains []string `json:"drains,omitempty,omitzero"`
+
 	// Due The scheduled time. Absent for manual runs.
 	Due time.Time `json:"due,omitempty,omitzero"`
 
 	// EndedAt When the run ended. Absent until then.
 	EndedAt time.Time `json:"endedAt,omitempty,omitzero"`
 
-	// ExpiresAt The hard deadline.
+	// ExpiresAt The hard deadline of a drill. A real failover only gets a warning then.
 	ExpiresAt time.Time `json:"expiresAt"`
 
 	// Finished The run has ended and its result is known, which can take some seconds longer. Its report can now be read, unless the run was skipped.
@@ -2985,10 +2989,13 @@ type Drill struct {
 	// Met Whether the run completed and its measured recovery time was within the plan's `rto`. Absent until the run has finished, and if the plan has no `rto`.
 	Met *bool `json:"met,omitempty,omitzero"`
 
+	// Next For a real failover that is paused or has ended: what an operator can do now, in sentences.
+	Next []string `json:"next,omitempty,omitzero"`
+
 	// Over The run has ended.
 	Over bool `json:"over"`
 
-	// Phase The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
+	// Phase The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
 	Phase DrillPhase `json:"phase"`
 
 	// Plan The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.
@@ -3001,6 +3008,9 @@ type Drill struct {
 
 	// Problem A readable explanation of `code`.
 	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Real This is a real failover. Only such a run can be paused, and its drains outlast it.
+	Real bool `json:"real,omitempty,omitzero"`
 
 	// Reason The reason given.
 	Reason string `json:"reason,omitempty,omitzero"`
@@ -3018,7 +3028,7 @@ type Drill struct {
 	Timeline []DrillNote `json:"timeline"`
 }
 
-// DrillPhase The current phase. In done and the phases listed after it, the run has ended and all its effects are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
+// DrillPhase The current phase. In done and the phases listed after it, the run has ended, and all effects of a drill are lifted. lowering waits for lower TTLs to take effect, window and recovering wait for cached answers to expire, and holding keeps the targets out. A new leader continues without repeating a step.
 type DrillPhase string
 
 // DrillCheck The result of one preflight check.
@@ -3258,6 +3268,9 @@ type DrillStart struct {
 	// Practice Do the preflight and schedule the steps, but change nothing.
 	Practice bool `json:"practice,omitempty,omitzero"`
 
+	// Real Run the plan as a real failover, whose drains stay until a person lifts them. Needs feature level 17.
+	Real bool `json:"real,omitempty,omitzero"`
+
 	// Reason Why the drill is run, for its report and the audit log. Takes precedence over `X-Reason`.
 	//
 	// Examples: weekly CI job
@@ -3304,7 +3317,7 @@ type DrillStep struct {
 	// Examples: drain-a
 	Name string `json:"name"`
 
-	// OnFailure Whether a failure of this step aborts the run and restores everything, or lets the run continue.
+	// OnFailure Whether a failure of this step aborts the run and restores everything, or lets the run continue. A real failover pauses instead of aborting.
 	OnFailure DrillStepOnFailure `json:"onFailure,omitempty,omitzero"`
 
 	// Outage Treat the probes of these targets as timed out until they are restored.
@@ -3360,6 +3373,7 @@ type DrillStep struct {
 	// It is signed like a notification, and has the same limits on private addresses.
 	// A switchover calls it only once.
 	// A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+	// If an operator retries the step of a real failover, the key gets the number of the attempt, as in d17/promote/2.
 	// A call that an abort interrupts counts as failed, although the receiver may have acted on it.
 	//
 	// Examples: {"url":"https://ops.example.com/promote"}
@@ -3370,7 +3384,7 @@ type DrillStep struct {
 	Window bool `json:"window,omitempty,omitzero"`
 }
 
-// DrillStepOnFailure Whether a failure of this step aborts the run and restores everything, or lets the run continue.
+// DrillStepOnFailure Whether a failure of this step aborts the run and restores everything, or lets the run continue. A real failover pauses instead of aborting.
 type DrillStepOnFailure string
 
 // DrillStepRun A step of a run.
@@ -3392,6 +3406,9 @@ type DrillStepRun struct {
 	// Controls The IDs of the step's controls, including those already lifted by a restore.
 	Controls []string `json:"controls,omitempty,omitzero"`
 
+	// Effect In the preview of a real failover: what the step would do now.
+	Effect string `json:"effect,omitempty,omitzero"`
+
 	// EndedAt When the step ended. Absent until then.
 	EndedAt time.Time `json:"endedAt,omitempty,omitzero"`
 
@@ -3401,8 +3418,14 @@ type DrillStepRun struct {
 	// Kind The action.
 	Kind DrillStepRunKind `json:"kind"`
 
+	// MayHaveActed In a real failover: a failed call of its webhook may have had an effect.
+	MayHaveActed bool `json:"mayHaveActed,omitempty,omitzero"`
+
 	// Name The name.
 	Name string `json:"name"`
+
+	// Paused The step has failed, and its real failover waits for a retry, a skip or an abort.
+	Paused bool `json:"paused,omitempty,omitzero"`
 
 	// Phase The run's phase during this step.
 	Phase string `json:"phase"`
@@ -3414,6 +3437,9 @@ type DrillStepRun struct {
 	//
 	// Examples: timeout
 	ProblemCode string `json:"problemCode,omitempty,omitzero"`
+
+	// Retries How often an operator has retried it.
+	Retries int `json:"retries,omitempty,omitzero"`
 
 	// StartedAt When the step started. Absent until then.
 	StartedAt time.Time `json:"startedAt,omitempty,omitzero"`
@@ -3446,12 +3472,15 @@ type DrillStepRunState string
 // It is signed like a notification, and has the same limits on private addresses.
 // A switchover calls it only once.
 // A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+// If an operator retries the step of a real failover, the key gets the number of the attempt, as in d17/promote/2.
 // A call that an abort interrupts counts as failed, although the receiver may have acted on it.
 //
 // Examples: {"url":"https://ops.example.com/promote"}
 type DrillWebhook struct {
 	// Body The JSON body.
 	// In a drill, `"{{forecast}}"` in it is replaced with the predicted loads, or with null if there are none.
+	// `"{{real}}"` is replaced with true in a real failover, and with false in a drill.
+	// In a real failover, the default body also has `"real": true`.
 	// A drill's default body looks like `{"drill": "d17", "plan": "out", "step": "scale", "actor": "anna", "forecast": {"sources": ["requests"], "loads": [{"target": "region/eu", "limit": 2000, "before": 700, "predicted": 1400}]}}`.
 	Body string `json:"body,omitempty,omitzero"`
 
@@ -6461,6 +6490,9 @@ type Preflight struct {
 	// Checks The preflight results.
 	Checks []DrillCheck `json:"checks"`
 
+	// Effects For a real failover: the effect of all its drains on answers, for the 100 services that matter most.
+	Effects []Effect `json:"effects,omitempty,omitzero"`
+
 	// Ok No check failed.
 	Ok bool `json:"ok"`
 
@@ -7331,6 +7363,9 @@ type Report struct {
 
 	// Problem A readable explanation of `code`.
 	Problem string `json:"problem,omitempty,omitzero"`
+
+	// Real The report is from a plan that was run as a real failover. Its kind is failover, and its result is the final phase.
+	Real bool `json:"real,omitempty,omitzero"`
 
 	// Reason The reason given.
 	Reason string `json:"reason,omitempty,omitzero"`
@@ -9100,7 +9135,7 @@ type StatusProblem struct {
 	// Destinations Where the clients went: regions, or `pool NAME`.
 	Destinations []string `json:"destinations,omitempty,omitzero"`
 
-	// Kind About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
+	// Kind About services: `outage`, `panic`, `last-resort`, `cascading`, `bypassed` or `unmonitored`. About endpoints: `down`, `unreliable`, `unknown`, `recovering`, `overloaded`, `failing-requests`, `open-connections`, `address-down`, `address-unverified`, `private-address`, `depleted`, `control` or `certificate`. Otherwise `failover-paused`, `primary`, `rule`, `names-lost`, `notification`, `cluster` or `set-up`. More may be added.
 	//
 	// Examples: down
 	Kind string `json:"kind"`
@@ -9112,6 +9147,12 @@ type StatusProblem struct {
 
 	// Next What to do, without a final full stop. A colon and `command` can follow it.
 	Next string `json:"next"`
+
+	// Plan A stored plan that covers the failed target, and has steps beyond draining.
+	Plan string `json:"plan,omitempty,omitzero"`
+
+	// PlanText A sentence that names `plan`, and says when it last met its target.
+	PlanText string `json:"planText,omitempty,omitzero"`
 
 	// Region The region of the endpoints, if they have one.
 	Region string `json:"region,omitempty,omitzero"`
@@ -9244,7 +9285,7 @@ type StatusWork struct {
 	// Id The ID of the drill or control.
 	Id string `json:"id"`
 
-	// Kind `drill`, or the action of a control.
+	// Kind `drill`, `failover`, or the action of a control.
 	//
 	// Examples: drain
 	Kind string `json:"kind"`
@@ -9416,6 +9457,7 @@ type Switchover struct {
 	// It is signed like a notification, and has the same limits on private addresses.
 	// A switchover calls it only once.
 	// A drill retries for two minutes with the same Idempotency-Key (run/step), even across leader changes.
+	// If an operator retries the step of a real failover, the key gets the number of the attempt, as in d17/promote/2.
 	// A call that an abort interrupts counts as failed, although the receiver may have acted on it.
 	//
 	// Examples: {"url":"https://ops.example.com/promote"}
@@ -11460,6 +11502,37 @@ type AbortDrillParams struct {
 
 // ApproveDrillParams defines parameters for ApproveDrill.
 type ApproveDrillParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
+// RetryDrillStepParams defines parameters for RetryDrillStep.
+type RetryDrillStepParams struct {
+	// Step The name of the step. Required if several are paused.
+	Step string `form:"step,omitempty" json:"step,omitempty,omitzero"`
+
+	// Force Let a drain take full effect at once, even if its clients have no other working server.
+	Force bool `form:"force,omitempty" json:"force,omitempty,omitzero"`
+
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
+// SkipDrillStepParams defines parameters for SkipDrillStep.
+type SkipDrillStepParams struct {
+	// Step The name of the step. Required if several are paused.
+	Step string `form:"step,omitempty" json:"step,omitempty,omitzero"`
+
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
 
@@ -13734,6 +13807,13 @@ type ClientInterface interface {
 	// Corresponds with PUT /drill-plans/{name} (the `PutDrillPlan` operationId).
 	PutDrillPlan(ctx context.Context, name string, params *PutDrillPlanParams, body PutDrillPlanJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// PreviewFailover Preview a plan as a real failover
+	//
+	// Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
+	//
+	// Corresponds with GET /drill-plans/{name}/failover (the `PreviewFailover` operationId).
+	PreviewFailover(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// PreflightDrill Run a drill's preflight checks and preview which clients would move
 	//
 	// Creates no run and changes nothing. Waits up to 1 second for the other nodes.
@@ -13753,13 +13833,15 @@ type ClientInterface interface {
 	// Corresponds with GET /drills (the `ListDrills` operationId).
 	ListDrills(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// StartDrillWithBody Start a drill
+	// StartDrillWithBody Start a drill or a real failover
 	//
 	// Only one drill can act on a cluster at a time; starting another returns `conflict`.
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+	// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+	// An admin can let its drains break safety rules with `X-Override`.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -13768,13 +13850,15 @@ type ClientInterface interface {
 	// Corresponds with POST /drills (the `StartDrill` operationId).
 	StartDrillWithBody(ctx context.Context, params *StartDrillParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
 
-	// StartDrill Start a drill
+	// StartDrill Start a drill or a real failover
 	//
 	// Only one drill can act on a cluster at a time; starting another returns `conflict`.
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+	// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+	// An admin can let its drains break safety rules with `X-Override`.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -13790,7 +13874,7 @@ type ClientInterface interface {
 
 	// AbortDrill Abort a drill
 	//
-	// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks.
+	// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
 	//
 	// Corresponds with POST /drills/{id}/abort (the `AbortDrill` operationId).
 	AbortDrill(ctx context.Context, id DrillPath, params *AbortDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -13801,6 +13885,20 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /drills/{id}/approve (the `ApproveDrill` operationId).
 	ApproveDrill(ctx context.Context, id DrillPath, params *ApproveDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RetryDrillStep Retry the step at which a real failover is paused
+	//
+	// A webhook gets a new Idempotency-Key, and the response warns if an earlier call may have acted. An admin can add `X-Override`.
+	//
+	// Corresponds with POST /drills/{id}/retry (the `RetryDrillStep` operationId).
+	RetryDrillStep(ctx context.Context, id DrillPath, params *RetryDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// SkipDrillStep Skip the step at which a real failover is paused
+	//
+	// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+	//
+	// Corresponds with POST /drills/{id}/skip (the `SkipDrillStep` operationId).
+	SkipDrillStep(ctx context.Context, id DrillPath, params *SkipDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// ListEndedDrains List the drains that ended with their endpoints
 	//
@@ -16872,6 +16970,23 @@ func (c *Client) PutDrillPlan(ctx context.Context, name string, params *PutDrill
 	return c.Client.Do(req)
 }
 
+// PreviewFailover Preview a plan as a real failover
+//
+// Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
+//
+// Corresponds with GET /drill-plans/{name}/failover (the `PreviewFailover` operationId).
+func (c *Client) PreviewFailover(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPreviewFailoverRequest(c.Server, name)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // PreflightDrill Run a drill's preflight checks and preview which clients would move
 //
 // Creates no run and changes nothing. Waits up to 1 second for the other nodes.
@@ -16921,13 +17036,15 @@ func (c *Client) ListDrills(ctx context.Context, reqEditors ...RequestEditorFn) 
 	return c.Client.Do(req)
 }
 
-// StartDrillWithBody Start a drill
+// StartDrillWithBody Start a drill or a real failover
 //
 // Only one drill can act on a cluster at a time; starting another returns `conflict`.
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+// An admin can let its drains break safety rules with `X-Override`.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -16946,13 +17063,15 @@ func (c *Client) StartDrillWithBody(ctx context.Context, params *StartDrillParam
 	return c.Client.Do(req)
 }
 
-// StartDrill Start a drill
+// StartDrill Start a drill or a real failover
 //
 // Only one drill can act on a cluster at a time; starting another returns `conflict`.
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+// An admin can let its drains break safety rules with `X-Override`.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -16988,7 +17107,7 @@ func (c *Client) GetDrill(ctx context.Context, id DrillPath, reqEditors ...Reque
 
 // AbortDrill Abort a drill
 //
-// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks.
+// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
 //
 // Corresponds with POST /drills/{id}/abort (the `AbortDrill` operationId).
 func (c *Client) AbortDrill(ctx context.Context, id DrillPath, params *AbortDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -17010,6 +17129,40 @@ func (c *Client) AbortDrill(ctx context.Context, id DrillPath, params *AbortDril
 // Corresponds with POST /drills/{id}/approve (the `ApproveDrill` operationId).
 func (c *Client) ApproveDrill(ctx context.Context, id DrillPath, params *ApproveDrillParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewApproveDrillRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RetryDrillStep Retry the step at which a real failover is paused
+//
+// A webhook gets a new Idempotency-Key, and the response warns if an earlier call may have acted. An admin can add `X-Override`.
+//
+// Corresponds with POST /drills/{id}/retry (the `RetryDrillStep` operationId).
+func (c *Client) RetryDrillStep(ctx context.Context, id DrillPath, params *RetryDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRetryDrillStepRequest(c.Server, id, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// SkipDrillStep Skip the step at which a real failover is paused
+//
+// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+//
+// Corresponds with POST /drills/{id}/skip (the `SkipDrillStep` operationId).
+func (c *Client) SkipDrillStep(ctx context.Context, id DrillPath, params *SkipDrillStepParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewSkipDrillStepRequest(c.Server, id, params)
 	if err != nil {
 		return nil, err
 	}
@@ -23897,6 +24050,40 @@ func NewPutDrillPlanRequestWithBody(server string, name string, params *PutDrill
 	return req, nil
 }
 
+// NewPreviewFailoverRequest constructs an http.Request for the PreviewFailover method
+func NewPreviewFailoverRequest(server string, name string) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "name", name, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/drill-plans/%s/failover", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewPreflightDrillRequest constructs an http.Request for the PreflightDrill method
 func NewPreflightDrillRequest(server string, name string) (*http.Request, error) {
 	var err error
@@ -24183,6 +24370,172 @@ func NewApproveDrillRequest(server string, id DrillPath, params *ApproveDrillPar
 	queryURL, err := serverURL.Parse(operationPath)
 	if err != nil {
 		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewRetryDrillStepRequest constructs an http.Request for the RetryDrillStep method
+func NewRetryDrillStepRequest(server string, id DrillPath, params *RetryDrillStepParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/drills/%s/retry", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "step", params.Step, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewSkipDrillStepRequest constructs an http.Request for the SkipDrillStep method
+func NewSkipDrillStepRequest(server string, id DrillPath, params *SkipDrillStepParams) (*http.Request, error) {
+	var err error
+
+	var pathParam0 string
+
+	pathParam0, err = runtime.StyleParamWithOptions("simple", false, "id", id, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationPath, Type: "string", Format: ""})
+	if err != nil {
+		return nil, err
+	}
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/drills/%s/skip", pathParam0)
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "step", params.Step, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
 	}
 
 	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)

@@ -319,6 +319,8 @@ func (e DrillPhase) Valid() bool {
 		return true
 	case DrillPhaseLowering:
 		return true
+	case DrillPhasePaused:
+		return true
 	case DrillPhasePreflight:
 		return true
 	case DrillPhaseRecovering:
@@ -1820,6 +1822,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with PUT /drill-plans/{name} (the `PutDrillPlan` operationId).
 	PutDrillPlanWithResponse(ctx context.Context, name string, params *PutDrillPlanParams, body PutDrillPlanJSONRequestBody, reqEditors ...RequestEditorFn) (*PutDrillPlanResponse, error)
 
+	// PreviewFailoverWithResponse Preview a plan as a real failover
+	//
+	// Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /drill-plans/{name}/failover (the `PreviewFailover` operationId).
+	PreviewFailoverWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*PreviewFailoverResponse, error)
+
 	// PreflightDrillWithResponse Run a drill's preflight checks and preview which clients would move
 	//
 	// Creates no run and changes nothing. Waits up to 1 second for the other nodes.
@@ -1845,13 +1856,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with GET /drills (the `ListDrills` operationId).
 	ListDrillsWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListDrillsResponse, error)
 
-	// StartDrillWithBodyWithResponse Start a drill
+	// StartDrillWithBodyWithResponse Start a drill or a real failover
 	//
 	// Only one drill can act on a cluster at a time; starting another returns `conflict`.
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+	// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+	// An admin can let its drains break safety rules with `X-Override`.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -1860,13 +1873,15 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /drills (the `StartDrill` operationId).
 	StartDrillWithBodyWithResponse(ctx context.Context, params *StartDrillParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartDrillResponse, error)
 
-	// StartDrillWithResponse Start a drill
+	// StartDrillWithResponse Start a drill or a real failover
 	//
 	// Only one drill can act on a cluster at a time; starting another returns `conflict`.
 	// A run first collects any required approvals and runs its preflight checks.
 	// A failed check ends it.
 	// A `practice` run does the preflight and schedules the steps, but changes nothing else.
 	// With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+	// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+	// An admin can let its drains break safety rules with `X-Override`.
 	// The run survives a change of leader.
 	// Wait for its result with `GET /drills/{id}?until=finished`.
 	//
@@ -1884,7 +1899,7 @@ type ClientWithResponsesInterface interface {
 
 	// AbortDrillWithResponse Abort a drill
 	//
-	// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks.
+	// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -1899,6 +1914,24 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /drills/{id}/approve (the `ApproveDrill` operationId).
 	ApproveDrillWithResponse(ctx context.Context, id DrillPath, params *ApproveDrillParams, reqEditors ...RequestEditorFn) (*ApproveDrillResponse, error)
+
+	// RetryDrillStepWithResponse Retry the step at which a real failover is paused
+	//
+	// A webhook gets a new Idempotency-Key, and the response warns if an earlier call may have acted. An admin can add `X-Override`.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /drills/{id}/retry (the `RetryDrillStep` operationId).
+	RetryDrillStepWithResponse(ctx context.Context, id DrillPath, params *RetryDrillStepParams, reqEditors ...RequestEditorFn) (*RetryDrillStepResponse, error)
+
+	// SkipDrillStepWithResponse Skip the step at which a real failover is paused
+	//
+	// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /drills/{id}/skip (the `SkipDrillStep` operationId).
+	SkipDrillStepWithResponse(ctx context.Context, id DrillPath, params *SkipDrillStepParams, reqEditors ...RequestEditorFn) (*SkipDrillStepResponse, error)
 
 	// ListEndedDrainsWithResponse List the drains that ended with their endpoints
 	//
@@ -6596,6 +6629,54 @@ func (r PutDrillPlanResponse) ContentType() string {
 	return ""
 }
 
+type PreviewFailoverResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Preflight
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PreviewFailoverResponse) GetJSON200() *Preflight {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PreviewFailoverResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PreviewFailoverResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PreviewFailoverResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PreviewFailoverResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PreviewFailoverResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 type PreflightDrillResponse struct {
 	Body         []byte
 	HTTPResponse *http.Response
@@ -6973,6 +7054,118 @@ func (r ApproveDrillResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ApproveDrillResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// RetryDrillStepResponse200Headers the declared response headers of an HTTP 200 response for RetryDrillStep
+type RetryDrillStepResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type RetryDrillStepResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *RetryDrillStepResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RetryDrillStepResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RetryDrillStepResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RetryDrillStepResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RetryDrillStepResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RetryDrillStepResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RetryDrillStepResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// SkipDrillStepResponse200Headers the declared response headers of an HTTP 200 response for SkipDrillStep
+type SkipDrillStepResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type SkipDrillStepResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *SkipDrillStepResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r SkipDrillStepResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r SkipDrillStepResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r SkipDrillStepResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r SkipDrillStepResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r SkipDrillStepResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r SkipDrillStepResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17044,6 +17237,21 @@ func (c *ClientWithResponses) PutDrillPlanWithResponse(ctx context.Context, name
 	return ParsePutDrillPlanResponse(rsp)
 }
 
+// PreviewFailoverWithResponse Preview a plan as a real failover
+//
+// Changes nothing, and needs no leader. Waits up to 1 second for the other nodes.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /drill-plans/{name}/failover (the `PreviewFailover` operationId).
+func (c *ClientWithResponses) PreviewFailoverWithResponse(ctx context.Context, name string, reqEditors ...RequestEditorFn) (*PreviewFailoverResponse, error) {
+	rsp, err := c.PreviewFailover(ctx, name, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePreviewFailoverResponse(rsp)
+}
+
 // PreflightDrillWithResponse Run a drill's preflight checks and preview which clients would move
 //
 // Creates no run and changes nothing. Waits up to 1 second for the other nodes.
@@ -17087,13 +17295,15 @@ func (c *ClientWithResponses) ListDrillsWithResponse(ctx context.Context, reqEdi
 	return ParseListDrillsResponse(rsp)
 }
 
-// StartDrillWithBodyWithResponse Start a drill
+// StartDrillWithBodyWithResponse Start a drill or a real failover
 //
 // Only one drill can act on a cluster at a time; starting another returns `conflict`.
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+// An admin can let its drains break safety rules with `X-Override`.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -17108,13 +17318,15 @@ func (c *ClientWithResponses) StartDrillWithBodyWithResponse(ctx context.Context
 	return ParseStartDrillResponse(rsp)
 }
 
-// StartDrillWithResponse Start a drill
+// StartDrillWithResponse Start a drill or a real failover
 //
 // Only one drill can act on a cluster at a time; starting another returns `conflict`.
 // A run first collects any required approvals and runs its preflight checks.
 // A failed check ends it.
 // A `practice` run does the preflight and schedules the steps, but changes nothing else.
 // With `outage` in place of `plan`, the caller must be an editor without scopes, and no review rule may cover drill plans.
+// With `real`, a stored plan runs as a [real failover](/docs/operate/failover), which needs a reason and ends any running drill.
+// An admin can let its drains break safety rules with `X-Override`.
 // The run survives a change of leader.
 // Wait for its result with `GET /drills/{id}?until=finished`.
 //
@@ -17144,7 +17356,7 @@ func (c *ClientWithResponses) GetDrillWithResponse(ctx context.Context, id Drill
 
 // AbortDrillWithResponse Abort a drill
 //
-// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks.
+// Atomically lifts the drill's drains and simulated failures. It does not undo the effects of webhooks. The drains of a real failover stay.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -17170,6 +17382,36 @@ func (c *ClientWithResponses) ApproveDrillWithResponse(ctx context.Context, id D
 		return nil, err
 	}
 	return ParseApproveDrillResponse(rsp)
+}
+
+// RetryDrillStepWithResponse Retry the step at which a real failover is paused
+//
+// A webhook gets a new Idempotency-Key, and the response warns if an earlier call may have acted. An admin can add `X-Override`.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /drills/{id}/retry (the `RetryDrillStep` operationId).
+func (c *ClientWithResponses) RetryDrillStepWithResponse(ctx context.Context, id DrillPath, params *RetryDrillStepParams, reqEditors ...RequestEditorFn) (*RetryDrillStepResponse, error) {
+	rsp, err := c.RetryDrillStep(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRetryDrillStepResponse(rsp)
+}
+
+// SkipDrillStepWithResponse Skip the step at which a real failover is paused
+//
+// The run goes on with the later steps. An approval or the preflight cannot be skipped. With `step`, you can also skip a running step that only waits.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /drills/{id}/skip (the `SkipDrillStep` operationId).
+func (c *ClientWithResponses) SkipDrillStepWithResponse(ctx context.Context, id DrillPath, params *SkipDrillStepParams, reqEditors ...RequestEditorFn) (*SkipDrillStepResponse, error) {
+	rsp, err := c.SkipDrillStep(ctx, id, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseSkipDrillStepResponse(rsp)
 }
 
 // ListEndedDrainsWithResponse List the drains that ended with their endpoints
@@ -22788,6 +23030,39 @@ func ParsePutDrillPlanResponse(rsp *http.Response) (*PutDrillPlanResponse, error
 	return response, nil
 }
 
+// ParsePreviewFailoverResponse parses an HTTP response from a PreviewFailoverWithResponse call
+func ParsePreviewFailoverResponse(rsp *http.Response) (*PreviewFailoverResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PreviewFailoverResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Preflight
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParsePreflightDrillResponse parses an HTTP response from a PreflightDrillWithResponse call
 func ParsePreflightDrillResponse(rsp *http.Response) (*PreflightDrillResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -23112,6 +23387,112 @@ func ParseApproveDrillResponse(rsp *http.Response) (*ApproveDrillResponse, error
 	switch {
 	case rsp.StatusCode == 200:
 		var headers ApproveDrillResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseRetryDrillStepResponse parses an HTTP response from a RetryDrillStepWithResponse call
+func ParseRetryDrillStepResponse(rsp *http.Response) (*RetryDrillStepResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RetryDrillStepResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers RetryDrillStepResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseSkipDrillStepResponse parses an HTTP response from a SkipDrillStepWithResponse call
+func ParseSkipDrillStepResponse(rsp *http.Response) (*SkipDrillStepResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &SkipDrillStepResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers SkipDrillStepResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

@@ -149,6 +149,9 @@ type ServerInterface interface {
 	// GetDrained Tell a server whether to close its connections
 	// (GET /drained)
 	GetDrained(c *gin.Context, params GetDrainedParams)
+	// PreviewFailover Preview a plan as a real failover
+	// (GET /drill-plans/{name}/failover)
+	PreviewFailover(c *gin.Context, name string)
 	// PreflightDrill Run a drill's preflight checks and preview which clients would move
 	// (GET /drill-plans/{name}/preflight)
 	PreflightDrill(c *gin.Context, name string)
@@ -158,7 +161,7 @@ type ServerInterface interface {
 	// ListDrills List drill runs
 	// (GET /drills)
 	ListDrills(c *gin.Context)
-	// StartDrill Start a drill
+	// StartDrill Start a drill or a real failover
 	// (POST /drills)
 	StartDrill(c *gin.Context, params StartDrillParams)
 	// GetDrill Read a run, with its steps and timeline
@@ -170,6 +173,12 @@ type ServerInterface interface {
 	// ApproveDrill Approve a waiting drill
 	// (POST /drills/{id}/approve)
 	ApproveDrill(c *gin.Context, id DrillPath, params ApproveDrillParams)
+	// RetryDrillStep Retry the step at which a real failover is paused
+	// (POST /drills/{id}/retry)
+	RetryDrillStep(c *gin.Context, id DrillPath, params RetryDrillStepParams)
+	// SkipDrillStep Skip the step at which a real failover is paused
+	// (POST /drills/{id}/skip)
+	SkipDrillStep(c *gin.Context, id DrillPath, params SkipDrillStepParams)
 	// ListEndedDrains List the drains that ended with their endpoints
 	// (GET /ended-drains)
 	ListEndedDrains(c *gin.Context)
@@ -2370,6 +2379,31 @@ func (siw *ServerInterfaceWrapper) GetDrained(c *gin.Context) {
 	siw.Handler.GetDrained(c, params)
 }
 
+// PreviewFailover operation middleware
+func (siw *ServerInterfaceWrapper) PreviewFailover(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "name" -------------
+	var name string
+
+	err = runtime.BindStyledParameterWithOptions("simple", "name", c.Param("name"), &name, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter name: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.PreviewFailover(c, name)
+}
+
 // PreflightDrill operation middleware
 func (siw *ServerInterfaceWrapper) PreflightDrill(c *gin.Context) {
 
@@ -2609,6 +2643,128 @@ func (siw *ServerInterfaceWrapper) ApproveDrill(c *gin.Context) {
 	}
 
 	siw.Handler.ApproveDrill(c, id, params)
+}
+
+// RetryDrillStep operation middleware
+func (siw *ServerInterfaceWrapper) RetryDrillStep(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "id" -------------
+	var id DrillPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", c.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter id: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params RetryDrillStepParams
+
+	// ------------- Optional query parameter "step" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "step", c.Request.URL.Query(), &params.Step, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter step: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// ------------- Optional query parameter "force" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "force", c.Request.URL.Query(), &params.Force, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter force: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.RetryDrillStep(c, id, params)
+}
+
+// SkipDrillStep operation middleware
+func (siw *ServerInterfaceWrapper) SkipDrillStep(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// ------------- Path parameter "id" -------------
+	var id DrillPath
+
+	err = runtime.BindStyledParameterWithOptions("simple", "id", c.Param("id"), &id, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationPath, Explode: false, Required: true, Type: "string", Format: "", ValueIsUnescaped: true})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter id: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params SkipDrillStepParams
+
+	// ------------- Optional query parameter "step" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "step", c.Request.URL.Query(), &params.Step, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter step: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.SkipDrillStep(c, id, params)
 }
 
 // ListEndedDrains operation middleware
@@ -7077,6 +7233,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/drafts/:id/publish", wrapper.PublishDraft)
 	router.POST(options.BaseURL+"/drafts/:id/reviews", wrapper.ReviewDraft)
 	router.GET(options.BaseURL+"/drained", wrapper.GetDrained)
+	router.GET(options.BaseURL+"/drill-plans/:name/failover", wrapper.PreviewFailover)
 	router.GET(options.BaseURL+"/drill-plans/:name/preflight", wrapper.PreflightDrill)
 	router.POST(options.BaseURL+"/drill-schedules/resume", wrapper.ResumeDrillSchedules)
 	router.GET(options.BaseURL+"/drills", wrapper.ListDrills)
@@ -7084,6 +7241,8 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/drills/:id", wrapper.GetDrill)
 	router.POST(options.BaseURL+"/drills/:id/abort", wrapper.AbortDrill)
 	router.POST(options.BaseURL+"/drills/:id/approve", wrapper.ApproveDrill)
+	router.POST(options.BaseURL+"/drills/:id/retry", wrapper.RetryDrillStep)
+	router.POST(options.BaseURL+"/drills/:id/skip", wrapper.SkipDrillStep)
 	router.GET(options.BaseURL+"/ended-drains", wrapper.ListEndedDrains)
 	router.GET(options.BaseURL+"/events", wrapper.StreamEvents)
 	router.GET(options.BaseURL+"/explain", wrapper.Explain)

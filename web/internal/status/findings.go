@@ -30,6 +30,8 @@ func (v *survey) findingProblems() (list []problem) {
 			list = append(list, v.describeDepleted(f))
 		case f.Code == assess.ControlRefused, f.Code == assess.NoDestination:
 			list = append(list, v.describeScheduled(f))
+		case f.Code == assess.FailoverPaused:
+			list = append(list, v.describePaused(f))
 		case k.State == assess.StateDegraded, f.Code == assess.Bypassed:
 			list = append(list, v.describeFindings(f))
 		default:

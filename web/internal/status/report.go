@@ -122,6 +122,7 @@ func (r *Reporter) Report(from Sources, byService bool) api.StatusReport {
 		sortProblems(problems)
 		addCauses(problems[:min(len(problems), maxListed)], from)
 		addSuspects(problems[:min(len(problems), maxListed)], from.State)
+		addPlans(problems[:min(len(problems), maxListed)], from.State)
 	}
 
 	cluster := awaitCluster()

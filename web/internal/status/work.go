@@ -18,7 +18,9 @@ import (
 func runningWork(s *policy.State, snap *snapshot.Snapshot, now, wall time.Time) []api.StatusWork {
 	list := []api.StatusWork{}
 	for _, d := range s.Drills.Refs {
-		if !d.Ended() {
+		if !d.Ended() && d.Real {
+			list = append(list, failoverWork(s, d))
+		} else if !d.Ended() {
 			list = append(list, api.StatusWork{
 				Kind: "drill", Id: d.ID, Summary: fmt.Sprintf("Drill %s (%s) %s", d.ID, d.Plan.Name, wording.DrillPhase(d.Phase)),
 				Detail: "started by " + wording.Actor(s, d.Actor), Since: clockTime(d.CreatedAt), Command: "meridian drill abort " + d.ID,

@@ -1,0 +1,127 @@
+package web
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"slices"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// failoverStart returns the change that runs a plan as a real failover.
+func failoverStart(in api.DrillStart) (change.Body, error) {
+	switch {
+	case in.Outage != nil:
+		return nil, apierr.Errorf(apierr.Invalid, "a simulated outage cannot be real; to move the clients, drain the target with POST /controls")
+	case in.Plan == "" || in.Practice || in.Rto != "" || in.Hold != "":
+		return nil, apierr.Errorf(apierr.Invalid, `with "real", send only "plan" and "reason"; for a preview, use GET /drill-plans/NAME/failover`)
+	}
+	return change.StartFailover{Plan: in.Plan}, nil
+}
+
+// withLeaderlessAdvice adds what to do instead to the error of a real failover that no leader has taken.
+func (s *server) withLeaderlessAdvice(err error, in api.DrillStart) error {
+	refusal, ok := errors.AsType[*apierr.Error](err)
+	if !in.Real || !ok || refusal.Kind != apierr.Unavailable {
+		return err
+	}
+
+	r, unfit := drill.RealRun(s.cfg.Node.State(), in.Plan)
+	if unfit != nil {
+		return err
+	}
+	return &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: refusal.Message + ". " + drill.LeaderlessAdvice(&r)}
+}
+
+// RetryDrillStep retries the step at which a real failover is paused.
+func (s *server) RetryDrillStep(c *gin.Context, id api.DrillPath, params api.RetryDrillStepParams) {
+	s.proposeDrillChange(c, params.IdempotencyKey, change.RetryStep{ID: id, Step: params.Step, Force: params.Force})
+}
+
+// SkipDrillStep skips the step at which a real failover is paused.
+func (s *server) SkipDrillStep(c *gin.Context, id api.DrillPath, params api.SkipDrillStepParams) {
+	s.proposeDrillChange(c, params.IdempotencyKey, change.SkipStep{ID: id, Step: params.Step})
+}
+
+// failoverPreview encodes as an api.Preflight.
+type failoverPreview struct {
+	api.Preflight
+	Effects []snapshot.Effect `json:"effects"`
+}
+
+// PreviewFailover responds with the checks and steps of a plan as a real failover, and with their effect on clients.
+func (s *server) PreviewFailover(c *gin.Context, name string) {
+	ctx, state := c.Request.Context(), s.cfg.Node.State().Clone()
+	state.Clock = s.stateClock() // for freezes and minBetween
+
+	r, err := drill.RealRun(state, name)
+	if err == nil {
+		err = change.CheckProposal(state, change.StartFailover{Plan: name})
+	}
+
+	var comparison *snapshot.Comparison
+	if err == nil {
+		r.Actor, r.Person = c.GetString(actorKey), callerOf(c).person
+		comparison, err = s.compare(state, drill.FailedOver(state, &r), s.demand(ctx, false))
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	checks := s.failoverChecks(ctx, state, &r)
+	out := api.Preflight{Plan: name, Steps: s.renderSteps(r.Steps), Checks: s.renderChecks(checks)}
+	out.Ok = !slices.ContainsFunc(checks, func(v policy.DrillCheck) bool { return v.Result == policy.CheckFail })
+	for i := range r.Steps {
+		out.Steps[i].Effect = drill.StepEffect(state, &r.Steps[i])
+	}
+
+	effects, _ := comparison.Effects()
+	s.writeJSON(c, http.StatusOK, failoverPreview{out, append([]snapshot.Effect{}, effects...)})
+}
+
+// failoverChecks returns the checks of a real run that has not started.
+func (s *server) failoverChecks(ctx context.Context, state *policy.State, r *policy.Drill) []policy.DrillCheck {
+	checks := s.cfg.Node.Preflight(ctx, &r.Plan)
+
+	var leaderless []policy.DrillCheck
+	if at := slices.IndexFunc(checks, func(v policy.DrillCheck) bool { return v.Name == drill.CheckQuorum && v.Result == policy.CheckFail }); at >= 0 {
+		checks[at].Text += ". " + drill.LeaderlessAdvice(r)
+		leaderless = append(leaderless, checks[at])
+		checks = slices.Delete(checks, at, at+1)
+	}
+
+	worded := drill.RealWording(policy.Drill{Checks: drill.RealChecks(state, r, checks)})
+	return append(worded.Checks, leaderless...)
+}
+
+// addFailover adds to the API form of a run what only a real one has.
+func (s *server) addFailover(state *policy.State, r *policy.Drill, v *api.Drill) {
+	worded := drill.RealWording(*r)
+	v.Checks = s.renderChecks(worded.Checks)
+	v.Steps = s.renderSteps(worded.Steps)
+	v.Timeline = s.renderNotes(worded.Timeline)
+
+	v.Real = true
+	v.Next = drill.NextActions(state, r)
+	for _, c := range drill.Drains(state, r) {
+		v.Drains = append(v.Drains, c.ID)
+	}
+}
+
+// wantsKindOf reports whether the filter selects a report's kind. That of a real run counts as a failover, and stays out
+// of its plan's history of drills.
+func (f listFilter) wantsKindOf(v *policy.EvacuationReport) bool {
+	if v.Real {
+		return f.kind == "failover" || (f.kind == "" && f.plan == "" && !f.latest)
+	}
+	return f.kind == "" || f.kind == v.Kind
+}

@@ -1,0 +1,71 @@
+package web_test
+
+import (
+	"context"
+	"fmt"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	realPlan  = `{"name":"leave","rto":"1m","steps":[{"name":"out","drain":["region/us-east"]},{"name":"promote","webhook":{"url":"https://ops.example.com/"}}]}`
+	realStart = `{"plan":"leave","real":true,"reason":"outage"}`
+)
+
+// leadDrill commits changes as the leader would.
+func leadDrill(r *rig, bodies ...change.Body) {
+	for _, body := range bodies {
+		if out, err := r.node.Propose(context.Background(), change.Change{Body: body}); err != nil || out.Refused != nil {
+			panic(fmt.Sprint(err, out.Refused))
+		}
+	}
+}
+
+// pauseFailover starts the real failover d7, whose webhook fails.
+func pauseFailover(r *rig) {
+	r.send("PUT", "/drill-plans/leave", realPlan).wantStatus(201)
+	r.send("POST", "/drills", realStart).wantStatus(201)
+	leadDrill(r, change.StepDrill{ID: "d7"}, change.SettleDrill{ID: "d7"}, change.StepDrill{ID: "d7", Seq: 2})
+
+	if run, _ := r.node.State().Drills.Get("d7"); run.Steps[1].Paused {
+		panic(run.Steps[1].Problem)
+	}
+	leadDrill(r, change.StepDrill{ID: "d7", Seq: 3}, change.SettleDrill{ID: "d7", Step: 2, Problem: "it failed"})
+}
+
+func TestFailoverNeedsUnscopedOperator(t *testing.T) {
+	r := newLoadedRig(t)
+	r.send("PUT", "/drill-plans/leave", realPlan).wantStatus(201)
+	for token, status := range map[string]int{
+		`{"name":"a","role":"viewer"}`:                               403,
+		`{"name":"b","role":"operator","scopes":["region/us-east"]}`: 403,
+		`{"name":"c","role":"operator"}`:                             201,
+	} {
+		made := decode[api.TokenMade](r.send("POST", "/tokens", token).wantStatus(201))
+		r.send("POST", "/drills", realStart, "Authorization", "Bearer "+made.Token).wantStatus(status)
+	}
+}
+
+func TestFailoverIsNoDrill(t *testing.T) {
+	r := newLoadedRig(t)
+	pauseFailover(r)
+	r.send("GET", "/status", "").wantStatus(200).mentions("failover-paused", "meridian failover show d7")
+
+	r.send("POST", "/drills/d7/abort", "").wantStatus(200)
+	r.send("GET", "/drills/d7", "").wantStatus(200).mentions("meridian undrain region/us-east")
+
+	run, _ := r.node.State().Drills.Get("d7")
+	leadDrill(r, change.PutReport{Report: drill.RealReport(r.node.State(), &run, drill.Report(&run))})
+
+	for path, want := range map[string]int{
+		"/drills": 0, "/reports?kind=drill": 0, "/reports?plan=leave": 0, "/reports?latest=true": 0,
+		"/drills?real=true": 1, "/reports": 1, "/reports?kind=failover": 1,
+	} {
+		if got := len(decode[struct{ Items []any }](r.send("GET", path, "").wantStatus(200)).Items); got != want {
+			t.Errorf("%s has %d items, want %d", path, got, want)
+		}
+	}
+}

@@ -1,0 +1,54 @@
+package status
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// failoverWork returns the line of a real failover that has not ended.
+func failoverWork(s *policy.State, r *policy.Drill) api.StatusWork {
+	return api.StatusWork{
+		Kind: "failover", Id: r.ID, Summary: failoverSummary(r), Since: clockTime(r.CreatedAt),
+		Detail: r.Reason + "; started by " + wording.Actor(s, r.Actor), Command: "meridian failover abort " + r.ID,
+	}
+}
+
+func failoverSummary(r *policy.Drill) string {
+	return fmt.Sprintf("Failover %s (%s) %s", r.ID, r.Plan.Name, wording.DrillPhase(r.Phase))
+}
+
+// describePaused returns the line of a real failover that waits for an operator.
+func (v *survey) describePaused(f assess.Finding) problem {
+	r := v.snap.State.Drills.Ref(strings.TrimPrefix(f.Target, "drill/"))
+	p := v.newProblem(f)
+	p.Summary, p.Target = failoverSummary(r), ""
+	p.Command = strings.ReplaceAll(f.Code.Kind().Command, "{name}", r.ID)
+	p.held = true // no change to the configuration caused it
+	return p
+}
+
+// addPlans names the stored plan for each failure that affects users, unless a worse one has named it.
+func addPlans(problems []problem, s *policy.State) {
+	plans, named := drill.NewSuggester(s), map[string]bool{}
+	for i := range problems {
+		p := &problems[i]
+		if p.rank >= rankDepleted || p.held {
+			continue
+		}
+
+		target := p.Target
+		if target == "" && p.Region != "" {
+			target = "region/" + p.Region
+		}
+		if plan, text := plans.For(target, p.Services); !named[plan] {
+			named[plan] = true
+			p.Plan, p.PlanText = plan, text
+		}
+	}
+}
