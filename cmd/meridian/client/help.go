@@ -33,7 +33,7 @@ https://github.com/meridian-gtm/meridian/tree/main/docs.`
 var rootGroups = []cli.HelpGroup{
 	{Title: "Start", Names: "demo init join service server notify"},
 	{Title: "See what is happening", Names: "status get describe explain dig probe incidents availability"},
-	{Title: "Move traffic", Names: "drain undrain share force lift resume drill capacity residual"},
+	{Title: "Move traffic", Names: "drain undrain share force lift resume failover drill capacity residual"},
 	{Title: "Configure", Names: "check plan apply delete draft safety switch import"},
 	{Title: "DNS", Names: "zone tsig geo"},
 	{Title: "History", Names: "history diff undo rollback audit"},

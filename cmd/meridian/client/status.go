@@ -182,6 +182,9 @@ func printProblem(w io.Writer, p api.StatusProblem, base string) {
 		next = p.Next + ": " + p.Command
 	}
 	fmt.Fprintf(w, "%s%s\n%s", indent, next, indent)
+	if p.Plan != "" {
+		fmt.Fprintf(w, "%s. To run it: meridian failover start %s --reason outage\n%s", p.PlanText, p.Plan, indent)
+	}
 
 	const maxServices = 3
 	if names := p.Services[:min(len(p.Services), maxServices)]; len(names) > 0 && !strings.HasPrefix(p.Summary, names[0]+" ") {

@@ -86,7 +86,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	for line, input := range map[string]string{
 		"drain region/us-east --reason rehearsal": "", "user add anna --role viewer": "correct horse battery\n", "tsig create ipam": "",
 		"zone secondary add example.net --primary 192.0.2.1 --timeout 0": "", "zone transfer enable example.net --allow 192.0.2.53": "",
-		"secret set bound --use probe": "hunter2",
+		"secret set bound --use probe": "hunter2", "apply -f -": "drillPlans: [{name: away, steps: [{name: rest, wait: 1s}]}]",
 	} {
 		if out, code := runLine(t, s.URL, line, input); code != 0 {
 			t.Fatalf("%s: exit code %d, want 0: %s", line, code, out)
@@ -105,6 +105,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 	for _, line := range []string{ // a dry run does not need the draft to exist
 		"draft create --title t --rollback 1", "draft approve d17", "draft reject d17 --comment why", "draft canary d17 --node ns1 --for 1m", "draft publish d17", "draft withdraw d17",
 		"zone secondary add example.com --primary 192.0.2.1", "zone secondary refresh example.net", "zone secondary approve example.net", "zone secondary promote example.net", "zone secondary remove example.net",
+		"failover start away --reason outage", "failover retry d17", "failover skip d17", "failover abort d17", "failover approve d17",
 		"drill start away", "drill abort d17", "drill approve d17", "delete service/www.example.com", "secret bind bound --to 192.0.2.0/24", "secret unbind bound",
 	} {
 		lines = append(lines[:len(lines):len(lines)], struct{ line, input string }{line, ""})

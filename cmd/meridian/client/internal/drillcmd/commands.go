@@ -1,4 +1,5 @@
-// Package drillcmd implements meridian drill, which starts, follows and reports on drills. Start at drill.go.
+// Package drillcmd implements meridian drill, which starts, follows and reports on drills, and meridian failover, which
+// runs their plans in a real outage. Start at drill.go and failover.go.
 package drillcmd
 
 import (
@@ -11,5 +12,6 @@ import (
 func Commands(g *cli.GlobalFlags) []*cobra.Command {
 	return []*cobra.Command{
 		drillCommand(g),
+		failoverCommand(g),
 	}
 }

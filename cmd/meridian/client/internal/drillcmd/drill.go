@@ -137,7 +137,14 @@ func drillActionCommand(g *cli.GlobalFlags, verb string) *cobra.Command {
 				return err
 			}
 
-			return cli.SendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) { cli.PrintNoUndo(out, undoHint) })
+			return cli.SendWrite(cmd, g, send, done+" drill "+args[0]+".", func(out io.Writer) {
+				if r, err := getFailover(cmd.Context(), conn, args[0]); err == nil {
+					fmt.Fprintln(out, "That run is a real failover.")
+					printNext(out, r)
+				} else {
+					cli.PrintNoUndo(out, undoHint)
+				}
+			})
 		},
 	}
 

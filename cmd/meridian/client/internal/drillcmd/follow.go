@@ -70,6 +70,10 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 		return err
 	}
 
+	if r.Real {
+		return printFailoverEnd(out, r)
+	}
+
 	var report api.Report
 	if r.Phase != "skipped" { // which has no report
 		report, err = awaitReport(ctx, conn, id)

@@ -88,6 +88,9 @@ func printDrillReports(out io.Writer, list api.ReportList) {
 				achieved = fmt.Sprintf("%s, except %s", cli.RoundDuration(s.Moved), strings.Join(s.Lost, ","))
 			}
 		}
+		if v.Real {
+			v.Result += " (real failover)"
+		}
 		rows = append(rows, []string{v.Id, cli.OrDash(v.Plan), cli.FormatTime(v.At.Ended), MarkPractice(v.Result, v.Practice), cli.OrDash(v.Code), cli.OrDash(v.Rto), achieved, met})
 	}
 	cli.PrintTable(out, []string{"ID", "PLAN", "ENDED", "RESULT", "CODE", "EXPECTED", "ACHIEVED", "MET"}, rows)

@@ -76,6 +76,11 @@ func MarkPractice(text string, practice bool) string {
 }
 
 func printDrill(out io.Writer, r api.Drill) {
+	if r.Real {
+		printFailover(out, r)
+		return
+	}
+
 	fmt.Fprintf(out, "%s  %s: %s\n%s; started by %s, %s", r.Id, r.Plan.Name, drillPlanSummary(&r.Plan), r.Phase, cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt))
 	if r.Practice {
 		fmt.Fprint(out, " (practice run)")

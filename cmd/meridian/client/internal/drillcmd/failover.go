@@ -1,0 +1,165 @@
+package drillcmd
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net/http"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy/drill"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func failoverCommand(g *cli.GlobalFlags) *cobra.Command {
+	c := &cobra.Command{
+		Use:   "failover",
+		Short: "Run a rehearsed plan in a real outage",
+		Long: `A real failover runs the steps of a drill plan up to its first restore. Its drains stay
+until a person lifts them with meridian undrain. If a step fails, the run pauses and pages.
+
+To only move clients, use meridian drain. To rehearse the plan, use meridian drill.`,
+		Example: `  meridian failover start leave-us --reason "us-east is down" --wait
+  meridian failover show d17
+  meridian failover retry d17`,
+		Args: cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+
+	c.AddCommand(failoverStartCommand(g), failoverListCommand(g), failoverShowCommand(g))
+	c.AddCommand(failoverRetryCommand(g), failoverSkipCommand(g), failoverAbortCommand(g), failoverApproveCommand(g))
+	return c
+}
+
+func failoverStartCommand(g *cli.GlobalFlags) *cobra.Command {
+	var yes, wait bool
+	var dryRun *cli.DryRunner
+	c := &cobra.Command{
+		Use:   "start PLAN",
+		Short: "Start a real failover",
+		Long: `Show a plan's steps and what they do to clients, ask, and then run them. You need a reason,
+and the operator role without scopes.
+
+The run ends any drill, and starts beside existing drains. The plan's approvals and the
+safety rules apply. Its other conditions only warn.
+
+--wait follows the run, and exits with 1 if it pauses or is aborted. Ctrl-C only stops watching.`,
+		Example: "  meridian failover start leave-us --dry-run\n  meridian failover start leave-us --reason \"us-east is down\" --wait",
+		Args:    cli.ExactlyOneArg("PLAN", "a plan's name from meridian drill plans"),
+
+		ValidArgsFunction: cli.CompleteArgs(g, drillPlanNames),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if strings.TrimSpace(g.Reason) == "" && !dryRun.Enabled {
+				return errors.New("a real failover needs a reason for the next person on call; add --reason TEXT")
+			}
+
+			conn, err := g.Connect()
+			if err != nil {
+				return err
+			}
+
+			send := func() (*http.Response, error) {
+				return conn.StartDrill(cmd.Context(), nil, api.DrillStart{Plan: args[0], Real: true})
+			}
+
+			preview := func() error { return previewFailover(cmd, g, conn, args[0]) }
+			dryRun.Validate = preview
+			if done, err := dryRun.Preview(cmd, g, conn, send, "the clients of the plan's targets"); done || err != nil {
+				return err
+			}
+
+			// With --yes, the cluster decides: it may be repeating a request, or be too busy for a preview.
+			if err := preview(); err != nil && (!yes || cli.IsErrorKind(err, "not-found")) {
+				return err
+			}
+			if err := cli.Confirm(cmd, yes, "This is a real failover. Its drains stay until a person lifts them."); err != nil {
+				return err
+			}
+
+			created, r, err := cli.Decode[api.DraftWritten](cli.ReadResponse(send()))
+			if err != nil {
+				return err
+			}
+
+			out := g.ProgressOutput(cmd)
+			fmt.Fprintf(out, "Started failover %s from plan %s.\n", created.Id, args[0])
+			if wait {
+				return followFailover(cmd, g, conn, created.Id)
+			}
+			if done, err := g.PrintStructured(cmd.OutOrStdout(), r.Body); done || err != nil {
+				return err
+			}
+
+			fmt.Fprintf(out, "Follow it: meridian failover show %s --wait\n", created.Id)
+			cli.PrintNoUndo(out, "an abort keeps its drains, and only meridian undrain returns the clients")
+			return nil
+		},
+	}
+
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddReasonFlag(c, g)
+	cli.AddYesFlag(c, &yes)
+	addOverrideFlag(c, g)
+	c.Flags().BoolVar(&wait, "wait", false, waitUsage)
+	return c
+}
+
+// addOverrideFlag adds --override, which holds for the rest of a run.
+func addOverrideFlag(c *cobra.Command, g *cli.GlobalFlags) {
+	cli.AddOverrideFlag(c, g)
+	c.Flags().Lookup("override").Usage = "let the run's drains break this safety rule (admins only)"
+}
+
+// previewFailover prints what a real run of a plan would do, and returns an error if it would be refused.
+func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, plan string) error {
+	v, _, err := cli.Decode[api.Preflight](cli.ReadResponse(conn.PreviewFailover(cmd.Context(), plan)))
+	if cli.IsErrorKind(err, "unavailable") || cli.IsErrorKind(err, "rate-limited") {
+		return fmt.Errorf("%w\nTo start without a preview, add --yes", err)
+	}
+	if err != nil {
+		return err
+	}
+
+	var rows [][]string
+	for _, st := range v.Steps {
+		rows = append(rows, []string{st.Name, strings.TrimSpace(string(st.Kind) + " " + st.Text), st.Effect})
+	}
+
+	out := g.ProgressOutput(cmd)
+	cli.PrintTableWithin(out, math.MaxInt, []string{"STEP", "WHAT", "EFFECT"}, rows)
+	fmt.Fprintln(out)
+
+	if len(v.Effects) > 0 {
+		cli.PrintEffects(out, v.Effects)
+	} else {
+		fmt.Fprintln(out, "Its drains change no answer now, but keep clients from returning to their targets.")
+	}
+
+	printCheckWarnings(out, v.Checks)
+	fmt.Fprintln(out)
+
+	for _, c := range slices.Backward(v.Checks) {
+		switch {
+		case c.Result != "fail":
+		case c.Name != drill.CheckSafety:
+			return fmt.Errorf("the failover cannot start, because the %s check failed; the last warning says what to do", c.Name)
+		case len(g.Override) == 0:
+			return errors.New("the failover would be refused; remove the cause, or have an admin add --override RULE if that is a safety rule")
+		}
+	}
+	return nil
+}
+
+// printCheckWarnings prints the checks that did not pass.
+func printCheckWarnings(out io.Writer, checks []api.DrillCheck) {
+	for _, c := range checks {
+		if c.Result != "ok" {
+			cli.PrintWarnings(out, []string{c.Text})
+		}
+	}
+}
