@@ -17,6 +17,7 @@ import { Panel } from '../../shared/Panel'
 import { Time, parseDuration } from '../../shared/Time'
 import { EditLink } from '../edit/EditLink'
 import { RunningNow } from './Clock'
+import { Failovers } from './Failovers'
 import { reportsQuery, runsQuery, trendQuery } from './history'
 import { Recovery, Result, recoveryOf } from './Result'
 import { Trend } from './Trend'
@@ -75,6 +76,7 @@ export default function Drills() {
     <Page title="Drills" lead="Rehearse an outage and measure how quickly new connections move to other servers."
       actions={<>{rows.length > 0 && <EditLink to="/drills/new">New drill</EditLink>}<CopyAs curl={{ path: '/drills' }} cli="drill list" json={drills.data?.body} /></>}>
       {going.map((d) => <RunningNow key={d.id} drill={d} />)}
+      <Failovers plan={plan} />
       <Loaded of={planned}>
         {({ body }) => body.items.length === 0 ? (
           <EmptyState title="No drill plans yet" action={<EditLink to="/drills/new">New drill</EditLink>} command="meridian apply -f drill.yaml">
@@ -90,7 +92,7 @@ export default function Drills() {
       )}
       <Loaded of={reports}>
         {() => history.length === 0 && !q && !plan ? (planned.data?.body.items.length ? <Text size="sm" c="dimmed">No drills have run yet.</Text> : null) : (
-          <Panel title="History" note={<>Real failovers are under <Go to="/incidents" size="xs" className="underlined">Incidents</Go>.</>}>
+          <Panel title="History" note={<>Real outages are under <Go to="/incidents" size="xs" className="underlined">Incidents</Go>.</>}>
             <Stack gap="xs">
               {plan && <Text size="sm">Showing runs of <b className="mono">{plan}</b>. <Anchor component="button" size="sm" onClick={() => set({ plan: undefined })}>Show all</Anchor></Text>}
               <DataTable label="Past drills" rows={more ? history.slice(0, limit) : history} columns={past} id={(r) => r.id} sortBy={{ key: 'at' }} filter={{ value: q ?? '', set: (v) => set({ q: v || undefined }), placeholder: 'Plan, target, result' }}

@@ -20,9 +20,11 @@ import { Waiting } from '../../shared/Waiting'
 import { EditLink } from '../edit/EditLink'
 import { RunningNow } from './Clock'
 import css from './Drills.module.css'
+import { Failovers } from './Failovers'
 import { runsQuery, trendQuery } from './history'
 import { Preview } from './Preview'
 import { Result } from './Result'
+import { StartFailover } from './StartFailover'
 import { Checks, Steps } from './Steps'
 import { Trend } from './Trend'
 import { type Plan, assumptions, phaseOf, planText, rampText, recoveryText, scheduleText, trend } from './words'
@@ -58,11 +60,13 @@ function Shown({ got }: { got: Got<Plan> }) {
       status={going?.plan.name === plan.name ? <StatusBadge {...phaseOf(going.phase)} /> : check && <StatusBadge state={!check.ok ? 'down' : check.checks.some((c) => c.result === 'warn') ? 'degraded' : 'up'} word={!check.ok ? 'cannot run now' : 'ready to run'} />}
       actions={<>
         <Start plan={plan} refused={busy ?? (failing.length > 0 ? `Preflight failed: ${failing.map((c) => c.text).join('; ')}` : undefined)} assume={assume} />
+        {!plan.simulate && !plan.practice && <StartFailover plan={plan.name} />}
         <EditLink to={`/edit/drill-plan/${encodeURIComponent(plan.name)}`} variant="default">Edit</EditLink>
         <Remove got={got} />
         <CopyAs curl={{ path: `/drill-plans/${plan.name}` }} cli={applies('drillPlans', plan)} json={plan} />
       </>}>
       {going && going.plan.name === plan.name && <RunningNow drill={going} />}
+      <Failovers plan={plan.name} />
       <dl className="facts">
         <div><dt>Schedule</dt><dd>{plan.schedule ? <>{scheduleText(plan.schedule.cron)}{plan.schedule.jitter && parseDuration(plan.schedule.jitter) > 0 ? `, up to ${length(plan.schedule.jitter)} later` : ''}</> : 'on demand'}</dd></div>
         {!plan.steps?.length && <div><dt>Holds for</dt><dd>{length(plan.hold ?? '15m')} after cached DNS answers expire</dd></div>}

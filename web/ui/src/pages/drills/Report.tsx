@@ -34,7 +34,7 @@ export default function ReportPage() {
   const underDrills = !!useMatch({ from: '/app/drills/reports/$id', shouldThrow: false })
   const q = useQuery(get('/reports/{id}', { params: { path: { id } } }))
   if (!q.data) return <Page title={`Report ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
-  if (underDrills && q.data.body.kind !== 'drill') return <Navigate to="/incidents/$id" params={{ id }} replace />
+  if (underDrills && q.data.body.kind !== 'drill' && !q.data.body.real) return <Navigate to="/incidents/$id" params={{ id }} replace />
   return <Shown report={q.data.body} />
 }
 

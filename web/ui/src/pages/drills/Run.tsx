@@ -14,6 +14,7 @@ import { Time } from '../../shared/Time'
 import { ControlWindow, Countdown } from './Clock'
 import css from './Drills.module.css'
 import { EditPlan, PlanName } from './EditPlan'
+import { FailoverRun } from './FailoverRun'
 import { outageStart } from './findings'
 import { Result } from './Result'
 import { Bypass, RunChecks } from './RunChecks'
@@ -26,6 +27,7 @@ export default function Run() {
   const { id } = route.useParams()
   const q = useQuery({ ...get('/drills/{id}', { params: { path: { id } } }), refetchInterval: (s) => (s.state.data && !s.state.data.body.over ? 2000 : false) })
   if (!q.data) return <Page title={`Drill ${id}`}><Loaded of={q} lines={8}>{() => null}</Loaded></Page>
+  if (q.data.body.real) return <FailoverRun run={q.data.body} />
   return <Shown drill={q.data.body} />
 }
 

@@ -16,6 +16,7 @@ export const phases: Record<string, { word: string; state: State }> = {
   window: { word: 'TTL window', state: 'drained' },
   holding: { word: 'holding', state: 'drained' },
   running: { word: 'running', state: 'drained' },
+  paused: { word: 'paused', state: 'down' },
   restoring: { word: 'restoring', state: 'drained' },
   recovering: { word: 'recovering', state: 'drained' },
   done: { word: 'done', state: 'up' },

@@ -29,6 +29,7 @@ import { isSettingUp } from './setup'
 import { SetUpAdvice, Users } from './Users'
 import { markers, movingRegions, useAnswers, useArcs, useRegionColors, useShade, worldShares } from './world'
 
+const Failovers = later<{ open: boolean }>(() => import('../drills/Failovers').then((m) => ({ default: m.Failovers })))
 const RunningNow = later<{ drill: Schemas['Drill'] }>(() => import('../drills/Clock').then((m) => ({ default: m.RunningNow })))
 const First = later<object>(() => import('./First').then((m) => ({ default: m.First })))
 const Checklist = later<object>(() => import('./Checklist').then((m) => ({ default: m.Checklist })))
@@ -44,6 +45,7 @@ export default function Overview() {
   const controls = useControls()
   const answers = useAnswers()
   const running = useQuery(runningDrills).data?.body.items ?? []
+  const failingOver = useQuery({ ...get('/status'), select: ({ body }) => body.work.some((w) => w.kind === 'failover') }).data
   const groups = health.data?.body.items
   const color = useRegionColors((regions.data?.body.items ?? []).map((r) => r.name))
   const shares = useMemo(() => new Map(answers.data?.body.regions.map((r) => [r.region, r.probability])), [answers.data])
@@ -84,6 +86,7 @@ export default function Overview() {
       <Users />
       {(services.data.body.items.length === 0 || isSettingUp()) && <Checklist />}
       <Asked controls={controls.data.body.items} />
+      {failingOver && <Failovers open />}
       {running.map((d) => <RunningNow key={d.id} drill={d} />)}
       <div className="overview">
         <div>

@@ -7,6 +7,7 @@ import { useServers } from '../../api/servers'
 import { DrainOrLift, LiftAction } from '../../shared/Drain'
 import { EndpointLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
+import { later } from '../../shared/later'
 import { ManualLink } from '../../shared/ManualLink'
 import { count } from '../../shared/number'
 import { RowName } from '../../shared/rowName'
@@ -14,6 +15,10 @@ import { machineEndpoints } from '../../shared/targets'
 import { Time } from '../../shared/Time'
 import { commandLink } from './commandLink'
 import type { Trouble } from './troubles'
+
+const StartFailover = later<{ plan: string }>(() =>
+  import('../drills/StartFailover').then((m) => ({ default: m.StartFailover })),
+)
 
 const most = 3 // servers
 
@@ -71,6 +76,17 @@ export function Remedy({ trouble }: { trouble: Trouble }) {
           <ManualLink href={manual}>More in the manual</ManualLink>
         </span>
       </Fact>
+      {trouble.plan && (
+        <Fact name="Plan">
+          <div>{trouble.planText}.</div>
+          <span className="spaced">
+            <StartFailover plan={trouble.plan} />
+            <Go to="/drills/plans/$name" params={{ name: trouble.plan }}>
+              Open the plan
+            </Go>
+          </span>
+        </Fact>
+      )}
     </dl>
   )
 }

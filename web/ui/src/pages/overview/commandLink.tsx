@@ -66,6 +66,14 @@ const links: [RegExp, (first: string, second: string) => ReactNode][] = [
   [/^notify /, () => <Go to="/notifications">open Notifications</Go>],
   [/^zone secondary status$/, () => <Go to="/zones">open Zones</Go>],
   [
+    /^failover show (\S+)$/,
+    (id) => (
+      <Go to="/drills/$id" params={{ id }}>
+        open failover {id}
+      </Go>
+    ),
+  ],
+  [
     /^drill abort (\S+)$/,
     (id) => (
       <Go to="/drills/$id" params={{ id }}>

@@ -1,0 +1,133 @@
+import { Alert, Group, Stack, Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+
+import { get } from '../../api/queries'
+import { Actor } from '../../shared/Actor'
+import { CopyAs } from '../../shared/CopyAs'
+import { LiftAction } from '../../shared/Drain'
+import { Go } from '../../shared/Go'
+import { Page } from '../../shared/Page'
+import { Panel } from '../../shared/Panel'
+import { Time } from '../../shared/Time'
+import { Countdown } from './Clock'
+import css from './Drills.module.css'
+import { PlanName } from './EditPlan'
+import { Abort, Approve, PausedStep, Skip } from './FailoverActions'
+import { Result } from './Result'
+import { Bypass, RunChecks } from './RunChecks'
+import { Notes, Steps } from './Steps'
+import type { Drill } from './words'
+
+const waitingKinds = new Set(['lower-ttl', 'window', 'until-below', 'wait', 'wait-for'])
+
+/** The page of a real failover. It leads with what an operator has to decide. */
+export function FailoverRun({ run }: { run: Drill }) {
+  const waiting = run.steps.find((step) => step.state === 'running' && waitingKinds.has(step.kind))
+
+  return (
+    <Page
+      title={`Real failover: ${run.plan.title || run.plan.name}`}
+      status={<Result phase={run.phase} size="md" />}
+      lead={run.reason}
+      actions={
+        <>
+          <Approve run={run} />
+          {!run.over && <Abort run={run} />}
+          <CopyAs curl={{ path: `/drills/${run.id}` }} cli={`failover show ${run.id}`} json={run} />
+        </>
+      }
+    >
+      {run.steps
+        .filter((step) => step.paused)
+        .map((step) => (
+          <PausedStep key={step.name} run={run} step={step} />
+        ))}
+      {run.over && <Outcome run={run} />}
+      {run.steps.some((step) => step.state === 'running') && (
+        <Panel
+          className={`panel ${css.running}`}
+          title="Current step"
+          actions={waiting && <Skip run={run} step={waiting} />}
+        >
+          <Countdown drill={run} />
+        </Panel>
+      )}
+      <Bypass checks={run.checks} />
+      <dl className="facts">
+        <div>
+          <dt>Run</dt>
+          <dd className="mono">{run.id}</dd>
+        </div>
+        <div>
+          <dt>Plan</dt>
+          <dd>
+            <PlanName name={run.plan.name} />
+          </dd>
+        </div>
+        <div>
+          <dt>Started by</dt>
+          <dd>
+            <Actor id={run.actor} name={run.actorName} />
+          </dd>
+        </div>
+        <div>
+          <dt>Started</dt>
+          <dd>
+            <Time at={run.createdAt} />
+          </dd>
+        </div>
+      </dl>
+      <div className={css.two}>
+        <div>
+          <Panel title="Steps">
+            <Steps steps={run.steps} live={!run.over} />
+          </Panel>
+          {run.checks.length > 0 && (
+            <Panel title="Checks">
+              <RunChecks checks={run.checks} />
+            </Panel>
+          )}
+        </div>
+        <div>
+          <Panel title="Timeline">
+            <Notes notes={run.timeline} newest={!run.over} />
+          </Panel>
+        </div>
+      </div>
+    </Page>
+  )
+}
+
+/** How a run ended, and how to return its clients. */
+function Outcome({ run }: { run: Drill }) {
+  const controls = useQuery(get('/controls')).data?.body.items ?? []
+  const targets = controls.filter((c) => run.drains?.includes(c.id)).map((c) => c.target)
+  const drains = controls.filter((c) => c.action === 'drain' && !c.local && targets.includes(c.target))
+  const done = run.phase === 'done'
+
+  return (
+    <Alert variant="light" color={done ? 'green' : 'yellow'} title={done ? 'Failover complete' : 'Failover aborted'}>
+      <Stack gap="xs">
+        {run.problem && <Text size="sm">{run.problem}</Text>}
+        {run.next?.map((text) => (
+          <Text key={text} size="sm">
+            {text}
+          </Text>
+        ))}
+        {drains.map((drain) => (
+          <Group key={drain.id} gap="xs">
+            <LiftAction id={drain.id} what={drain.target} />
+            <Text size="sm">
+              <b className="mono">{drain.target}</b>: {drain.reason}
+            </Text>
+          </Group>
+        ))}
+        {run.finished && (
+          <Go to="/drills/reports/$id" params={{ id: run.id }}>
+            View report
+          </Go>
+        )}
+      </Stack>
+    </Alert>
+  )
+}

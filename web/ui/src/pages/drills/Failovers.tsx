@@ -1,0 +1,40 @@
+import { Group, Text } from '@mantine/core'
+import { useQuery } from '@tanstack/react-query'
+
+import { Go } from '../../shared/Go'
+import { Panel } from '../../shared/Panel'
+import { Time } from '../../shared/Time'
+import { runsQuery } from './history'
+import { Result } from './Result'
+
+const mostEnded = 5
+
+/** The real failovers that are under way and, unless `open` is set, the latest that have ended. */
+export function Failovers({ plan, open }: { plan?: string; open?: boolean }) {
+  const all = useQuery(runsQuery({ real: true, plan, open })).data?.body.items ?? []
+  const runs = [...all.filter((run) => !run.over), ...all.filter((run) => run.over).slice(0, mostEnded)]
+  if (runs.length === 0) return null
+
+  return (
+    <Panel title="Real failovers">
+      <ul className="plainlist">
+        {runs.map((run) => (
+          <li key={run.id} className="change">
+            <Go to="/drills/$id" params={{ id: run.id }} className="mono">
+              {run.id}
+            </Go>
+            <Group gap="xs">
+              <Result phase={run.phase} />
+              <Text size="sm">
+                {run.plan.name}: {run.reason}
+              </Text>
+            </Group>
+            <Text size="xs" c="dimmed">
+              <Time at={run.createdAt} />
+            </Text>
+          </li>
+        ))}
+      </ul>
+    </Panel>
+  )
+}
