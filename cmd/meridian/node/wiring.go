@@ -192,7 +192,7 @@ func (n *Node) connectAlerting() {
 		Notifier: n.notifier, State: n.State, Changed: n.Changed, Initial: n.journal.Initial, Dir: n.dir, Log: n.log,
 		Publisher: n.publisher, Peers: n.peers, Vantage: n.vantage, Leaders: n.leaders,
 		Grace: time.Duration(n.cfg.Cluster.Grace), Members: n.members, Cluster: n.BriefCluster, Logs: n.requests.Logs,
-		Clock: n.clock, Certificates: n.Certificates, VoterLacksLeader: n.island.VoterLacksLeader,
+		Clock: n.clock, Certificates: n.Certificates, VoterLacksLeader: n.island.VoterLacksLeader, Stranded: n.stranded,
 		ProberStalled: func() bool { return n.status.Stalls().Prober != nil },
 	}
 }

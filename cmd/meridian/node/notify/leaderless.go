@@ -83,8 +83,8 @@ func (l *Leaderless) Lost(ctx context.Context, view View, now time.Time) {
 func (l *Leaderless) describe(view View) (string, paging.Extent) {
 	if view.Served == nil {
 		l.outage = localOutage{}
-	} else if view.Served.Position != l.outage.of || view.Silent != l.outage.silent {
-		l.outage = findLocalOutage(view, l.n.cfg.Log)
+	} else if view.Served.Position != l.outage.of {
+		l.outage = findLocalOutage(view.Served, l.n.cfg.Log)
 	}
 
 	details, extent := view.describe()

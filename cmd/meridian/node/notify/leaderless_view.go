@@ -22,10 +22,8 @@ type View struct {
 	Overloaded []string         // pools and regions, as targets, in addition to those in Findings
 	Findings   []assess.Finding // from [assess.Assessment.Detected]
 
-	// Served holds the node's answers, with its own verdicts. It is nil if the node distrusts its probes.
+	// Served holds the node's answers, with its own verdicts. It is nil if the node gives none, or distrusts its probes.
 	Served *snapshot.Snapshot
-	// Silent is true if the node answers no queries, and so has no clients.
-	Silent bool
 	// Remark qualifies that the node has no leader, as a clause. It may be empty.
 	Remark string
 }
@@ -65,25 +63,21 @@ func listSentence(title string, names []string) string {
 
 // A localOutage is what a node's own answers show of failed places and of database writers.
 type localOutage struct {
-	of     policy.Position // of the snapshot
-	silent bool            // as in View
-	text   string          // further sentences
-	parts  []string        // as in [paging.Extent]
+	of    policy.Position // of the snapshot
+	text  string          // further sentences
+	parts []string        // as in [paging.Extent]
 }
 
-// findLocalOutage evaluates a view's snapshot as the leader evaluates a state.
-func findLocalOutage(view View, log *slog.Logger) (o localOutage) {
-	snap := view.Served
-	o.of, o.silent = snap.Position, view.Silent
+// findLocalOutage evaluates a snapshot as the leader evaluates a state.
+func findLocalOutage(snap *snapshot.Snapshot, log *slog.Logger) (o localOutage) {
+	o.of = snap.Position
 	f := facts{state: snap.State, log: log}
 	defer f.survive()
 
 	f.evaluation = evaluate(snap, nil)
 	f.conds = f.evaluation.conds
 	o.addPlaces(f)
-	if !o.silent {
-		o.addWriters(snap, f.evaluation.assessment)
-	}
+	o.addWriters(snap, f.evaluation.assessment)
 	return o
 }
 
@@ -106,7 +100,7 @@ func (o *localOutage) addPlaces(f facts) {
 	}
 
 	o.text += listSentence("It finds these down", names)
-	if to := f.Destinations(places); to != "" && !o.silent {
+	if to := f.Destinations(places); to != "" {
 		o.text += "; their clients went to " + to
 	}
 }

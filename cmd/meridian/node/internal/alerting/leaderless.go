@@ -1,6 +1,7 @@
 package alerting
 
 import (
+	"cmp"
 	"context"
 	"os"
 	"slices"
@@ -68,8 +69,17 @@ func (w *Watcher) ownView() (view notify.View) {
 		return view
 	}
 
-	if self, _ := snap.State.Members.Get(w.Peers.Self()); self.Witness {
-		view.Remark = "and is a witness, which cannot tell what the nameservers answer"
+	if leader, ok := w.Stranded.Stranded(); ok {
+		view.Remark = "although other nodes follow " + leader + ", which cannot reach its cluster port"
+	}
+
+	// These have no clients.
+	switch self, _ := snap.State.Members.Get(w.Peers.Self()); {
+	case self.Witness:
+		view.Remark = cmp.Or(view.Remark, "and is a witness, which cannot tell what the nameservers answer")
+		return view
+	case w.Stranded.Withholding():
+		view.Remark = "and withholds its answers, because the leader of the other nodes cannot reach its cluster port"
 		return view
 	}
 

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stranded"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
@@ -44,6 +45,7 @@ type Watcher struct {
 	Vantage   *vantage.Vantage
 	Members   *membership.Manager
 	Leaders   *membership.LeaderTracker
+	Stranded  *stranded.Guard
 	Grace     time.Duration // without a leader, before the node says so
 
 	Cluster       func(context.Context) policy.ClusterStatus // with the expiring certificates that other members see
