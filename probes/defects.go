@@ -62,7 +62,8 @@ func (t *Target) lookUpAhead(ctx context.Context) time.Duration {
 	defer cancel()
 
 	start := time.Now()
-	t.Trace.resolved, _ = t.Resolver.LookupNetIP(ctx, "ip", t.Check.Host) // the probe meets the same error
+	resolved, _ := t.Resolver.LookupNetIP(ctx, "ip", t.Check.Host) // the probe meets the same error
+	t.Trace.resolved = new(addrList(resolved))
 	return time.Since(start)
 }
 

@@ -75,7 +75,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	t.Trace.accepted = err == nil && network == "tcp"
 
 	if err != nil {
-		t.Trace.tried = attempts.list()
+		t.Trace.tried = new(attempts.list())
 		_, t.Trace.lookupFailed = errors.AsType[*net.DNSError](err)
 		return nil, attempts.explain(host, err)
 	}
@@ -83,7 +83,7 @@ func (t *Target) dialTo(ctx context.Context, network, host string, port int) (ne
 	t.Trace.Connect += t.Trace.connected.Sub(start) - resolved
 	if to, err := netip.ParseAddrPort(conn.RemoteAddr().String()); err == nil {
 		t.Trace.Address = to
-		t.Trace.tried = []netip.Addr{to.Addr()}
+		t.Trace.tried = &addrList{to.Addr()}
 	}
 
 	if network == "tcp" {
@@ -120,7 +120,7 @@ func (a *dialAttempts) add(addr netip.Addr, refusal error) {
 }
 
 // list returns the addresses that the Guard has allowed, in the order of their first attempts.
-func (a *dialAttempts) list() (list []netip.Addr) {
+func (a *dialAttempts) list() (list addrList) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 

@@ -9,6 +9,17 @@ import (
 	"github.com/meridian-gtm/meridian/probes/internal/route"
 )
 
+// An addrList is held by pointer, so that a [Trace] can be compared.
+type addrList []netip.Addr
+
+// all returns the addresses. l may be nil.
+func (l *addrList) all() []netip.Addr {
+	if l == nil {
+		return nil
+	}
+	return *l
+}
+
 // describeLookup returns where a probe that ended with err, which may be nil, has failed.
 func (t *Target) describeLookup(err error) (l policy.ProbeLookup) {
 	if _, notIP := netip.ParseAddr(t.Trace.host); notIP == nil || t.Trace.host == "" {
@@ -20,14 +31,14 @@ func (t *Target) describeLookup(err error) (l policy.ProbeLookup) {
 		return l
 	}
 
-	tried := slices.DeleteFunc(slices.Clone(t.Trace.tried), route.LacksFamily)
+	tried := slices.DeleteFunc(slices.Clone(t.Trace.tried.all()), route.LacksFamily)
 	if len(tried) == 0 {
 		return l
 	}
 
 	// A probe may try only the first address, and resolvers order them as they like. So all together count as one more.
-	if t.Trace.host == t.Check.Host && len(t.Trace.resolved) > 1 {
-		l.FailedAt[0] = digestOf(t.Trace.resolved...)
+	if t.Trace.host == t.Check.Host && len(t.Trace.resolved.all()) > 1 {
+		l.FailedAt[0] = digestOf(t.Trace.resolved.all()...)
 	}
 
 	slices.SortFunc(tried, netip.Addr.Compare)

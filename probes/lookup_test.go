@@ -32,8 +32,8 @@ func TestFailedProbeSaysWhere(t *testing.T) {
 
 func TestFailuresAtSeveralAddresses(t *testing.T) {
 	failAtFirst := func(addresses ...string) policy.ProbeLookup {
-		all := parseAddrs(addresses...)
-		target := Target{Check: policy.Check{Host: "lb.test"}, Trace: &Trace{host: "lb.test", resolved: all, tried: all[:1]}}
+		all := addrList(parseAddrs(addresses...))
+		target := Target{Check: policy.Check{Host: "lb.test"}, Trace: &Trace{host: "lb.test", resolved: &all, tried: new(all[:1])}}
 		return target.describeLookup(errors.New("failed"))
 	}
 

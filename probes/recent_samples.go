@@ -157,8 +157,8 @@ type Trace struct {
 	extraTime    time.Duration // added to the timeout, because the node is short of CPU
 	overLatency  time.Duration // by which the response missed the monitor's maxLatency
 	host         string        // the last one that the probe tried to reach
-	resolved     []netip.Addr  // all addresses of the check's host, if it is a name
-	tried        []netip.Addr  // the address of host that the probe reached, or else all that it tried
+	resolved     *addrList     // all addresses of the check's host, if it is a name
+	tried        *addrList     // the address of host that the probe reached, or else all that it tried
 	expired      bool          // the probe failed at addresses whose TTL is over
 	accepted     bool          // host accepted a TCP connection
 	lookupFailed bool          // no address was found for host

@@ -11,7 +11,7 @@ import (
 // source returns the address from which a probe left, or the zero address if none was sent. Probes bind to no address,
 // so the machine's routes choose it.
 func (t *Trace) source() netip.Addr {
-	for _, to := range t.tried {
+	for _, to := range t.tried.all() {
 		if from := route.Source(to); from.IsValid() {
 			return from
 		}
@@ -27,7 +27,7 @@ func (p *Prober) nameSource(s *policy.Sample, trace *Trace) {
 	}
 
 	from := trace.source()
-	if from.IsValid() && from != p.cfg.Address && !from.IsLoopback() && !slices.Contains(trace.tried, from) {
+	if from.IsValid() && from != p.cfg.Address && !from.IsLoopback() && !slices.Contains(trace.tried.all(), from) {
 		s.Error += " (sent from " + from.String() + ")"
 	}
 }

@@ -98,7 +98,7 @@ func (t *Target) resolveAllowed(ctx context.Context, port int) (netip.Addr, erro
 		a = a.Unmap()
 		if err := t.Guard.Check(netip.AddrPortFrom(a, uint16(port))); err == nil {
 			t.Trace.Address = netip.AddrPortFrom(a, uint16(port))
-			t.Trace.tried = []netip.Addr{a}
+			t.Trace.tried = &addrList{a}
 			if route.LacksFamily(a) { // the resolver sorts such addresses last
 				t.Trace.unroutable = a
 			}
