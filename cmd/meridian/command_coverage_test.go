@@ -24,7 +24,8 @@ func scriptedCommands(t *testing.T) (commands []string) {
 			t.Fatal(err)
 		}
 		for line := range strings.Lines(string(a.Comment)) {
-			line = strings.TrimPrefix(strings.TrimSpace(line), "exec ")
+			line = strings.TrimPrefix(strings.TrimSpace(line), "! ")
+			line = strings.TrimPrefix(line, "exec ")
 			if strings.HasPrefix(line, "meridian ") {
 				commands = append(commands, line)
 			}
