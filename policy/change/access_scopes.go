@@ -84,11 +84,10 @@ var scopeRules = map[string]scopeRule{
 	"dnssec.sign": signingScopeRule, "dnssec.roll": signingScopeRule, "dnssec.unsign": signingScopeRule, "dnssec.export": unscopedOnly, "dnssec.foreign": unscopedOnly, "dnssec.override": unscopedOnly, "dnssec.step": unscopedOnly,
 
 	"cluster.init": unscopedOnly, "cluster.recover": unscopedOnly, "feature.raise": unscopedOnly, "member.put": unscopedOnly, "member.delete": unscopedOnly,
-	"promotions.adopt":       unscopedOnly,
 	"member.confirm-stopped": unscopedOnly, "member.shutdown": unscopedOnly, "member.return": unscopedOnly,
 	"control.expire": unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,
 	"shedding.step": unscopedOnly, "beacons.record": unscopedOnly, "token.touch": unscopedOnly, "address.keep": unscopedOnly,
-	"endpoint.expire": unscopedOnly, "control.end": unscopedOnly,
+	"endpoint.expire": unscopedOnly, "control.end": unscopedOnly, "promotions.adopt": unscopedOnly,
 	"entries.record": unscopedOnly, "bypass.dismiss": unscopedOnly, "schedules.resume": unscopedOnly,
 	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
 	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
