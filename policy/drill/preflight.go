@@ -45,6 +45,9 @@ const (
 	// CheckShared warns if another endpoint has a target's address. The recovery time does not cover that endpoint's
 	// clients.
 	CheckShared = "shared-address"
+
+	// CheckStopped is only in reports. It says on whose word a TTL window closed without a node.
+	CheckStopped = "stopped-node"
 	// CheckRTO warns if resolvers could cache old answers for longer than the plan's `rto`.
 	CheckRTO = "rto"
 	// CheckAbort fails if an `abortWhen` condition is already true.

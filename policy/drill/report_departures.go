@@ -39,6 +39,7 @@ func AddNodeReports(v policy.EvacuationReport, r *policy.Drill, d policy.Departu
 	var unconfirmed []string
 	if len(own)+len(seen) > 0 {
 		unconfirmed = mergeDepartures(&v, own, seen, &d)
+		v.Checks = withStops(v.Checks, own)
 	}
 
 	forgotten := mayBeTruncated(own, &d) || slices.ContainsFunc(r.Steps, func(st policy.DrillStepRun) bool {
@@ -75,6 +76,23 @@ func AddResidualTraffic(v policy.EvacuationReport, list []policy.ResidualTraffic
 	r.Clients = len(clients)
 	v.Residual = r
 	return shrinkReport(v)
+}
+
+// withStops returns checks with a warning for each statement about a stopped node on which some departures rest.
+func withStops(checks []policy.DrillCheck, list []policy.Departure) []policy.DrillCheck {
+	for _, dep := range list {
+		for _, n := range dep.Nodes {
+			if n.Stopped == "" {
+				continue
+			}
+
+			text := "the recovery time rests on a statement: " + n.Stopped
+			if !slices.ContainsFunc(checks, func(c policy.DrillCheck) bool { return c.Text == text }) {
+				checks = append(slices.Clip(checks), policy.DrillCheck{Name: CheckStopped, Result: policy.CheckWarn, Text: text})
+			}
+		}
+	}
+	return checks
 }
 
 // markIncomplete clears the report's cluster-wide times if some nodes did not confirm the removal. Those nodes may have

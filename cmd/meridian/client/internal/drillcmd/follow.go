@@ -88,7 +88,10 @@ func (f *drillFollower) run(cmd *cobra.Command, out io.Writer, conn *cli.Connect
 	}
 
 	for _, c := range report.Checks {
-		if c.Name == drill.CheckShared {
+		switch c.Name {
+		case drill.CheckStopped:
+			fmt.Fprintf(out, "Note: %s.\n", c.Text)
+		case drill.CheckShared:
 			fmt.Fprintf(out, "The recovery time does not cover everybody, because %s.\n", c.Text)
 		}
 	}
