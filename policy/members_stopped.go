@@ -34,4 +34,6 @@ type ShutdownWindow struct {
 	Published time.Duration `json:"published"`
 	Closes    time.Duration `json:"closes"`
 	MaxTTL    uint32        `json:"maxTTL"`
+	// TrafficLeft is true if every log and load showed that the traffic was below the drain's threshold.
+	TrafficLeft bool `json:"trafficLeft,omitempty"`
 }

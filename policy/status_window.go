@@ -129,6 +129,8 @@ type NodeWindow struct {
 	Pending     bool      `json:"-"` // it has published, but has not yet computed which endpoints left its answers
 	// Stopped says whose word the times rest on, if the node is off. It counts as having published when it stopped.
 	Stopped string `json:"stopped,omitempty"`
+	// TrafficLeft is true if the node reported at its shutdown that the endpoints' traffic had left.
+	TrafficLeft bool `json:"-"`
 }
 
 // MergeNodeWindows combines the nodes' parts into the cluster's TTL window.

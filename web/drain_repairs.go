@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -129,13 +130,30 @@ func (off switchedOff) byOther(endpoint, control string) string {
 	return ""
 }
 
-// skipSwitchedOff returns a control's traffic without the endpoints that are switched off under other drains, and their IDs.
-func (s *server) skipSwitchedOff(ctx context.Context, all measuredTraffic, off switchedOff, control string, limit tail.Limit) (rest measuredTraffic, skipped []string) {
+// offWithNode returns the endpoints of a drain that are down, if a node that has shut down saw their traffic fall below a
+// limit. Their sources are silent, and what those had reported may have gone with the node.
+func offWithNode(state *policy.State, c policy.Control, w policy.Window, limit tail.Limit) map[string]bool {
+	if w.State != policy.WindowDrained || !slices.ContainsFunc(w.Nodes, func(n policy.NodeWindow) bool { return n.TrafficLeft }) {
+		return nil
+	}
+	if proved := state.LimitOf(c); limit.Share < proved.Share || limit.Floor < proved.Floor {
+		return nil
+	}
+
+	off := map[string]bool{}
+	for _, id := range downUnderDrains(state, poolsOfEndpoints(state.EndpointsOf(c.Selection())))[c.ID] {
+		off[id] = true
+	}
+	return off
+}
+
+// skipSwitchedOff returns a control's traffic without the endpoints that are switched off, and their IDs.
+func (s *server) skipSwitchedOff(ctx context.Context, all measuredTraffic, isOff func(endpoint string) bool, limit tail.Limit) (rest measuredTraffic, skipped []string) {
 	flowing := all.flowing(limit)
 	rest.query = all.query
 	rest.query.Endpoints = nil
 	for _, e := range all.query.Endpoints {
-		if off.byOther(e.ID, control) != "" && !flowing[e.ID] {
+		if isOff(e.ID) && !flowing[e.ID] {
 			skipped = append(skipped, e.ID)
 		} else {
 			rest.query.Endpoints = append(rest.query.Endpoints, e)
@@ -152,10 +170,10 @@ func (s *server) skipSwitchedOff(ctx context.Context, all measuredTraffic, off s
 	return rest, skipped
 }
 
-// render converts some endpoints that are switched off under drains other than one to their API form.
-func (off switchedOff) render(state *policy.State, endpoints []string, except string) (list []api.SwitchedOff) {
+// render converts some endpoints that are switched off to their API form. It names another drain than own, if it can.
+func (off switchedOff) render(state *policy.State, endpoints []string, own string) (list []api.SwitchedOff) {
 	for _, id := range endpoints {
-		list = append(list, api.SwitchedOff{Endpoint: id, Server: wording.ServersOf(state).Of(id).Name, Control: off.byOther(id, except)})
+		list = append(list, api.SwitchedOff{Endpoint: id, Server: wording.ServersOf(state).Of(id).Name, Control: cmp.Or(off.byOther(id, own), own)})
 	}
 	return list
 }

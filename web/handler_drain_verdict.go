@@ -74,7 +74,9 @@ func (s *server) addTraffic(ctx context.Context, a *api.Control, state *policy.S
 	}
 
 	off = off.withoutRepeats(state, v)
-	traffic, skipped := s.skipSwitchedOff(ctx, traffic, off, v.ID, limit)
+	withNode := offWithNode(state, v, w, limit)
+	isOff := func(id string) bool { return withNode[id] || off.byOther(id, v.ID) != "" }
+	traffic, skipped := s.skipSwitchedOff(ctx, traffic, isOff, limit)
 	a.Tail = renderTail(traffic.curve)
 
 	facts := w.Facts()

@@ -7061,7 +7061,7 @@ components:
         rows: {type: array, items: {$ref: '#/components/schemas/TrafficRow'}, description: 'Up to 200 rows, those that stand in the way first.'}
         more: {type: integer, description: The number of rows not listed.}
         servedThrough: {type: array, items: {type: string}, description: Up to 200 undrained endpoints that services use and that have a drained address or host name.}
-        skipped: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain.'}
+        skipped: {type: array, items: {$ref: '#/components/schemas/SwitchedOff'}, description: 'Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain, or by this one if a node reported at its shutdown that their traffic had left.'}
         bypasses: {type: array, items: {type: string}, description: 'The parts of `text` about hosts and zones that no longer lead to Meridian, so that the drain does not move their clients. They do not change `result`.'}
         stillAnswering: {type: array, items: {type: string}, description: Up to 200 services that use the target and now answer with one of `servedThrough`.}
       examples: [{"result": "unknown", "text": "traffic not measured", "below": 0.01, "rows": [{"endpoint": "endpoint/web/a", "state": "unknown", "complete": false}]}]

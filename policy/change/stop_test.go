@@ -10,7 +10,7 @@ import (
 )
 
 var sampleShutdown = policy.Shutdown{
-	Controls:  map[string]policy.ShutdownWindow{"c17": {Published: -time.Second, Closes: 5 * time.Second, MaxTTL: 5}},
+	Controls:  map[string]policy.ShutdownWindow{"c17": {Published: -time.Second, Closes: 5 * time.Second, MaxTTL: 5, TrafficLeft: true}},
 	InService: []byte{1, 2, 3, 4},
 }
 

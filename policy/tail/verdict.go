@@ -90,7 +90,7 @@ func Judge(q Query, c *Curve, l Limit, facts Facts) Verdict {
 		reasons = append(reasons, flowing[0].describe()+andMore(flowing))
 	}
 
-	proof := "its servers are down, and other drains have kept their clients away"
+	proof := "its servers are down, and drains have kept their clients away"
 	if len(gone) > 0 {
 		proof = gone[0].describe()
 	}

@@ -2932,7 +2932,7 @@ type DrainVerdict struct {
 	// ServedThrough Up to 200 undrained endpoints that services use and that have a drained address or host name.
 	ServedThrough []string `json:"servedThrough,omitempty,omitzero"`
 
-	// Skipped Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain.
+	// Skipped Up to 200 endpoints that the verdict leaves out, because they are down, show no traffic and are kept out by another drain, or by this one if a node reported at its shutdown that their traffic had left.
 	Skipped []SwitchedOff `json:"skipped,omitempty,omitzero"`
 
 	// StillAnswering Up to 200 services that use the target and now answer with one of `servedThrough`.

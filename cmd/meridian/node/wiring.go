@@ -175,7 +175,10 @@ func (n *Node) connectReporting() {
 func (n *Node) connectStops() {
 	n.stops = &stops.Service{
 		Actor: n.actor(), State: n.State, Peers: n.peers, Clock: n.clock, Log: n.log, Ages: n.vantage.Reports.Ages,
-		Leaderless: n.leaders.Leaderless, Propose: n.Propose, Settle: n.Settle, LastServed: n.windows.LastServed,
+		Leaderless: n.leaders.Leaderless, Propose: n.Propose, Settle: n.Settle,
+		LastServed: func(ctx context.Context) policy.Shutdown {
+			return n.residual.WithTraffic(ctx, n.windows.LastServed(ctx))
+		},
 		CheckStopped: n.dnsReach.CheckStopped, Served: func() uint64 { return n.publisher.ServedPosition().Index },
 	}
 	n.windows.Stops, n.residual.Stops = n.stops.Of, n.stops.Of

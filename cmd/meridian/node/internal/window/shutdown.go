@@ -98,12 +98,14 @@ func reportedWindow(s *policy.State, report *policy.Shutdown, at time.Time, q po
 		return found
 	}
 
+	w.TrafficLeft = true
 	for _, by := range q.By {
 		part, ok := report.Controls[strings.TrimPrefix(by, "control/")]
 		if !ok {
 			return w, false
 		}
 
+		w.TrafficLeft = w.TrafficLeft && part.TrafficLeft
 		w.MaxTTL = max(w.MaxTTL, part.MaxTTL)
 		w.PublishedAt = timing.Later(w.PublishedAt, at.Add(part.Published))
 		w.ClosesAt = timing.Later(w.ClosesAt, at.Add(part.Closes))
