@@ -197,6 +197,7 @@ func (n *Node) connectAlerting() {
 		Grace: time.Duration(n.cfg.Cluster.Grace), Members: n.members, Cluster: n.BriefCluster, Logs: n.requests.Logs,
 		Clock: n.clock, Certificates: n.Certificates, VoterLacksLeader: n.island.VoterLacksLeader, Stranded: n.stranded,
 		ProberStalled: func() bool { return n.status.Stalls().Prober != nil },
+		Answers:       n.dnsReach.Answers,
 	}
 }
 

@@ -150,3 +150,12 @@ func TestPageStaysWhileVoterLacksLeader(t *testing.T) {
 	s.hasLeader(time.Hour)
 	s.expect(2, "resolve")
 }
+
+func TestWitnessSaysThatNoNameserverAnswers(t *testing.T) {
+	s := newSurvivor(t)
+	s.Lost(t.Context(), View{}, s.now)
+	s.expect(1)
+
+	s.Lost(t.Context(), View{Unanswered: []string{"ns2", "ns3"}}, s.now.Add(time.Minute))
+	s.expect(2, "No nameserver answers it: ns2, ns3")
+}

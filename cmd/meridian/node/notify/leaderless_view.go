@@ -26,6 +26,8 @@ type View struct {
 	Served *snapshot.Snapshot
 	// Remark qualifies that the node has no leader, as a clause. It may be empty.
 	Remark string
+	// Unanswered lists the nameservers, if the node is a witness and none of them answers it.
+	Unanswered []string
 }
 
 // describe returns further sentences that list the services that are down and the critical findings, and their extent.
@@ -39,6 +41,11 @@ func (v View) describe() (string, paging.Extent) {
 
 	extent := paging.Extent{Severity: notification.Critical, Services: v.Down}
 	text := listSentence("Services that are down in its view", v.Down)
+	if len(v.Unanswered) > 0 {
+		text += listSentence("No nameserver answers it", v.Unanswered) + "; unless it is only cut off from them, none of your names resolve"
+		extent.Parts = append(extent.Parts, "nameservers")
+	}
+
 	for _, k := range assess.Kinds() {
 		title := "These " + k.Plural
 		if k.Code == assess.Overloaded { // loads cannot be reported without a leader

@@ -7,10 +7,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/notify"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -38,7 +40,7 @@ func (w *Watcher) watchLeader(ctx context.Context) {
 		case without == 0, w.Members.IsRemoved():
 			voice.Found(ctx, time.Now())
 		case without >= w.Grace:
-			voice.Lost(ctx, w.ownView(), time.Now())
+			voice.Lost(ctx, w.ownView(ctx), time.Now())
 		}
 
 		if open := voice.Open(); !slices.Equal(open, saved) {
@@ -63,7 +65,7 @@ func (w *Watcher) saveLeaderless(lists <-chan []string) {
 }
 
 // ownView returns what is wrong for this node's clients. It calls nothing down if it distrusts its own probes.
-func (w *Watcher) ownView() (view notify.View) {
+func (w *Watcher) ownView(ctx context.Context) (view notify.View) {
 	snap := w.Publisher.Snapshot()
 	if snap == nil {
 		return view
@@ -76,7 +78,8 @@ func (w *Watcher) ownView() (view notify.View) {
 	// These have no clients.
 	switch self, _ := snap.State.Members.Get(w.Peers.Self()); {
 	case self.Witness:
-		view.Remark = cmp.Or(view.Remark, "and is a witness, which cannot tell what the nameservers answer")
+		view.Remark = cmp.Or(view.Remark, "and is a witness, which serves no DNS")
+		view.Unanswered = w.unanswered(ctx, snap.State)
 		return view
 	case w.Stranded.Withholding():
 		view.Remark = "and withholds its answers, because the leader of the other nodes cannot reach its cluster port"
@@ -97,4 +100,38 @@ func (w *Watcher) ownView() (view notify.View) {
 		}
 	}
 	return view
+}
+
+// unanswered returns the sorted names of all nameservers, if none of them answers this node.
+func (w *Watcher) unanswered(ctx context.Context, s *policy.State) (names []string) {
+	if s.Zones.Len() == 0 { // there is nothing to ask for
+		return nil
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, leaderlessInterval)
+	defer cancel()
+
+	var answered atomic.Bool
+	var all sync.WaitGroup
+	for _, m := range s.Members.All {
+		if !m.ServesDNS() {
+			continue
+		}
+
+		names = append(names, m.Node)
+		all.Go(func() {
+			if w.Answers(ctx, m) {
+				answered.Store(true)
+				cancel()
+			}
+		})
+	}
+
+	all.Wait()
+	if answered.Load() {
+		return nil
+	}
+
+	slices.Sort(names)
+	return names
 }

@@ -52,6 +52,7 @@ type Watcher struct {
 	Certificates  func() []policy.SeenCertificate            // that this node sees
 	Logs          func() assess.Logs
 	ProberStalled func() bool
+	Answers       func(context.Context, policy.Member) bool // reports whether another node answers a DNS query
 
 	VoterLacksLeader func() bool // reports whether another voter that this node reaches has no leader
 }

@@ -166,7 +166,9 @@ func (svc *Service) addBehindAlarm(a *policy.Alarms) {
 	}
 
 	effect, cause := "its answers may lack drains and other changes", svc.Freshness.Explain()
-	if svc.Stranded.Withholding() {
+	if svc.Config.Witness {
+		effect = "what it reports may be out of date"
+	} else if svc.Stranded.Withholding() {
 		effect = "it withholds its DNS answers while other nodes give newer ones"
 		cause = "it receives no changes; check its link to the leader"
 	}
