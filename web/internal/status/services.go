@@ -43,6 +43,12 @@ func (v *survey) serviceProblems() (list []problem) {
 				p.Cause = "pool " + o.Detail.Pool + " has no primary"
 				p.Since = clockTime(o.Since)
 			}
+		case o.Code == assess.NoAnswer && len(v.refusingPools(names.first)) > 0:
+			p.Cause = "this node cannot confirm the primary of " + joinNames(v.refusingPools(names.first)) +
+				", so writers get SERVFAIL, because of unconfirmed: refuse"
+			p.Next = "Reconnect this node to a majority, or recover the cluster if that is lost for good. To see the nodes"
+			p.Command = "meridian cluster status"
+			p.Manual = "/docs/traffic/databases#without-a-leader"
 		case names.count == 1 && v.tieOf(first) != "":
 			p.Cause, p.Next = v.tieOf(first), assess.TieRemedy+". To see the answer"
 			p.began = clockTime(o.Since)
@@ -53,6 +59,20 @@ func (v *survey) serviceProblems() (list []problem) {
 	}
 
 	return list
+}
+
+// refusingPools returns the sorted names of the pools of some services whose writers this node refuses.
+func (v *survey) refusingPools(services []string) (pools []string) {
+	for _, svc := range v.snap.Services.All() {
+		for _, p := range svc.Pools() {
+			if p.Refuses && slices.Contains(services, svc.ID) {
+				pools = append(pools, p.Name)
+			}
+		}
+	}
+
+	slices.Sort(pools)
+	return slices.Compact(pools)
 }
 
 // describeOutage completes the line of services whose servers have failed or are held back. o is that of the first.

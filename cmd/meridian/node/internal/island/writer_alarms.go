@@ -31,9 +31,13 @@ func describeWriters(s *policy.State, pool string, w steer.Writers) string {
 			pool, w.Primary, cmp.Or(known.Endpoint, "the former primary"))
 	}
 
-	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; "+
-		"restore its connection to the other nodes, or make sure that this server is off and promote one replica",
-		pool, cmp.Or(known.Endpoint, "the first endpoint"))
+	advice := "restore its connection to the other nodes"
+	if w.Lost != 0 {
+		advice += ", or make sure that this server is off and promote one replica"
+	}
+
+	return fmt.Sprintf(silent+"it still treats %s as the primary, although that may have been deposed; %s",
+		pool, cmp.Or(known.Endpoint, "the first endpoint"), advice)
 }
 
 // AddWriterAlarms raises an alarm for each pool whose primary is unconfirmed, and warns of those that follow the
