@@ -82,12 +82,14 @@ func (svc *Service) Confirmation(ctx context.Context, names []string) (body chan
 	contacts := svc.survey(ctx)
 	for i, m := range nodes {
 		switch {
+		case isConflict(errs[i]) && contacts[m.ID].Heard:
+			return body, apierr.Errorf(apierr.Conflict, "%s is running, and still answers for your zones at %s; stop it first", m.Node, dnsaddr.Of(m))
 		case isConflict(errs[i]):
 			return body, apierr.Errorf(apierr.Conflict, "%[1]s is not stopped: it still answers for your zones at %[2]s. Stop it first. "+
 				"If another server has taken its address, run meridian cluster remove %[1]s --force", m.Node, dnsaddr.Of(m))
 		case contacts[m.ID].Heard:
 			return body, apierr.Errorf(apierr.Conflict, "%s has not been silent for %v, so it may still be running; "+
-				"stop it, wait that long, and try again", m.Node, rpc.SilentAfter)
+				"check that its cluster port is open, or stop it, wait that long, and try again", m.Node, rpc.SilentAfter)
 		}
 		body.Nodes = append(body.Nodes, change.StoppedNode{ID: m.ID, Node: m.Node, Served: contacts[m.ID].Served})
 	}

@@ -51,6 +51,7 @@ func TestConfirmation(t *testing.T) {
 		{names: "ns3 m3", want: "{[{m3 ns3 7}]} <nil>"},
 		{names: "ns3", heard: true, want: "ns3 has not been silent"},
 		{names: "ns3", answers: true, want: "still answers"},
+		{names: "ns3", heard: true, answers: true, want: "ns3 is running"},
 		{names: "ns3 ns1", want: "ns1 has not been silent"},
 		{names: "ns3 ns9", want: "there is no node"},
 		{names: "probe", want: "is an agent"},
