@@ -28,7 +28,7 @@ export function NodeDetail({ c, name, stats }: { c: Cluster; name: string; stats
   return (
     <Panel title={<span className="mono">{m.node}</span>} note={role} actions={<><span style={{ display: 'inline-flex', gap: 8, alignItems: 'center' }}><CopyAs json={m} cli="cluster status" curl={{ path: '/cluster' }} /><StepDown cluster={c} member={m} /><Remove c={c} m={m} />{close}</span></>}>
       <dl className="facts">
-        <div><dt>State</dt><dd><StatusBadge state={memberState(m, c)} word={m.reachable || m.agent ? undefined : 'unreachable'} /></dd></div>
+        <div><dt>State</dt><dd><StatusBadge state={memberState(m, c)} word={m.reachable || m.agent ? undefined : m.stopped ? 'stopped' : 'unreachable'} /></dd></div>
         <div><dt>ID</dt><dd className="mono">{m.id}</dd></div>
         <div><dt>Region</dt><dd className="mono">{m.region ?? 'no region'}</dd></div>
         <div><dt>Cluster port</dt><dd className="mono">{m.cluster || 'none'}</dd></div>

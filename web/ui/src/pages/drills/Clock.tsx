@@ -66,11 +66,11 @@ export function ControlWindow({ id }: { id: string }) {
         <StatusBadge state={windowState[w.state]} word={w.state} />
       </Group>
       <ul className={css.checks}>
-        {(w.nodes as (Schemas['Publication'] & { maxTTL?: number; closesAt?: string })[]).map((n) => (
+        {(w.nodes as (Schemas['Publication'] & { maxTTL?: number; closesAt?: string; stopped?: string })[]).map((n) => (
           <li key={n.id}>
             <StateIcon state={!n.reachable ? 'down' : n.publishedAt ? 'up' : 'degraded'} size={10} />
             <span className="mono">{n.node}</span>
-            <span className="num">{!n.reachable ? `unreachable${n.error ? `: ${n.error}` : ''}` : !n.publishedAt ? 'not applied yet' : <>applied{n.maxTTL ? `, TTL ${n.maxTTL} s` : ''}{n.closesAt && new Date(n.closesAt).getTime() > now ? `, ${clock(new Date(n.closesAt).getTime() - now)} left` : n.closesAt ? ', window closed' : ''}</>}</span>
+            <span className="num">{n.stopped ? n.stopped : !n.reachable ? `unreachable${n.error ? `: ${n.error}` : ''}` : !n.publishedAt ? 'not applied yet' : <>applied{n.maxTTL ? `, TTL ${n.maxTTL} s` : ''}{n.closesAt && new Date(n.closesAt).getTime() > now ? `, ${clock(new Date(n.closesAt).getTime() - now)} left` : n.closesAt ? ', window closed' : ''}</>}</span>
           </li>
         ))}
       </ul>

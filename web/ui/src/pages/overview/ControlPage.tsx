@@ -143,9 +143,20 @@ export default function ControlPage() {
           {c.problem}
         </Alert>
       )}
-      {c.verdict?.bypasses?.map((text) => <Alert key={text} variant="light" color="yellow" title="Some clients do not ask Meridian">{text}.</Alert>)}
+      {c.verdict?.bypasses?.map((text) => (
+        <Alert key={text} variant="light" color="yellow" title="Some clients do not ask Meridian">
+          {text}.
+        </Alert>
+      ))}
       {c.tail && c.verdict && <VerdictPanel verdict={c.verdict} />}
       {c.tail && <TailPanel tail={c.tail} />}
+      {c.window.nodes
+        .filter((n) => n.stopped)
+        .map((n) => (
+          <Text key={n.node} size="sm">
+            <b>Taken on trust:</b> {n.stopped}.
+          </Text>
+        ))}
       <Facts control={c} />
       {c.window.nodes.length > 0 && (
         <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />
@@ -220,7 +231,7 @@ function Facts({ control: c }: { control: Control }) {
 }
 
 function NodeStatus({ node }: { node: Schemas['NodeWindow'] }) {
-  if (node.stopped) return <span title={node.stopped}>{node.stopped}</span>
+  if (node.stopped) return <StatusBadge state="down" word="stopped" />
   if (!node.reachable) return <StatusBadge state="down" word="unreachable" />
   if (node.error) return <StatusBadge state="degraded" word={node.error} />
   if (!node.publishedAt) return <StatusBadge state="unknown" word="applying" />
