@@ -22,7 +22,7 @@ export default {
     }
     const start = async (reason, fill) => {
       await s.sees(page.getByText('ready to run'))
-      await s.confirm(page, 'Start', { reason, fill: async (box) => { await fill?.(box); await s.look(page, 'start box') } })
+      await s.confirm(page, 'Start drill', { reason, fill: async (box) => { await fill?.(box); await s.look(page, 'start box') } })
       await page.waitForURL(/\/drills\/(?!plans)[^/]+$/)
     }
 

@@ -62,11 +62,11 @@ const phrases: Record<string, string> = {
   'failover.skip': 'skipped a step of failover %',
   'drill.outage': 'simulated an outage of %',
   'drill.detect': 'a simulated outage was detected',
-  'drill.judge': 'drill % recorded a finding',
-  'drill.step': 'drill % advanced',
-  'drill.result': 'drill % recorded a result',
-  'drill.approve': 'approved drill %',
-  'drill.abort': 'aborted drill %',
+  'drill.judge': 'run % recorded a finding',
+  'drill.step': 'run % advanced',
+  'drill.result': 'run % recorded a result',
+  'drill.approve': 'approved run %',
+  'drill.abort': 'aborted run %',
   'drill.schedule': 'scheduled the next run of %',
   'report.put': 'wrote report %',
   'switch.put': 'set switch %',
@@ -130,7 +130,7 @@ function pastTarget(target: string): string {
   return kind === 'endpoint' ? `${pastServer(name)} of pool ${pool}` : targetText(target)
 }
 
-/** What a change did: "drained eu-central", "drill d7 advanced". An unknown kind is shown as the API names it. */
+/** What a change did: "drained eu-central", "run d7 advanced". An unknown kind is shown as the API names it. */
 export function changeText({ kind, object, objectName, action, target, scheduled, summary }: Change): string {
   if (summary) return edits.test(kind) ? plainSummary(summary) : `${did(kind)}: ${plainSummary(summary)}`
   if (scheduled && target && kind === 'control.put')

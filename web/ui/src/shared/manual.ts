@@ -8,6 +8,7 @@ export const topics = {
   connections: 'start/prepare',
   renewals: 'zones/certificates#keep-certificates-renewing',
   leaderless: 'operate/troubleshooting#writes-fail',
+  failover: 'operate/failover',
   evidence: 'traffic/drain#measure-the-traffic',
 } as const
 

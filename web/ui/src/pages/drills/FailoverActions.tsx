@@ -22,7 +22,9 @@ export function PausedStep({ run, step }: StepProps) {
   return (
     <Alert variant="light" color="red" title={`Paused at step ${step.name}`}>
       <Stack gap="xs">
-        <Text size="sm">{step.problem}</Text>
+        <Text size="sm">
+          <b>Cause:</b> {step.problem}
+        </Text>
         <Text size="sm">The run waits for you, and its drains stay.</Text>
         <Group gap="xs">
           <Retry run={run} step={step} />

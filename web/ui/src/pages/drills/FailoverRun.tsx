@@ -1,11 +1,11 @@
-import { Alert, Group, Stack, Text } from '@mantine/core'
+import { Alert, Button, Group, Stack, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
+import { Link } from '@tanstack/react-router'
 
 import { get } from '../../api/queries'
 import { Actor } from '../../shared/Actor'
 import { CopyAs } from '../../shared/CopyAs'
 import { LiftAction } from '../../shared/Drain'
-import { Go } from '../../shared/Go'
 import { Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { Time } from '../../shared/Time'
@@ -28,6 +28,7 @@ export function FailoverRun({ run }: { run: Drill }) {
     <Page
       title={`Real failover: ${run.plan.title || run.plan.name}`}
       status={<Result phase={run.phase} size="md" />}
+      manual="failover"
       lead={run.reason}
       actions={
         <>
@@ -47,7 +48,7 @@ export function FailoverRun({ run }: { run: Drill }) {
         <Panel
           className={`panel ${css.running}`}
           title="Current step"
-          actions={waiting && <Skip run={run} step={waiting} />}
+          actions={waiting && <Skip key={waiting.name} run={run} step={waiting} />}
         >
           <Countdown drill={run} />
         </Panel>
@@ -83,7 +84,7 @@ export function FailoverRun({ run }: { run: Drill }) {
             <Steps steps={run.steps} live={!run.over} />
           </Panel>
           {run.checks.length > 0 && (
-            <Panel title="Checks">
+            <Panel title="Preflight">
               <RunChecks checks={run.checks} />
             </Panel>
           )}
@@ -95,6 +96,18 @@ export function FailoverRun({ run }: { run: Drill }) {
         </div>
       </div>
     </Page>
+  )
+}
+
+/** A sentence that may end in a command. */
+function Advice({ text }: { text: string }) {
+  const [words, command] = text.split(/(?<=: )(meridian .*)/)
+
+  return (
+    <Text size="sm">
+      {words}
+      {command && <code>{command}</code>}
+    </Text>
   )
 }
 
@@ -110,9 +123,7 @@ function Outcome({ run }: { run: Drill }) {
       <Stack gap="xs">
         {run.problem && <Text size="sm">{run.problem}</Text>}
         {run.next?.map((text) => (
-          <Text key={text} size="sm">
-            {text}
-          </Text>
+          <Advice key={text} text={text} />
         ))}
         {drains.map((drain) => (
           <Group key={drain.id} gap="xs">
@@ -123,9 +134,11 @@ function Outcome({ run }: { run: Drill }) {
           </Group>
         ))}
         {run.finished && (
-          <Go to="/drills/reports/$id" params={{ id: run.id }}>
-            View report
-          </Go>
+          <Group>
+            <Button component={Link} to={`/drills/reports/${run.id}`} size="compact-sm" variant="default">
+              View report
+            </Button>
+          </Group>
         )}
       </Stack>
     </Alert>

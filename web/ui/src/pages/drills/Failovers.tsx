@@ -20,10 +20,10 @@ export function Failovers({ plan, open }: { plan?: string; open?: boolean }) {
       <ul className="plainlist">
         {runs.map((run) => (
           <li key={run.id} className="change">
-            <Go to="/drills/$id" params={{ id: run.id }} className="mono">
-              {run.id}
-            </Go>
             <Group gap="xs">
+              <Go to="/drills/$id" params={{ id: run.id }} className="mono">
+                {run.id}
+              </Go>
               <Result phase={run.phase} />
               <Text size="sm">
                 {run.plan.name}: {run.reason}

@@ -57,7 +57,7 @@ function Shown({ got }: { got: Got<Plan> }) {
   const busy = going && going.plan.name !== plan.name ? `Drill ${going.id} (${going.plan.name}) is running. Only one drill can run at a time.` : going ? `This plan is already running as ${going.id}.` : undefined
   return (
     <Page title={plan.title || plan.name} lead={<>{planText(plan)} · <span className="mono">{plan.name}</span>{plan.practice && ' · Practice only: no traffic moves'} <ManagedBy of={plan} /></>}
-      status={going?.plan.name === plan.name ? <StatusBadge {...phaseOf(going.phase)} /> : check && <StatusBadge state={!check.ok ? 'down' : check.checks.some((c) => c.result === 'warn') ? 'degraded' : 'up'} word={!check.ok ? 'cannot run now' : 'ready to run'} />}
+      status={going?.plan.name === plan.name ? <StatusBadge {...phaseOf(going.phase)} /> : check && <StatusBadge state={!check.ok ? 'down' : check.checks.some((c) => c.result === 'warn') ? 'degraded' : 'up'} word={!check.ok ? 'a drill cannot run now' : 'ready to run'} />}
       actions={<>
         <Start plan={plan} refused={busy ?? (failing.length > 0 ? `Preflight failed: ${failing.map((c) => c.text).join('; ')}` : undefined)} assume={assume} />
         {!plan.simulate && !plan.practice && <StartFailover plan={plan.name} />}
@@ -73,7 +73,7 @@ function Shown({ got }: { got: Got<Plan> }) {
         {rampText(plan) && <div><dt>Clients</dt><dd>{rampText(plan)}</dd></div>}
         <div><dt>Recovery target</dt><dd>{plan.rto ? recoveryText(plan.rto) : 'none'}</dd></div>
         <div><dt>Approvals</dt><dd>{plan.approvals ? `${plan.approvals} required` : 'none'}</dd></div>
-        <div><dt>Aborts when</dt><dd className={plan.abortWhen?.length ? 'mono' : undefined}>{plan.abortWhen?.join(', ') || 'a real failure occurs'}</dd></div>
+        <div><dt>A drill aborts when</dt><dd className={plan.abortWhen?.length ? 'mono' : undefined}>{plan.abortWhen?.join(', ') || 'a real failure occurs'}</dd></div>
         <div><dt>Time limit</dt><dd>{length(plan.expires) ?? 'automatic'}</dd></div>
         {plan.allowed?.length ? <div><dt>Starts only during</dt><dd>{plan.allowed.map(windowText).join(', ')} UTC</dd></div> : null}
         {plan.blocked?.length ? <div><dt>Never starts during</dt><dd>{plan.blocked.map(windowText).join(', ')} UTC</dd></div> : null}
@@ -92,9 +92,9 @@ function Shown({ got }: { got: Got<Plan> }) {
         : <Panel title="Who moves"><Text size="sm">{plan.simulate?.vantage ? `The drill ignores probe results from ${plan.simulate.vantage}. The remaining nodes then decide which servers are up. DNS answers change only if a server’s state changes as a result.` : plan.simulate?.nameserver ? `Resolvers get no response from ${plan.simulate.nameserver} and retry with another nameserver. Answers stay the same.` : 'No clients move. This plan has no drain or simulated outage.'}</Text></Panel>}
       <div className={css.two}>
         <div><Panel title="Runs" note={runs?.more ? <Go to="/drills" search={{ plan: plan.name }} size="xs" className="underlined">All runs</Go> : String(mine.length)}>
-          {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has not run yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
+          {mine.length === 0 ? <Text size="sm" c="dimmed">This plan has had no drill yet. Try a practice run, which checks whether the drill could start and shows when each step would happen. A practice run changes nothing.</Text> : (
             <ul className="plainlist">{mine.map((d) => (
-              <li key={d.id} className="change"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Group gap="xs"><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
+              <li key={d.id} className="change"><Group gap="xs"><Go to="/drills/$id" params={{ id: d.id }} className="mono">{d.id}</Go><Result phase={d.phase} practice={d.practice} met={reports?.find((r) => r.drill === d.id)?.met} /><Text size="xs" c="dimmed">{[d.code, d.reason || (d.due && 'scheduled'), actorText(d.actor, d.actorName)].filter(Boolean).join(' · ')}</Text></Group><Text size="xs" c="dimmed"><Time at={d.startedAt ?? d.createdAt} /></Text></li>
             ))}</ul>
           )}
         </Panel></div>
@@ -109,7 +109,7 @@ function Start({ plan, refused, assume }: { plan: Plan; refused?: string; assume
   const [practice, setPractice] = useState(false)
   const start = useWrite((reason: string) => write('post', '/drills', { body: { plan: plan.name, practice: practice || undefined } }, { reason }), ['/drills'])
   return (
-    <ConfirmAction label="Start" title={`Start ${plan.title || plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: '/drills', body: { plan: plan.name, practice: practice || undefined }, reason: why }, cli: `drill start ${shell(plan.name)}${practice ? ' --practice' : ''}${because(why)}` })} needs="operator" refused={refused} danger={!practice && !plan.practice} button={{ variant: 'filled' }}
+    <ConfirmAction label="Start drill" title={`Start a drill of ${plan.title || plan.name}?`} does={(why) => ({ curl: { method: 'POST', path: '/drills', body: { plan: plan.name, practice: practice || undefined }, reason: why }, cli: `drill start ${shell(plan.name)}${practice ? ' --practice' : ''}${because(why)}` })} needs="operator" refused={refused} danger={!practice && !plan.practice} button={{ variant: 'filled' }}
       run={async (reason) => { const made = await start.mutateAsync(reason); void navigate({ to: '/drills/$id', params: { id: (made.body as { id: string }).id } }) }}>
       <Text size="sm">{planText(plan)}{plan.steps?.length ? '' : <>, hold for {length(plan.hold ?? '15m')} after cached DNS answers expire, then restore</>}. {plan.approvals ? `The drill starts after ${plan.approvals} other ${plan.approvals === 1 ? 'person approves' : 'people approve'} it.` : 'The drill starts immediately.'}</Text>
       {assume.length > 0 && !practice && !plan.practice && <Alert color="yellow" variant="light" title="This moves real traffic"><Text size="sm">The drill removes <b className="mono">{assume.map((a) => a.slice(a.indexOf(':') + 1)).join(', ')}</b> from DNS answers. You can abort at any time. New connections return as their cached answers expire.</Text></Alert>}

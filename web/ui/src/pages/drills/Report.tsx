@@ -41,13 +41,14 @@ export default function ReportPage() {
 const moments = [['first', 'first probe failed'], ['decided', 'decided'], ['committed', 'committed'], ['published', 'applied on all nodes'], ['closed', 'TTL window closed'], ['restored', 'restored'], ['recovered', 'all clients back'], ['ended', 'ended']] as const
 
 /** When it happened, from the start of a simulated outage, or else from the decision on. */
-function Times({ at, drill }: { at: Schemas['ReportTimes']; drill?: string }) {
+function Times({ at, drill, real }: { at: Schemas['ReportTimes']; drill?: string; real?: boolean }) {
   const origin = drill && at.first ? 'first' : 'decided'
+  const optional = real ? ['first', 'restored', 'recovered'] : ['first'] // a real failover returns no clients
   const start = at[origin]
   const from = start ? new Date(start).getTime() : undefined
   return (
     <ol className={css.times}>
-      {moments.filter(([key]) => key !== 'first' || at.first).map(([key, word]) => {
+      {moments.filter(([key]) => at[key] || !optional.includes(key)).map(([key, word]) => {
         const t = at[key]
         return <li key={key} data-none={t ? undefined : true}><b>{!t ? '–' : from === undefined || key === origin ? <Time at={t} /> : after(from, t)}</b>{drill && key === 'first' ? 'outage began' : word}</li>
       })}
@@ -61,27 +62,28 @@ function Shown({ report }: { report: Report }) {
   const at = of.findIndex((r) => r.id === report.id)
   const before = at > 0 ? of[at - 1] : undefined
   const than = compared(report.achieved, before?.achieved)
+  const began = report.drill && (report.at.first ?? report.at.decided)
   const url = `/api/v1/reports/${report.id}`
   return (
-    <Page title={report.title} status={report.code === 'outage' ? <StatusBadge state="down" word="outage" size="md" /> : <Result phase={report.result} met={report.met} practice={report.practice} size="md" />} lead={<>{report.kind === 'failover' ? 'Failover report' : report.practice ? 'Practice report: no traffic moved' : 'Drill report'} · <span className="mono">{report.targets.join(', ')}</span></>}
+    <Page title={report.title} manual={report.real ? 'failover' : undefined} status={report.code === 'outage' ? <StatusBadge state="down" word="outage" size="md" /> : <Result phase={report.result} met={report.met} practice={report.practice} size="md" />} lead={<>{report.kind === 'failover' ? 'Failover report' : report.practice ? 'Practice report: no traffic moved' : 'Drill report'} · <span className="mono">{report.targets.join(', ')}</span></>}
       actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`drill report ${report.id}`} json={report} /></>}>
-      {report.summary && <Summary sentences={report.summary} incidents={report.incidents} />}
+      {report.summary && <Summary sentences={report.real && report.result === 'done' ? ['The failover is complete.', ...report.summary] : report.summary} incidents={report.incidents} />}
       {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.code ?? 'Did not complete'}><Text size="sm">{report.problem}</Text></Alert>}
-      <Bypass checks={report.checks} />
       <dl className="facts">
         {report.met !== undefined && <div><dt>Result</dt><dd><StatusBadge state={report.met ? 'up' : 'degraded'} word={report.met ? 'met' : 'missed'} /></dd></div>}
         {report.outage && <Outage of={report.outage} unmeasured={report.residual || !report.at.closed ? undefined : 'traffic after cache expiry'} />}
         {(!report.outage || report.achieved) && <div><dt>{report.outage ? 'Failover decision to cache expiry' : 'Recovery time (new connections)'}</dt><dd className="num">{report.achieved ? recoveryText(report.achieved, report.rto) : 'not measured'}</dd></div>}
-        {!report.outage && <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>}
+        {!report.outage && (!report.real || report.rto) && <div><dt>Recovery target</dt><dd className="num">{report.rto ? recoveryText(report.rto) : 'not set'}</dd></div>}
         {(at > 0 || (at === 0 && !others?.more)) && <div><dt>Trend</dt><dd>{than && before ? <>{than} (<Go to="/drills/reports/$id" params={{ id: before.id }} className="mono">{before.id}</Go>)</> : 'first measured run'}</dd></div>}
         {!report.outage && <div><dt>Plan and run</dt><dd>{report.plan ? <PlanName name={report.plan} /> : report.kind}{report.drill && <> <Go to="/drills/$id" params={{ id: report.drill }} className="mono">{report.drill}</Go></>}</dd></div>}
         {!report.outage && <div><dt>Started by</dt><dd><Actor id={report.actor} name={report.actorName} /></dd></div>}
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
       </dl>
+      <Bypass checks={report.checks} />
       <NotChecked checks={report.checks} />
       {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm that the servers were removed from DNS answers, and may have kept serving the old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
       {report.cut && <Alert variant="light" color="yellow" title="Report truncated"><Text size="sm">Reports are limited to 64 KiB. Some steps, checks, nodes or timeline entries are omitted.</Text></Alert>}
-      {!report.practice && report.code !== 'outage' && <Panel title="Milestones" note={report.drill ? undefined : failoverText(report.at)}><Times at={report.at} drill={report.drill} /></Panel>}
+      {!report.practice && report.code !== 'outage' && <Panel title="Milestones" note={report.drill ? undefined : failoverText(report.at)}><Times at={report.at} drill={report.drill} real={report.real} /></Panel>}
       <div className={css.two}>
         <div>
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
@@ -92,9 +94,9 @@ function Shown({ report }: { report: Report }) {
           {!report.residual && !report.outage && report.at.closed && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>}><Text size="sm">Not measured: Meridian received no access logs for these servers in this period. Meridian therefore cannot tell whether clients with open connections kept using the servers after cached DNS answers expired.</Text></Panel>}
           <PredictedLoads checks={report.checks} />
           {of.length > 1 && <Panel title="Recovery over time" note={`${of.length} runs of this plan, up to this one`}><Trend reports={of} /></Panel>}
-          {report.checks?.length ? <Panel title={report.kind === 'drill' ? 'Preflight' : 'Safety rules'}>{report.drill ? <RunChecks checks={report.checks} /> : <Checks checks={report.checks} />}</Panel> : null}
+          {report.checks?.length ? <Panel title={report.kind === 'drill' || report.real ? 'Preflight' : 'Safety rules'}>{report.drill ? <RunChecks checks={report.checks} /> : <Checks checks={report.checks} />}</Panel> : null}
         </div>
-        <div><Panel title="Timeline"><Notes notes={report.timeline ?? []} from={report.drill && (report.at.first ?? report.at.decided)} /></Panel></div>
+        <div><Panel title="Timeline" note={began && (report.at.first ? 'from the start of the outage' : 'from the decision')}><Notes notes={report.timeline ?? []} from={began} /></Panel></div>
       </div>
     </Page>
   )

@@ -28,9 +28,9 @@ export function Steps({ steps, live, planned }: { steps: readonly StepRun[]; liv
           <li key={`${s.name} ${i}`}>
             <StateIcon state={stepState[s.state]} size={11} />
             <p><b>{s.name === s.kind ? kindWord(s.kind) : s.name}</b>{s.name !== s.kind && kindWord(s.kind) !== s.name && <Text span size="xs" c="dimmed"> ({kindWord(s.kind)})</Text>}</p>
-            <p className={s.text?.includes('/') ? 'mono' : undefined}>{stepText(s)}
+            <p><span className={s.text?.includes('/') ? 'mono' : undefined}>{stepText(s)}</span>
               {s.approvedBy?.length ? <Text size="xs" c="dimmed">approved by {s.approvedBy.map((id, k) => actorText(s.approvedByNames?.[k] || id)).join(', ')}</Text> : null}
-              {s.code ? <Text size="xs" c="dimmed">returned HTTP {s.code}</Text> : null}
+              {s.code && !s.problem?.includes(`returned ${s.code}`) ? <Text size="xs" c="dimmed">returned HTTP {s.code}</Text> : null}
               {s.unreachable?.length ? <Text size="xs" c="var(--m-down-text)">Unreachable and may still return old answers: {s.unreachable.join(', ')}</Text> : null}
               {s.waitingFor && <Text size="xs" c="dimmed">waiting for {s.waitingFor}</Text>}
               {s.problem && <Text size="xs" c="var(--m-down-text)">{s.problem}</Text>}
