@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { createServer } from 'node:http'
+
+/** Stores a plan with three webhooks, whose receiver refuses every path that is not in `working`. */
+async function addPlan(s, working) {
+  const receiver = createServer((request, response) => response.writeHead(working.has(request.url) ? 200 : 409).end())
+  await once(receiver.listen(0, '127.0.0.1').unref(), 'listening')
+
+  const call = (name) => ({ name, webhook: { url: `http://127.0.0.1:${receiver.address().port}/${name}` } })
+  const steps = [{ name: 'out', drain: ['region/us-east'] }, call('promote'), call('scale'), call('announce')]
+  await s.put('PUT', '/drill-plans/leave-us', { name: 'leave-us', steps })
+}
+
+export default {
+  title: 'a real failover pauses at failed steps, and its drain outlasts it',
+  short: true,
+  variants: true,
+  fresh: true,
+  order: 9,
+  async run(s) {
+    const working = new Set()
+    await addPlan(s, working)
+    await s.world.faults('break', 'us-east')
+
+    const page = await s.login()
+    const paused = (step) => s.sees(page.getByRole('alert', { name: `Paused at step ${step}` }))
+    const drained = async () => (await s.put('GET', '/controls')).body.items.map((control) => control.target)
+
+    await s.step('the outage’s box offers the plan, and shows its steps first', async () => {
+      await s.go(page, '/')
+      await s.confirm(page, 'Fail over', {
+        reason: 'us-east is down',
+        async fill(box) {
+          await s.sees(box.getByText('promote', { exact: true }))
+          await s.look(page, 'start')
+        },
+      })
+    })
+
+    await s.step('one failed step is retried, and the next is skipped', async () => {
+      await paused('promote')
+      await s.look(page, 'paused')
+      working.add('/promote')
+      await s.confirm(page, 'Retry')
+
+      await paused('scale')
+      await s.confirm(page, 'Skip')
+
+      await paused('announce')
+      const { body } = await s.put('GET', new URL(page.url()).pathname)
+      const state = (name) => body.steps.find((step) => step.name === name).state
+      assert.deepEqual(['promote', 'scale'].map(state), ['done', 'skipped'])
+    })
+
+    await s.step('an abort leaves the drain, until a person lifts it', async () => {
+      await s.confirm(page, 'Abort')
+      await s.sees(page.getByRole('alert', { name: 'Failover aborted' }))
+      await s.sees(page.getByRole('link', { name: 'View report' }))
+      await s.look(page, 'aborted')
+      assert.deepEqual(await drained(), ['region/us-east'])
+
+      await s.confirm(page, 'Lift', { reason: 'the data is current again' })
+      assert.deepEqual(await drained(), [])
+    })
+
+    await s.step('the report has the checks, and the list has the run', async () => {
+      await page.getByRole('link', { name: 'View report' }).click()
+      await s.sees(page.getByText('Failover report'))
+      await s.sees(page.getByText('Preflight', { exact: true }), 10_000)
+      await s.look(page, 'report')
+
+      await s.go(page, '/drills', 'Drills')
+      await s.sees(page.getByText('leave-us: us-east is down'))
+      await s.look(page, 'list')
+    })
+  },
+}
