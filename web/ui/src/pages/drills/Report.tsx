@@ -67,8 +67,8 @@ function Shown({ report }: { report: Report }) {
   return (
     <Page title={report.title} manual={report.real ? 'failover' : undefined} status={report.code === 'outage' ? <StatusBadge state="down" word="outage" size="md" /> : <Result phase={report.result} met={report.met} practice={report.practice} size="md" />} lead={<>{report.kind === 'failover' ? 'Failover report' : report.practice ? 'Practice report: no traffic moved' : 'Drill report'} · <span className="mono">{report.targets.join(', ')}</span></>}
       actions={<>{report.plan && <EditPlan name={report.plan} />}<Save url={url} type="text/html" name={`report-${report.id}.html`}>HTML</Save><Save url={url} type="text/markdown" name={`report-${report.id}.md`}>Markdown</Save><CopyAs curl={{ path: `/reports/${report.id}` }} cli={`drill report ${report.id}`} json={report} /></>}>
-      {report.summary && <Summary sentences={report.real && report.result === 'done' ? ['The failover is complete.', ...report.summary] : report.summary} incidents={report.incidents} />}
-      {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.code ?? 'Did not complete'}><Text size="sm">{report.problem}</Text></Alert>}
+      {report.summary && <Summary sentences={report.real ? [`The failover ${report.result === 'done' ? 'is complete' : 'was aborted'}.`, ...report.summary] : report.summary} incidents={report.incidents} />}
+      {report.problem && <Alert variant="light" color={phaseOf(report.result).state === 'down' ? 'red' : 'yellow'} title={report.drill || !report.code ? 'Did not complete' : report.code}><Text size="sm">{report.problem}</Text></Alert>}
       <dl className="facts">
         {report.met !== undefined && <div><dt>Result</dt><dd><StatusBadge state={report.met ? 'up' : 'degraded'} word={report.met ? 'met' : 'missed'} /></dd></div>}
         {report.outage && <Outage of={report.outage} unmeasured={report.residual || !report.at.closed ? undefined : 'traffic after cache expiry'} />}
