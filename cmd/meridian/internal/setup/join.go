@@ -8,7 +8,6 @@ import (
 	"net"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -224,8 +223,8 @@ func (m *machine) explainJoin(err error, token joinToken) error {
 		return fmt.Errorf("%w\nOpen %s (TCP) to them, or check --public-address, and run this again", err, m.cfg.Cluster.Advertise)
 	case apierr.KindOf(err) == apierr.Invalid:
 		return fmt.Errorf("%w\nIf the token has expired or was revoked, %s", err, newTokenHint)
-	case apierr.KindOf(err) == apierr.Conflict && strings.Contains(err.Error(), "feature level"): // it names the next step
-		return err
+	case apierr.KindOf(err) == apierr.Conflict && m.cfg.Witness: // the cause may be the feature level
+		return fmt.Errorf("%w\nIf the name %s is taken, pass another with --name", err, m.cfg.Node)
 	case apierr.KindOf(err) == apierr.Conflict:
 		return fmt.Errorf("%w\nTo join under another name than %s, pass --name", err, m.cfg.Node)
 	case apierr.KindOf(err) == apierr.Unavailable:
