@@ -132,7 +132,9 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	}
 
 	local := svc.Publisher.LocalInputs()
-	island.AddWriterAlarms(&a, svc.State(), local.Writers)
+	if !svc.Config.Witness {
+		island.AddWriterAlarms(&a, svc.State(), local.Writers)
+	}
 	if stalls.Prober == nil { // these ask the prober
 		alarms.AddAbstention(&a, svc.Vantage.References.Abstaining(), len(find.Nodes(svc.State(), svc.ID())) == 0)
 		vantage.AddOwnAlarms(&a, svc.Vantage.Prober, svc.Vantage.References)
