@@ -39,6 +39,7 @@ type condition struct {
 	deserted          bool   // of a pool that is down only because it has lost its clients
 	weakened          bool   // some of its endpoints are down
 	booting           bool   // of a new endpoint that has not been up yet
+	chosen            string // of competing primaries: the one that counts
 
 	// These are for pages.
 	group, cause string // of a failing place: the name of its cause, and the key of the widest object in that
@@ -55,6 +56,9 @@ func (c condition) extent() paging.Extent {
 	e := paging.Extent{Severity: c.severity}
 	if !c.unreliable {
 		e.Parts = []string{"down"}
+	}
+	if c.chosen != "" { // the advice on which server to stop depends on it
+		e.Parts = append(e.Parts, "primary "+c.chosen)
 	}
 	if c.group == "" {
 		e.Services = c.services

@@ -34,6 +34,10 @@ func addPrimaries(a *assess.Assessment, s *policy.State, services map[string][]s
 
 		add("primaries", primary.Alarmed, primary.Contested, notification.Critical,
 			fmt.Sprintf("pool %s: %s; %s. %s", name, primary.DescribeClaims(), writers, writers.Advice()), now+", and no other server claims the role")
+		conflict := conds["primaries/"+name]
+		conflict.chosen = primary.Endpoint
+		conds["primaries/"+name] = conflict
+
 		problem := "no other server has been promoted"
 		if h.Problem != "" {
 			problem = h.Problem
