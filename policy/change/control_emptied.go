@@ -71,7 +71,8 @@ func (tx *txn) followServerControls(before *policy.State) {
 		}
 
 		moved := slices.ContainsFunc(had, func(endpoint string) bool { return is[endpoint] != nil })
-		if !moved && c.Action == policy.Drain && c.Source == policy.ByOperator && (tx.automatic || c.Actor == tx.change.Actor) {
+		endsWithServer := c.Action == policy.Drain && c.Source == policy.ByOperator && !tx.isFailoverDrain(id)
+		if !moved && endsWithServer && (tx.automatic || c.Actor == tx.change.Actor) {
 			tx.EmptiedDrains.Set(id, policy.EmptiedDrain{Target: c.Target, Index: tx.Index, Endpoints: had})
 			continue
 		}

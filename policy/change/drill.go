@@ -264,11 +264,12 @@ func (tx *txn) applyDrillTransition(was policy.Drill, m drill.Transition) error 
 	return nil
 }
 
-// pruneDrills deletes the oldest finished runs beyond policy.MaxDrillRuns.
+// pruneDrills deletes the oldest finished runs beyond policy.MaxDrillRuns. A real run stays as long as its drains do,
+// because only the run marks them as a failover's.
 func (tx *txn) pruneDrills() {
 	var over []policy.Drill
 	for _, r := range tx.Drills.All {
-		if r.Ended() {
+		if r.Ended() && (!r.Real || len(drill.Drains(tx.State, &r)) == 0) {
 			over = append(over, r)
 		}
 	}

@@ -115,10 +115,5 @@ func (tx *txn) resumeFailover(b Body, id string, d drill.Decision) error {
 
 // isFailoverDrain reports whether a real failover is creating a drain, or has created it.
 func (tx *txn) isFailoverDrain(id string) bool {
-	for _, r := range tx.Drills.Refs {
-		if r.Real && slices.Contains(drill.Controls(r), "control/"+id) {
-			return true
-		}
-	}
-	return tx.failingOver
+	return tx.failingOver || drill.IsFailoverDrain(tx.State, id)
 }

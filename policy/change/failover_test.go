@@ -395,3 +395,21 @@ func TestFailoverSuggestion(t *testing.T) {
 	dc.failOver()
 	mustEqual(t, "the plan after its run", suggested("service/www.example.com"), "")
 }
+
+func TestFailoverDrainOutlastsItsServer(t *testing.T) {
+	dc := &drillCluster{testCluster: withVanishedServer(t).withLevel(feature.Failovers), now: noon.UnixNano()}
+	dc.putPlan(planOf(policy.DrillStep{Name: "out", Drain: []string{"endpoint/us/i-1"}}))
+	id := dc.acceptChange(Change{Actor: "scaler", Reason: "outage", Body: StartFailover{"leave"}}).Made
+	dc.leaderRound()
+	control := dc.run(id).Steps[1].Controls[0]
+
+	dc.putPlan(evacuateUS)
+	for range policy.MaxDrillRuns { // enough to displace an ordinary run
+		dc.now += int64(time.Second)
+		dc.applyNow(AbortDrill{dc.applyNow(StartDrill{Plan: "away"}).Made})
+	}
+
+	dc.putPlan(planOf(stepOut)) // an endpoint stays while a plan names it
+	dc.accept(expiry)
+	mustEqual(t, "whether the drain has ended", dc.endDrain(control), false)
+}

@@ -194,7 +194,7 @@ func (rn *runner) noticeLifts() bool {
 		return false
 	}
 
-	lifted := func(id string) bool { return !isLive(rn.s, id) && !rn.s.EmptiedDrains.Has(id) }
+	lifted := func(id string) bool { return !isLive(rn.s, id) }
 	for i := range rn.Run.Steps {
 		st := &rn.Run.Steps[i]
 		inForce := st.Kind == policy.StepDrain && (st.State == policy.StepDone || st.State == policy.StepRunning)

@@ -17,6 +17,16 @@ func Drains(s *policy.State, r *policy.Drill) (list []policy.Control) {
 	return list
 }
 
+// IsFailoverDrain reports whether a real run has created the control with an ID.
+func IsFailoverDrain(s *policy.State, id string) bool {
+	for _, r := range s.Drills.Refs {
+		if r.Real && slices.Contains(Controls(r), "control/"+id) {
+			return true
+		}
+	}
+	return false
+}
+
 // NextActions says what an operator can do about a real run that is paused or has ended.
 func NextActions(s *policy.State, r *policy.Drill) (list []string) {
 	for i := range r.Steps {
