@@ -69,3 +69,9 @@ func TestFailoverIsNoDrill(t *testing.T) {
 		}
 	}
 }
+
+func TestFailoverStatusWarnsOfOldData(t *testing.T) {
+	r := newLoadedRig(t)
+	pauseFailover(r)
+	r.send("GET", "/status", "").wantStatus(200).mentions("only once it has current data", "failover#return-the-clients")
+}

@@ -413,3 +413,12 @@ func TestFailoverDrainOutlastsItsServer(t *testing.T) {
 	dc.accept(expiry)
 	mustEqual(t, "whether the drain has ended", dc.endDrain(control), false)
 }
+
+func TestFailoverReturnSparesScheduledDrain(t *testing.T) {
+	dc := newFailoverCluster(t, planOf(stepOut))
+	dc.applyNow(PutControl{Target: "region/us", Action: policy.Drain, StartsIn: units.Duration(168 * time.Hour)})
+	r := dc.run(dc.failOver())
+
+	_, command, _ := strings.Cut(drill.NextActions(dc.s, &r)[0], ": ")
+	mustEqual(t, "the command", command, "meridian undrain "+r.Steps[1].Controls[0])
+}

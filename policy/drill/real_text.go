@@ -88,8 +88,10 @@ func undrainedText(s *policy.State, st *policy.DrillStepRun) []string {
 func returnText(s *policy.State, r *policy.Drill) string {
 	var commands []string
 	for _, c := range Drains(s, r) {
-		if command := "meridian undrain " + wording.ShellQuote(c.Target); !slices.Contains(commands, command) {
-			commands = append(commands, command)
+		for _, arg := range undrainArguments(s, c.Target) {
+			if command := "meridian undrain " + arg; !slices.Contains(commands, command) {
+				commands = append(commands, command)
+			}
 		}
 	}
 
@@ -97,6 +99,26 @@ func returnText(s *policy.State, r *policy.Drill) string {
 		return "No drain of this run is in force."
 	}
 	return "Its drains stay until a person lifts them. To return the clients, once the old site has current data: " + strings.Join(commands, "; ")
+}
+
+// undrainArguments returns what to undrain so that a target's clients return. That is the target itself, unless this would
+// cancel a scheduled drain too.
+func undrainArguments(s *policy.State, target string) (ids []string) {
+	scheduled := false
+	for id, c := range s.Controls.Refs {
+		switch {
+		case c.Target != target || c.Action != policy.Drain:
+		case c.Active():
+			ids = append(ids, id)
+		default:
+			scheduled = true
+		}
+	}
+
+	if scheduled {
+		return ids
+	}
+	return []string{wording.ShellQuote(target)}
 }
 
 // drainCommands returns the commands that drain some targets, each followed by flags.

@@ -205,6 +205,7 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 			p.Next = "Repair it, or drain it. " + held + " works, but is held back. Before you drain, bring " + held + " back"
 		}
 		p.Command = liftCommand(c)
+		p.warnOfReturn(v.snap.State, c)
 	case sample.Failures.Avoided:
 		p.Next = "Repair it; no other place is clearly better. To see the probes"
 	case p.Target != "":

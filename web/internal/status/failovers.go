@@ -52,3 +52,12 @@ func addPlans(problems []problem, s *policy.State) {
 		}
 	}
 }
+
+// warnOfReturn qualifies the advice to lift a control, if a real failover created it. Passing probes do not show that the
+// old site may have its clients back.
+func (p *problem) warnOfReturn(s *policy.State, c *policy.Control) {
+	if drill.IsFailoverDrain(s, c.ID) {
+		p.Next += ", and only once it has current data after the failover"
+		p.Manual = "/docs/operate/failover#return-the-clients"
+	}
+}

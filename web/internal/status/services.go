@@ -101,6 +101,7 @@ func (v *survey) describeOutage(o *assess.Outage, p *problem) {
 		}
 
 		p.Command = liftCommand(c)
+		p.warnOfReturn(v.snap.State, c)
 		p.held = true
 	}
 }

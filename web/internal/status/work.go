@@ -175,6 +175,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Next = "It is healthy. If the work is done"
 	}
 
+	p.warnOfReturn(v.snap.State, c)
 	if f.Effect != assess.ServesErrors {
 		p.Tone = toneDrained
 	}

@@ -83,7 +83,11 @@ func (ev *evaluation) addHolding(o *safety.Outage, service condition) {
 		case o.GaveWay:
 			ev.addShared("gave-way/"+control.ID, service, notification.Warning, ev.servers.InText(o.String()), upText)
 		default:
-			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+ev.servers.InText(safety.Remedy(control)), upText)
+			remedy := ev.servers.InText(safety.Remedy(control))
+			if drill.IsFailoverDrain(ev.state, control.ID) {
+				remedy += ". A failover drained it, so first check that it has current data"
+			}
+			ev.addShared("stranded/"+control.ID, service, notification.Critical, o.Summary()+"; "+remedy, upText)
 		}
 	}
 }
