@@ -88,9 +88,19 @@ func (s *server) PreviewFailover(c *gin.Context, name string) {
 	s.writeJSON(c, http.StatusOK, failoverPreview{out, append([]snapshot.Effect{}, effects...)})
 }
 
+// A runChecker is a node whose preflight tells a real run from a drill.
+type runChecker interface {
+	PreflightRun(ctx context.Context, r *policy.Drill) []policy.DrillCheck
+}
+
 // failoverChecks returns the checks of a real run that has not started.
 func (s *server) failoverChecks(ctx context.Context, state *policy.State, r *policy.Drill) []policy.DrillCheck {
-	checks := s.cfg.Node.Preflight(ctx, &r.Plan)
+	var checks []policy.DrillCheck
+	if node, ok := s.cfg.Node.(runChecker); ok {
+		checks = node.PreflightRun(ctx, r)
+	} else {
+		checks = s.cfg.Node.Preflight(ctx, &r.Plan)
+	}
 
 	var leaderless []policy.DrillCheck
 	if at := slices.IndexFunc(checks, func(v policy.DrillCheck) bool { return v.Name == drill.CheckQuorum && v.Result == policy.CheckFail }); at >= 0 {
@@ -99,17 +109,11 @@ func (s *server) failoverChecks(ctx context.Context, state *policy.State, r *pol
 		checks = slices.Delete(checks, at, at+1)
 	}
 
-	worded := drill.RealWording(policy.Drill{Checks: drill.RealChecks(state, r, checks)})
-	return append(worded.Checks, leaderless...)
+	return append(drill.RealChecks(state, r, checks), leaderless...)
 }
 
 // addFailover adds to the API form of a run what only a real one has.
 func (s *server) addFailover(state *policy.State, r *policy.Drill, v *api.Drill) {
-	worded := drill.RealWording(*r)
-	v.Checks = s.renderChecks(worded.Checks)
-	v.Steps = s.renderSteps(worded.Steps)
-	v.Timeline = s.renderNotes(worded.Timeline)
-
 	v.Real = true
 	v.Next = drill.NextActions(state, r)
 	for _, c := range drill.Drains(state, r) {

@@ -33,7 +33,7 @@ func pauseFailover(r *rig) {
 	if run, _ := r.node.State().Drills.Get("d7"); run.Steps[1].Paused {
 		panic(run.Steps[1].Problem)
 	}
-	leadDrill(r, change.StepDrill{ID: "d7", Seq: 3}, change.SettleDrill{ID: "d7", Step: 2, Problem: "it failed"})
+	leadDrill(r, change.StepDrill{ID: "d7", Seq: 3}, change.SettleDrill{ID: "d7", Step: 2, Problem: "the drill server failed"})
 }
 
 func TestFailoverNeedsUnscopedOperator(t *testing.T) {
@@ -74,4 +74,10 @@ func TestFailoverStatusWarnsOfOldData(t *testing.T) {
 	r := newLoadedRig(t)
 	pauseFailover(r)
 	r.send("GET", "/status", "").wantStatus(200).mentions("only once it has current data", "failover#return-the-clients")
+}
+
+func TestFailoverKeepsQuotedText(t *testing.T) {
+	r := newLoadedRig(t)
+	pauseFailover(r)
+	r.send("GET", "/drills/d7", "").wantStatus(200).mentions("promote failed: the drill server failed", "no time window blocks the failover")
 }

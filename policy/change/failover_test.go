@@ -422,3 +422,13 @@ func TestFailoverReturnSparesScheduledDrain(t *testing.T) {
 	_, command, _ := strings.Cut(drill.NextActions(dc.s, &r)[0], ": ")
 	mustEqual(t, "the command", command, "meridian undrain "+r.Steps[1].Controls[0])
 }
+
+func TestFailoverApprovalErrors(t *testing.T) {
+	dc := newFailoverCluster(t, planOf(policy.DrillStep{Name: "agreed", ApprovalsNeeded: 1}, stepOut, stepRest))
+	id := dc.acceptChange(changeBy("ann", noon, StartFailover{"leave"})).Made
+	dc.reject(apierr.Conflict, "failover "+id+" is not waiting", ApproveDrill{id})
+
+	dc.leaderRound()
+	dc.rejectChange(apierr.Conflict, "started failover", changeBy("ann", noon, ApproveDrill{id}))
+	dc.reject(apierr.Conflict, "meridian failover approve", SkipStep{ID: id, Step: "agreed"})
+}

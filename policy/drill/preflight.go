@@ -189,11 +189,16 @@ func poolHasAny(s *policy.State, pool string, affected map[string]bool) bool {
 // Preflight runs the checks that need only the state, for a run of the plan at the time now. id is the run's ID, or ""
 // if the run does not exist yet.
 func Preflight(s *policy.State, p *policy.DrillPlan, id string, now int64) []policy.DrillCheck {
-	return preflight(s, p, id, now, nil, func(t message.Text) (string, *policy.Reason) { return t.OneLine(), t.Reason() })
+	return PreflightRun(s, &policy.Drill{ID: id, Plan: *p}, now)
+}
+
+// PreflightRun is like [Preflight] for a run, which may be a real one.
+func PreflightRun(s *policy.State, r *policy.Drill, now int64) []policy.DrillCheck {
+	return preflight(s, r, now, nil, func(t message.Text) (string, *policy.Reason) { return t.OneLine(), t.Reason() })
 }
 
 // preflight is like [Preflight], but renders the messages with explain. forecasts may be nil.
-func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forecasts *safety.ForecastCache, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
+func preflight(s *policy.State, r *policy.Drill, now int64, forecasts *safety.ForecastCache, explain func(message.Text) (string, *policy.Reason)) (list []policy.DrillCheck) {
 	add := func(name, result string, t message.Text) {
 		text, why := explain(t)
 		list = append(list, policy.DrillCheck{Name: name, Result: result, Text: truncate(text), Why: why})
@@ -206,9 +211,10 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 		}
 	}
 
-	code, problem := WindowsText(p, now)
-	check(cmp.Or(code, checkWindows), problem, message.Sprintf("no time window blocks the drill: its plan allows it to start at this time"))
-	check(CheckBusy, BusyText(s, id), message.Sprintf("no other drill is running"))
+	p := &r.Plan
+	code, problem := windowsText(p, r.Noun(), now)
+	check(cmp.Or(code, checkWindows), problem, coded(r.Noun(), "passed", "no time window blocks the drill: its plan allows it to start at this time"))
+	check(CheckBusy, BusyText(s, r.ID), message.Sprintf("no other drill is running"))
 	check(CheckTargets, missingTargets(s, p), message.Sprintf("all targets exist"))
 	if len(p.OutageTargets()) > 0 {
 		check(checkRoles, selectingMonitor(s, p), message.Sprintf("the outage reaches no database role or exclusive monitor"))
@@ -249,15 +255,20 @@ func preflight(s *policy.State, p *policy.DrillPlan, id string, now int64, forec
 // WindowsText returns why the plan's blocked and allowed windows forbid a start at now, or an empty code if they permit
 // it.
 func WindowsText(p *policy.DrillPlan, now int64) (code string, problem message.Text) {
+	return windowsText(p, "drill", now)
+}
+
+// windowsText is like [WindowsText], and calls the run noun.
+func windowsText(p *policy.DrillPlan, noun string, now int64) (code string, problem message.Text) {
 	at := time.Unix(0, now)
 	for _, w := range p.Blocked {
 		if w.Contains(at) {
-			return CodeBlocked, message.Coded(CodeBlocked, "the drill's start falls in a blocked window, a time when its plan forbids it to start: %s", message.Raw(w.String()))
+			return CodeBlocked, coded(noun, CodeBlocked, "the drill's start falls in a blocked window, a time when its plan forbids it to start: %s", message.Raw(w.String()))
 		}
 	}
 
 	if len(p.Allowed) > 0 && !slices.ContainsFunc(p.Allowed, func(w schedule.Window) bool { return w.Contains(at) }) {
-		return CodeOutside, message.Coded(CodeOutside, "the drill's start time is outside all allowed windows of its plan; the first of those windows is %s", message.Raw(p.Allowed[0].String()))
+		return CodeOutside, coded(noun, CodeOutside, "the drill's start time is outside all allowed windows of its plan; the first of those windows is %s", message.Raw(p.Allowed[0].String()))
 	}
 	return "", problem
 }

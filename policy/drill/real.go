@@ -171,6 +171,10 @@ func decidedStep(r *policy.Drill, d Decision) (int, error) {
 			return i, nil
 		}
 
+		if r.Real && d.Step == st.Name && st.State == policy.StepRunning && st.Kind == policy.StepApproval {
+			return 0, apierr.Errorf(apierr.Conflict, "step %s waits for an approval, which cannot be skipped; have somebody else run meridian failover approve %s", st.Name, r.ID)
+		}
+
 		if st.Paused {
 			names = append(names, st.Name)
 			if d.Step == "" || d.Step == st.Name {

@@ -56,6 +56,9 @@ func RealChecks(s *policy.State, r *policy.Drill, checks []policy.DrillCheck) (l
 		if failed(c) {
 			c.Result = policy.CheckWarn
 		}
+		if c.Name == CodeBlocked || c.Name == CodeOutside {
+			c.Text += "; that stops only a drill"
+		}
 		if !slices.Contains(rehearsalChecks, c.Name) {
 			list = append(list, c)
 		}

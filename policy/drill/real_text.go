@@ -174,34 +174,8 @@ func drainEffect(s *policy.State, st *policy.DrillStepRun) string {
 	return "moves its clients at once, and keeps them away"
 }
 
-// RealWording returns a copy of a real run for reading. Its texts are stored in the words of a drill.
-func RealWording(r policy.Drill) policy.Drill {
-	words := strings.NewReplacer("the drill", "the failover", "forbids it to start", "forbids drills")
-
-	r.Checks = slices.Clone(r.Checks)
-	for i := range r.Checks {
-		r.Checks[i].Text = words.Replace(r.Checks[i].Text)
-	}
-
-	r.Steps = slices.Clone(r.Steps)
-	for i := range r.Steps {
-		r.Steps[i].Problem = words.Replace(r.Steps[i].Problem)
-	}
-
-	r.Timeline = slices.Clone(r.Timeline)
-	for i, n := range r.Timeline {
-		if n.Why.GetCode() != "ended" { // which quotes an operator
-			r.Timeline[i].Text = words.Replace(n.Text)
-		}
-	}
-	return r
-}
-
 // RealReport turns a report that was built as a drill's into that of a real run.
 func RealReport(s *policy.State, r *policy.Drill, v policy.EvacuationReport) policy.EvacuationReport {
-	worded := RealWording(*r)
-	v.Checks, v.Steps, v.Timeline = worded.Checks, worded.Steps, worded.Timeline
-
 	v.Real = true
 	v.Title = "Real failover: " + v.Title
 	v.Summary = []string{truncate(strings.Join(NextActions(s, r), " "))}

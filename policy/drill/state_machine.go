@@ -73,7 +73,7 @@ func (m *Transition) SetLeader(label, before string, now int64) {
 	}
 
 	note := policy.DrillNote{At: now, Phase: r.Phase}
-	note.Text, note.Why = cmp.Or(m.s, &policy.State{}).Explain(message.Coded("new-leader", "%s took over from %s as leader and continues the drill", label, before))
+	note.Text, note.Why = cmp.Or(m.s, &policy.State{}).Explain(coded(r.Noun(), "new-leader", "%s took over from %s as leader and continues the drill", label, before))
 	r.Timeline = slices.Insert(slices.Clone(r.Timeline), at, note)
 }
 
@@ -291,7 +291,7 @@ func (rn *runner) end(code string, problem message.Text) {
 			st.State, st.EndedAt = policy.StepSkipped, rn.now
 			if st.Kind == policy.StepWebhook {
 				st.State = policy.StepFailed
-				st.Problem, st.Why = explain(rn.s, message.Coded("webhook-interrupted", "the drill run ended during the webhook call, so it is unknown whether the call took effect"))
+				st.Problem, st.Why = explain(rn.s, coded(r.Noun(), "webhook-interrupted", "the drill run ended during the webhook call, so it is unknown whether the call took effect"))
 			}
 		}
 	}

@@ -91,9 +91,9 @@ func RecordResult(s *policy.State, r policy.Drill, now int64, step int, res Resu
 	case res.Problem != "":
 		m.failStep(step, CodeStep, message.Coded("reported", "%s", res.Problem))
 	case st.Kind == policy.StepUntilBelow && st.Floor > 0:
-		m.finishStep(step, message.Coded("traffic-at-floor", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s, or at a rate of at most %v", st.UntilBelow, st.Floor))
+		m.finishStep(step, coded(r.Noun(), "traffic-at-floor", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s, or at a rate of at most %v", st.UntilBelow, st.Floor))
 	case st.Kind == policy.StepUntilBelow:
-		m.finishStep(step, message.Coded("traffic-left", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s", st.UntilBelow))
+		m.finishStep(step, coded(r.Noun(), "traffic-left", "the old answers in resolvers' caches have expired, and the traffic that still reaches the drill's targets is below %s", st.UntilBelow))
 	case st.Kind == policy.StepWindow:
 		st.Until = max(res.Until, now)
 		left := time.Duration(st.Until - now).Round(time.Second)
@@ -117,7 +117,7 @@ func (rn *runner) finishPreflight(step int, res Result) {
 		return
 	}
 
-	r.Checks = append(preflight(rn.s, &r.Plan, r.ID, rn.now, res.Forecasts, rn.s.Explain), res.Checks...)
+	r.Checks = append(preflight(rn.s, r, rn.now, res.Forecasts, rn.s.Explain), res.Checks...)
 	if r.Real {
 		r.Checks = RealChecks(rn.s, r, r.Checks)
 	}
@@ -237,9 +237,9 @@ func ApproveAs(s *policy.State, r policy.Drill, now int64, by policy.Login) (Tra
 
 	switch {
 	case n == 0:
-		return Transition{}, apierr.Errorf(apierr.Conflict, "drill %s is not waiting for approval; its phase is %s", r.ID, r.Phase)
+		return Transition{}, apierr.Errorf(apierr.Conflict, withNoun(r.Noun(), "drill %s is not waiting for approval; its phase is %s"), r.ID, r.Phase)
 	case by.SamePerson(r.Login()):
-		return Transition{}, apierr.Errorf(apierr.Conflict, "%s started drill %s, so someone else must approve it", r.Actor, r.ID)
+		return Transition{}, apierr.Errorf(apierr.Conflict, withNoun(r.Noun(), "%s started drill %s, so someone else must approve it"), r.Actor, r.ID)
 	}
 
 	v, _ := m.result()

@@ -37,7 +37,7 @@ func (rn *runner) startStep(i int) {
 	case policy.StepLowerTTL:
 		lead := ttlLeadTime(rn.s, &rn.Run.Plan)
 		if lead == 0 {
-			rn.finishStep(i, message.Coded("no-ttl-range", "no affected service has a TTL range (a minimum and a maximum TTL), so there is no TTL to lower before the drill"))
+			rn.finishStep(i, coded(rn.Run.Noun(), "no-ttl-range", "no affected service has a TTL range (a minimum and a maximum TTL), so there is no TTL to lower before the drill"))
 			return
 		}
 		st.Until = rn.now + int64(lead)

@@ -240,7 +240,12 @@ func (n *Node) Queries(ctx context.Context, limit int) querystats.QuerySample {
 
 // Preflight runs every check of a drill plan, without starting the drill.
 func (n *Node) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
-	return n.drillEnv.Preflight(ctx, plan)
+	return n.PreflightRun(ctx, &policy.Drill{Plan: *plan})
+}
+
+// PreflightRun is like Preflight for a run that has not started, which may be a real one.
+func (n *Node) PreflightRun(ctx context.Context, r *policy.Drill) []policy.DrillCheck {
+	return n.drillEnv.Preflight(ctx, r)
 }
 
 // Delegation checks how a zone's parent delegates it, and whether the delegated servers serve it.

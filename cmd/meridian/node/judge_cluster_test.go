@@ -176,8 +176,8 @@ func (j *simJudge) elect() {
 // simDrillEnv skips the checks before a drill that need Raft.
 type simDrillEnv struct{ *drills.ClusterEnv }
 
-func (env simDrillEnv) CheckCluster(_ context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck {
-	return env.CheckClients(s, plan)
+func (env simDrillEnv) CheckCluster(_ context.Context, s *policy.State, r *policy.Drill) []policy.DrillCheck {
+	return env.CheckClients(s, r)
 }
 
 // lead makes v the leader.

@@ -12,16 +12,16 @@ import (
 
 // checkBypasses checks that the clients of a plan's targets still ask the cluster. It returns no check if none of their
 // names has ever led here.
-func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
+func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, r *policy.Drill) (list []policy.DrillCheck) {
 	var targets []policy.Target
-	for _, id := range plan.Targets() {
+	for _, id := range r.Plan.Targets() {
 		if t, err := policy.ParseTarget(id); err == nil {
 			targets = append(targets, t)
 		}
 	}
 
 	var decided, undecided int
-	if !isFailingOver(s) { // a real failover waits for no lookup
+	if !r.Real { // a real failover waits for no lookup
 		s, decided, undecided = env.Recheck(ctx, s, targets)
 	}
 
@@ -36,14 +36,4 @@ func (env *ClusterEnv) checkBypasses(ctx context.Context, s *policy.State, plan 
 		list = append(list, policy.DrillCheck{Name: drill.CheckUnresolved, Result: policy.CheckOK, Text: text})
 	}
 	return list
-}
-
-// isFailingOver reports whether a real failover is in its preflight.
-func isFailingOver(s *policy.State) bool {
-	for _, r := range s.Drills.Refs {
-		if r.Real && r.Phase == policy.DrillPreflight {
-			return true
-		}
-	}
-	return false
 }

@@ -93,7 +93,7 @@ func (d *Runner) clearStep(ctx context.Context, s *policy.State, r *policy.Drill
 // for the last assessment of an evacuation.
 func (d *Runner) judge(ctx context.Context, s *policy.State, r *policy.Drill, restoring bool) bool {
 	var found []policy.DrillCheck
-	for _, c := range d.env.checkDestinations(s, &r.Plan, r.StartedAt) {
+	for _, c := range d.env.checkDestinations(s, r, r.StartedAt) {
 		if c.Result == policy.CheckOK || (c.Name == drill.CheckDestinations && !restoring) {
 			continue
 		}

@@ -12,7 +12,8 @@ import (
 
 // checkDestinations assesses the clients that the drill controls in s move, and returns the findings as checks. A
 // failure that those clients avoid is only a warning, unless it began after since.
-func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan, since int64) []policy.DrillCheck {
+func (env *ClusterEnv) checkDestinations(s *policy.State, r *policy.Drill, since int64) []policy.DrillCheck {
+	plan, noun := &r.Plan, r.Noun()
 	assumed := health.AssumeOutages(s)
 	snap, err := env.Compile(assumed)
 	if err != nil {
@@ -21,7 +22,7 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan
 
 	out := drill.TakenOut(assumed)
 	ev := assess.WithLogs(snap, s.Clock, env.Logs()).Evacuation(out, len(plan.Nodes()) > 0)
-	list := []policy.DrillCheck{checkFailures(ev, withoutDrained(s, outageEndpoints(s)), since)}
+	list := []policy.DrillCheck{checkFailures(ev, withoutDrained(s, outageEndpoints(s)), since, noun)}
 	if len(out) == 0 {
 		return list
 	}
@@ -41,11 +42,11 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, plan *policy.DrillPlan
 		}
 	}
 
-	add(drill.CheckLast, policy.CheckFail, "the drill leaves clients of %s without a working endpoint",
+	add(drill.CheckLast, policy.CheckFail, "the "+noun+" leaves clients of %s without a working endpoint",
 		ev.Stranded, "each service keeps an endpoint for the clients that move")
 	add(drill.CheckOverload, policy.CheckFail, "the clients' new place is overloaded: pool %s",
 		poolsIn(ev, assess.Overloaded), "no overload is reported where the clients go")
-	add(drill.CheckUnmonitored, policy.CheckWarn, "the drill cannot tell whether pool %s works, for lack of a monitor or a verdict",
+	add(drill.CheckUnmonitored, policy.CheckWarn, "the "+noun+" cannot tell whether pool %s works, for lack of a monitor or a verdict",
 		poolsIn(ev, assess.Unmonitored, assess.Unknown), "")
 	add(drill.CheckUnreported, policy.CheckWarn, "the drill cannot see an overload of pool %s, for lack of a capacity or a reported load",
 		ev.Unreported, "")
@@ -107,7 +108,7 @@ func failurePhrase(condition assess.Code) string {
 
 // checkFailures returns the check for real failures. Of the drill's own endpoints, only the sorted ones in simulated
 // count: drained servers may be switched off.
-func checkFailures(ev assess.Evacuation, simulated []string, since int64) policy.DrillCheck {
+func checkFailures(ev assess.Evacuation, simulated []string, since int64, noun string) policy.DrillCheck {
 	var harmful, recent, earlier []string
 	for _, d := range ev.Destinations {
 		if phrase := failurePhrase(d.Condition); phrase != "" {
@@ -136,11 +137,11 @@ func checkFailures(ev assess.Evacuation, simulated []string, since int64) policy
 	case harmful != nil:
 		return check(policy.CheckFail, "the clients' new place does not work: ", harmful)
 	case recent != nil:
-		return check(policy.CheckFail, "there is a real failure during the drill: ", recent)
+		return check(policy.CheckFail, "there is a real failure during the "+noun+": ", recent)
 	case earlier != nil && ev.Stranded != nil:
 		return check(policy.CheckFail, "the clients have nowhere to go: ", earlier)
 	case earlier != nil:
-		return check(policy.CheckWarn, "there is a real failure, but the drill sends no clients to it: ", earlier)
+		return check(policy.CheckWarn, "there is a real failure, but the "+noun+" sends no clients to it: ", earlier)
 	}
 	return check(policy.CheckOK, "nothing is known to fail where the clients go", nil)
 }

@@ -16,8 +16,8 @@ import (
 
 // CheckCluster runs the checks of a plan that the state alone cannot answer: quorum, remaining nameservers, Patroni,
 // the capacity of the regions that would take over, and those of CheckClients.
-func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) (list []policy.DrillCheck) {
-	status := env.Status(ctx)
+func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, r *policy.Drill) (list []policy.DrillCheck) {
+	plan, status := &r.Plan, env.Status(ctx)
 	list = append(list, checkQuorum(status), checkNameservers(status, plan))
 	for pool := range drill.EvacuatedPrimaryPools(s, plan) {
 		if w := pool.Switchover; w != nil && w.Patroni != nil && s.Primaries.Ref(pool.Name).Lost == 0 {
@@ -25,18 +25,19 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, plan *
 		}
 	}
 
-	list = append(list, env.checkBypasses(ctx, s, plan)...)
+	list = append(list, env.checkBypasses(ctx, s, r)...)
 	list = append(list, env.forecastCapacity(ctx, s, plan))
-	return append(list, env.CheckClients(s, plan)...)
+	return append(list, env.CheckClients(s, r)...)
 }
 
 // CheckClients checks whether a plan would move its clients, and to a place that works.
-func (env *ClusterEnv) CheckClients(s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck {
+func (env *ClusterEnv) CheckClients(s *policy.State, r *policy.Drill) []policy.DrillCheck {
 	if s.Feature < feature.Outages { // every node judges the verdicts instead
 		return nil
 	}
 
-	list := env.checkDestinations(drill.Begun(s, plan), plan, math.MaxInt64)
+	plan := &r.Plan
+	list := env.checkDestinations(drill.Begun(s, plan), r, math.MaxInt64)
 	list = slices.DeleteFunc(list, func(c policy.DrillCheck) bool { return c.Name == drill.CheckDestinations })
 	if len(plan.Targets()) > 0 {
 		list = append(list, env.checkMoves(s, plan))
@@ -56,10 +57,10 @@ func (env *ClusterEnv) forecastCapacity(ctx context.Context, s *policy.State, pl
 	return cannotCompile(drill.CheckCapacity, err)
 }
 
-// Preflight runs every check of a drill plan, without starting the drill.
-func (env *ClusterEnv) Preflight(ctx context.Context, plan *policy.DrillPlan) []policy.DrillCheck {
+// Preflight runs every check of a run, without starting it.
+func (env *ClusterEnv) Preflight(ctx context.Context, r *policy.Drill) []policy.DrillCheck {
 	s := env.State()
-	return append(drill.Preflight(s, plan, "", env.clock().Now()), env.CheckCluster(ctx, s, plan)...)
+	return append(drill.PreflightRun(s, r, env.clock().Now()), env.CheckCluster(ctx, s, r)...)
 }
 
 // checkQuorum fails without a majority of reachable voters, and warns if any voter is unreachable.

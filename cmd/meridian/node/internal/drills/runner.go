@@ -29,9 +29,9 @@ const (
 // Env is everything outside the state that drills and their reports depend on.
 type Env interface {
 	// CheckCluster runs the checks of a plan that the state alone cannot answer.
-	CheckCluster(ctx context.Context, s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck
+	CheckCluster(ctx context.Context, s *policy.State, r *policy.Drill) []policy.DrillCheck
 	// checkDestinations assesses the clients that the drill controls in a state move, for a run that began at since.
-	checkDestinations(s *policy.State, plan *policy.DrillPlan, since int64) []policy.DrillCheck
+	checkDestinations(s *policy.State, r *policy.Drill, since int64) []policy.DrillCheck
 	// served returns the snapshot that this node serves, or nil.
 	served() *snapshot.Snapshot
 	// logs returns what the access logs currently show.
@@ -206,7 +206,7 @@ func (d *Runner) runRequest(ctx context.Context, s *policy.State, r *policy.Dril
 	out = change.SettleDrill{ID: r.ID, Step: a.Step, Retries: a.Retries}
 	switch a.Kind {
 	case policy.StepPreflight:
-		out.Checks = d.env.CheckCluster(ctx, s, &r.Plan)
+		out.Checks = d.env.CheckCluster(ctx, s, r)
 	case policy.StepWindow:
 		until, nodes, err := d.env.windowEnd(ctx, s, r, drill.LastChange(r, a.Step), !r.Active())
 		if err != nil {
