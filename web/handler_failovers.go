@@ -28,17 +28,37 @@ func failoverStart(in api.DrillStart) (change.Body, error) {
 }
 
 // withLeaderlessAdvice adds what to do instead to the error of a real failover that no leader has taken.
-func (s *server) withLeaderlessAdvice(err error, in api.DrillStart) error {
+func (s *server) withLeaderlessAdvice(err error, body change.Body) error {
 	refusal, ok := errors.AsType[*apierr.Error](err)
-	if !in.Real || !ok || refusal.Kind != apierr.Unavailable {
+	if !ok || refusal.Kind != apierr.Unavailable {
 		return err
 	}
 
-	r, unfit := drill.RealRun(s.cfg.Node.State(), in.Plan)
-	if unfit != nil {
+	r := failoverOf(s.cfg.Node.State(), body)
+	if !r.Real || r.Ended() {
 		return err
 	}
 	return &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: refusal.Message + ". " + drill.LeaderlessAdvice(&r)}
+}
+
+// failoverOf returns the run that a change would start or continue as a real failover, or the zero value.
+func failoverOf(state *policy.State, body change.Body) (r policy.Drill) {
+	switch b := body.(type) {
+	case change.StartFailover:
+		for _, open := range state.Drills.Refs {
+			if open.Real && !open.Ended() && open.Plan.Name == b.Plan {
+				return *open
+			}
+		}
+		r, _ = drill.RealRun(state, b.Plan)
+	case change.RetryStep:
+		r, _ = state.Drills.Get(b.ID)
+	case change.SkipStep:
+		r, _ = state.Drills.Get(b.ID)
+	case change.ApproveDrill:
+		r, _ = state.Drills.Get(b.ID)
+	}
+	return r
 }
 
 // RetryDrillStep retries the step at which a real failover is paused.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -80,4 +81,14 @@ func TestFailoverKeepsQuotedText(t *testing.T) {
 	r := newLoadedRig(t)
 	pauseFailover(r)
 	r.send("GET", "/drills/d7", "").wantStatus(200).mentions("promote failed: the drill server failed", "no time window blocks the failover")
+}
+
+func TestFailoverUnderWayWithoutLeader(t *testing.T) {
+	r := newLoadedRig(t)
+	pauseFailover(r)
+	r.node.FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
+
+	for path, body := range map[string]string{"": realStart, "/d7/retry": "", "/d7/skip": "", "/d7/approve": ""} {
+		r.send("POST", "/drills"+path, body).wantStatus(503).mentions("remaining steps by hand")
+	}
 }

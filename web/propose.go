@@ -175,7 +175,7 @@ func (s *server) checkScopes(c *gin.Context, ch change.Change) error {
 func (s *server) proposeOrAbort(c *gin.Context, ch change.Change) (policy.Outcome, bool) {
 	out, err := s.propose(c, ch)
 	if err != nil {
-		s.writeError(c, err)
+		s.writeError(c, s.withLeaderlessAdvice(err, ch.Body))
 	}
 	return out, err == nil
 }

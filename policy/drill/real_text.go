@@ -136,6 +136,11 @@ func drainCommands(targets []string, flags string) string {
 
 // LeaderlessAdvice says what to do instead of a real run while the cluster has no leader.
 func LeaderlessAdvice(r *policy.Drill) string {
+	if r.ID != "" {
+		return fmt.Sprintf("Failover %s keeps its drains, but cannot go on without a leader. If none returns within a minute, "+
+			"do its remaining steps by hand (meridian failover show %[1]s); see /docs/operate/failover#without-a-leader", r.ID)
+	}
+
 	drains := drainCommands(r.Plan.Targets(), " --for 24h --break-glass --token-file /var/lib/meridian/breakglass.token")
 	return "No plan can run without a leader. If none returns within a minute, run `" + drains +
 		"` as root on every node that still answers, and then do the other steps by hand; see /docs/operate/failover#without-a-leader"
