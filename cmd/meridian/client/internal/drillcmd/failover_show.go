@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -102,7 +103,10 @@ func printFailover(out io.Writer, r api.Drill) {
 	fmt.Fprintf(out, "Started by %s, %s: %s\n\n", cmp.Or(r.ActorName, r.Actor), cli.FormatTime(r.CreatedAt), r.Reason)
 
 	printDrillSteps(out, r)
-	printCheckWarnings(out, r.Checks)
+	if slices.ContainsFunc(r.Checks, func(c api.DrillCheck) bool { return c.Result != "ok" }) {
+		fmt.Fprintln(out, "\nEarlier in the run (for the present state, see meridian status):")
+		printCheckWarnings(out, r.Checks)
+	}
 	fmt.Fprintln(out)
 
 	for _, st := range r.Steps {
