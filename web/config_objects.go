@@ -64,12 +64,13 @@ func (o objectRoutes) list(c *gin.Context) {
 	}
 
 	setVersionHeaders(c, state, state.ConfigRevision)
-	o.s.writeJSON(c, http.StatusOK, objectList{items})
+	o.s.writeJSON(c, http.StatusOK, objectList{Items: items, SchedulesPaused: o.kind.ID == "drill-plan" && state.Cluster.SchedulesPaused})
 }
 
 // objectList is the response that lists the objects of one kind.
 type objectList struct {
-	Items []any `json:"items"`
+	Items           []any `json:"items"`
+	SchedulesPaused bool  `json:"schedulesPaused,omitempty"` // only for drill plans
 }
 
 // get responds with the object that the path names.

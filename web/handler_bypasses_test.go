@@ -70,6 +70,8 @@ func TestRestoreElsewhereNamesWhatItActivates(t *testing.T) {
 	}
 
 	checkMention(t, r.call("GET", "/status", ""), "meridian drill resume", true)
+	checkMention(t, r.call("GET", "/drill-plans", ""), "schedulesPaused", true)
 	r.call("POST", "/drill-schedules/resume", "").wantStatus(200)
 	checkMention(t, r.call("GET", "/status", ""), "meridian drill resume", false)
+	checkMention(t, r.call("GET", "/drill-plans", ""), "schedulesPaused", false)
 }

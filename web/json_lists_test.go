@@ -16,7 +16,7 @@ import (
 func TestStreamedListsAreEncodedAsOthers(t *testing.T) {
 	region := &policy.Region{Name: "<a>\n  \"items\": [", AZs: []string{"b"}}
 	for name, response := range map[string]any{
-		"objects":      objectList{slices.Repeat([]any{region}, 3)},
+		"objects":      objectList{Items: slices.Repeat([]any{region}, 3)},
 		"other fields": healthPage{Items: make([]endpointDetails, 2), Next: "endpoint/a/b"},
 		"one item":     api.DepartureList{Items: make([]api.Departure, 1), Missing: []string{"ns2"}},
 		"pools":        api.PoolHealthList{Items: make([]api.PoolHealth, 2)},

@@ -5763,7 +5763,7 @@ components:
         name: {type: string, description: The owner name.}
         type: {type: string, description: The record type.}
         service: {type: string, description: The service.}
-    DrillPlanList: {description: 'All drill plans.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/DrillPlan'}}}, examples: [{"items": [{"name": "weekly", "evacuate": ["region/us-east"]}]}]}
+    DrillPlanList: {description: 'All drill plans.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/DrillPlan'}}, schedulesPaused: {type: boolean, description: 'Whether a restore has paused all schedules. To resume them, use `POST /drill-schedules/resume`.'}}, examples: [{"items": [{"name": "weekly", "evacuate": ["region/us-east"]}]}]}
     DrillPlan:
       type: object
       description: 'The plan for a drill, which rehearses a failure. Set exactly one of `evacuate`, `simulate` and `steps`. A run keeps the plan that it started with.'

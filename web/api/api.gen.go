@@ -3206,6 +3206,9 @@ type DrillPlan struct {
 type DrillPlanList struct {
 	// Items Sorted by name.
 	Items []DrillPlan `json:"items"`
+
+	// SchedulesPaused Whether a restore has paused all schedules. To resume them, use `POST /drill-schedules/resume`.
+	SchedulesPaused bool `json:"schedulesPaused,omitempty,omitzero"`
 }
 
 // DrillSchedule A schedule for automatic runs.

@@ -45,18 +45,29 @@ func drillPlansCommand(g *cli.GlobalFlags) *cobra.Command {
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 				return conn.ListDrillPlans(ctx)
-			}, func(out io.Writer, list api.DrillPlanList) {
-				var rows [][]string
-				for _, p := range list.Items {
-					when := "-"
-					if p.Schedule != nil {
-						when = p.Schedule.Cron
-					}
-					rows = append(rows, []string{p.Name, drillPlanSummary(&p), cli.OrDash(p.Hold), cli.OrDash(p.Rto), when, cli.OrDash(p.Title)})
-				}
-				cli.PrintTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
-			})
+			}, printPlans)
 		},
+	}
+}
+
+func printPlans(out io.Writer, list api.DrillPlanList) {
+	var rows [][]string
+	paused := false
+	for _, p := range list.Items {
+		when := "-"
+		if p.Schedule != nil {
+			when = p.Schedule.Cron
+			if list.SchedulesPaused {
+				when += " (paused)"
+				paused = true
+			}
+		}
+		rows = append(rows, []string{p.Name, drillPlanSummary(&p), cli.OrDash(p.Hold), cli.OrDash(p.Rto), when, cli.OrDash(p.Title)})
+	}
+
+	cli.PrintTable(out, []string{"NAME", "WHAT", "HOLD", "RTO", "SCHEDULE", "TITLE"}, rows)
+	if paused {
+		fmt.Fprintln(out, "\nAnother cluster's backup was restored here. If this cluster replaces that one, run as an admin: meridian drill resume")
 	}
 }
 
