@@ -106,3 +106,17 @@ func TestMissingMemberAlarms(t *testing.T) {
 			got)
 	}
 }
+
+func TestOnlyWitnessesAreLeft(t *testing.T) {
+	for _, reachable := range []bool{true, false} {
+		c := policy.ClusterStatus{Node: "w", Leader: "w", Members: []policy.MemberStatus{
+			{Member: policy.Member{Node: "w", Witness: true}, Reachable: true},
+			{Member: policy.Member{Node: "ns1"}, Reachable: reachable},
+		}}
+
+		got := ForPresentMembers(c, time.Now()).Critical
+		if raised := strings.Contains(strings.Join(got, " "), "only witnesses"); raised == reachable {
+			t.Errorf("the nameserver is reachable: %v; got the alarms %q", reachable, got)
+		}
+	}
+}
