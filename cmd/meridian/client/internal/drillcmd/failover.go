@@ -150,6 +150,8 @@ func previewFailover(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 			return fmt.Errorf("the failover cannot start, because the %s check failed; the last warning says what to do", c.Name)
 		case len(g.Override) == 0:
 			return errors.New("the failover would be refused; remove the cause, or have an admin add --override RULE if that is a safety rule")
+		default:
+			fmt.Fprintf(out, "This preview ignores --override. The failover starts if nothing but %s refuses it.\n", strings.Join(g.Override, " and "))
 		}
 	}
 	return nil
