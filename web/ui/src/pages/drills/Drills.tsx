@@ -77,6 +77,7 @@ export default function Drills() {
       actions={<>{rows.length > 0 && <EditLink to="/drills/new">New drill</EditLink>}<CopyAs curl={{ path: '/drills' }} cli="drill list" json={drills.data?.body} /></>}>
       {going.map((d) => <RunningNow key={d.id} drill={d} />)}
       <Failovers plan={plan} />
+      {planned.data?.body.schedulesPaused && <Text size="sm" role="status">A restore has paused all scheduled drills. If this cluster replaces the old one, have an admin run <code>meridian drill resume</code>.</Text>}
       <Loaded of={planned}>
         {({ body }) => body.items.length === 0 ? (
           <EmptyState title="No drill plans yet" action={<EditLink to="/drills/new">New drill</EditLink>} command="meridian apply -f drill.yaml">
