@@ -111,6 +111,14 @@ const (
 	Failovers = 17 // a plan can be run as a real failover, and drills run beside the controls that agree with them
 
 	Bypasses = 17 // the state records entry points, a restore elsewhere pauses scheduled drills, and simulated outages take new servers
+
+	MemberKeys = 17 // the state records each member's public key, and the cluster can replace its keys
+
+	AgentTokens = 17 // tokens can have the role agent, a restore can leave out access, and the backups' passphrase can change
+
+	AccessEvents = 17 // receivers can subscribe to changes of access
+
+	Leavers = 17 // tokens record who created them, and a person's access can be ended
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
