@@ -24,6 +24,18 @@ type Cluster struct {
 	// SchedulesPaused is set by restoring another cluster's backup, and keeps scheduled drills from starting. It needs
 	// feature.Bypasses.
 	SchedulesPaused bool `json:"schedulesPaused,omitempty"`
+
+	// The following fields need feature.MemberKeys. Their contents are never modified, only replaced.
+
+	// MemberKeys holds the keys of the members, and of the nodes that may rejoin after a recovery, by member ID.
+	MemberKeys map[string]MemberKey `json:"memberKeys,omitempty"`
+	// Rekey is the latest rekey, or nil if there has been none.
+	Rekey *Rekey `json:"rekey,omitempty"`
+	// Passphrase is the backups' sealed passphrase. If it is nil, the passphrase is derived from the cluster key.
+	Passphrase []byte `json:"passphrase,omitempty"`
+	// OldKeys and OldPassphrases hold the sealed cluster keys and passphrases that open old backups, oldest first.
+	OldKeys        [][]byte `json:"oldKeys,omitempty"`
+	OldPassphrases [][]byte `json:"oldPassphrases,omitempty"`
 }
 
 // Member is a node or an agent of the cluster. Both are vantages; an agent is nothing more.

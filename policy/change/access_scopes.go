@@ -34,6 +34,7 @@ var scopeRules = map[string]scopeRule{
 	}),
 	"zone.edit":  typedScopeRule(func(_ *policy.State, b *EditZone) []string { return []string{"zone/" + b.Zone.String()} }),
 	"zone.fetch": unscopedOnly, "secondary.refresh": unscopedOnly, "secondary.remove": unscopedOnly, "catalog.approve": unscopedOnly,
+	"member.key": unscopedOnly, "rekey.start": unscopedOnly, "rekey.step": unscopedOnly, "rekey.reseal": unscopedOnly,
 	"catalog.admit": unscopedOnly, "backup.create": unscopedOnly, "secret.bind": unscopedOnly, "cluster.step-down": unscopedOnly,
 	"config.put":      configScopeRule,
 	"object.put":      objectScopeRule,

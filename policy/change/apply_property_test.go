@@ -90,7 +90,7 @@ func drawBody(t *rapid.T, s *policy.State, staging bool) Body {
 		if rapid.IntRange(0, 4).Draw(t, "leave") == 0 {
 			return DeleteMember{m.ID}
 		}
-		return PutMember{m}
+		return PutMember{Member: m}
 	case "secret":
 		if rapid.Bool().Draw(t, "delete") {
 			return DeleteSecret{pick("s", "t")}

@@ -28,7 +28,7 @@ func TestFeatureLevel(t *testing.T) {
 	cl.accept(RaiseFeature{1})
 	cl.accept(RaiseFeature{0}) // a lower level has no effect
 	mustEqual(t, "the feature level", cl.s.Feature, 1)
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "old", Feature: 0}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "old", Feature: 0}})
 	cl.reject(apierr.Conflict, "node old is at feature level 0; upgrade it before level 1", RaiseFeature{1})
 
 	// A level above this version's must stop the node, which cannot know what it means.
@@ -44,11 +44,11 @@ func TestFeatureLevel(t *testing.T) {
 
 func TestMembers(t *testing.T) {
 	cl := startCluster(t)
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2"}})
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
-	cl.reject(apierr.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{policy.Member{ID: "m9", Node: "ns2"}})
-	cl.accept(PutMember{policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
-	cl.reject(apierr.Conflict, "ns4 already uses the address 192.0.2.4:7300", PutMember{policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2"}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Region: "eu"}})
+	cl.reject(apierr.Conflict, `node "ns2" is in the cluster already with id m2`, PutMember{Member: policy.Member{ID: "m9", Node: "ns2"}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m4", Node: "ns4", Cluster: "192.0.2.4:7300"}})
+	cl.reject(apierr.Conflict, "ns4 already uses the address 192.0.2.4:7300", PutMember{Member: policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.4:7300", Agent: true, Feature: feature.Latest}})
 
 	agent := policy.Member{ID: "a1", Node: "probe1", Cluster: "192.0.2.5:7300", Agent: true, Feature: feature.Latest}
 	for want, spoil := range map[string]func(*policy.Member){
@@ -60,18 +60,18 @@ func TestMembers(t *testing.T) {
 	} {
 		bad := agent
 		spoil(&bad)
-		cl.reject(apierr.Invalid, want, PutMember{bad})
+		cl.reject(apierr.Invalid, want, PutMember{Member: bad})
 	}
 
 	agent.Absent = true
-	cl.accept(PutMember{agent})
-	cl.reject(apierr.Invalid, "applies only to probe-only agents", PutMember{policy.Member{ID: "m2", Node: "ns2", Absent: true}})
+	cl.accept(PutMember{Member: agent})
+	cl.reject(apierr.Invalid, "applies only to probe-only agents", PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Absent: true}})
 	cl.accept(DeleteMember{ID: "m4"})
-	cl.reject(apierr.Invalid, "needs an id and a node label", PutMember{policy.Member{ID: "m9"}})
+	cl.reject(apierr.Invalid, "needs an id and a node label", PutMember{Member: policy.Member{ID: "m9"}})
 	cl.accept(DeleteMember{"m2"})
 	cl.reject(apierr.NotFound, `no member with id "m2"`, DeleteMember{"m2"})
-	cl.reject(apierr.Conflict, "member m2 was removed from the cluster", PutMember{policy.Member{ID: "m2", Node: "ns2"}})
-	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns2"}})
+	cl.reject(apierr.Conflict, "member m2 was removed from the cluster", PutMember{Member: policy.Member{ID: "m2", Node: "ns2"}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m3", Node: "ns2"}})
 }
 
 func TestRequestIsAppliedOnce(t *testing.T) {

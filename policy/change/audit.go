@@ -22,12 +22,13 @@ var unaudited = map[string]bool{
 	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
 	"notified.put": true, "drill.schedule": true, "report.put": true, "resolutions.record": true, "shedding.step": true, "beacons.record": true, "weights.record": true,
 	"logs.remember": true, "drill.detect": true, "token.touch": true, "failing.put": true, "entries.record": true, "promotions.adopt": true,
+	"member.key": true, "rekey.reseal": true,
 }
 
 // auditOnly lists the kinds of change that get an entry in the audit log although they edit nothing that it covers.
 var auditOnly = map[string]bool{
 	"dnssec.export": true, "backup.create": true, "cluster.step-down": true, "probe.trial": true, "address.keep": true,
-	"bypass.dismiss": true, "schedules.resume": true, "member.confirm-stopped": true,
+	"bypass.dismiss": true, "schedules.resume": true, "member.confirm-stopped": true, "rekey.step": true,
 }
 
 // recordAudit appends an audit entry for a change or its rejection. If the change had too many edits to keep, it

@@ -14,7 +14,7 @@ import (
 // other change recomputes it.
 func TestTrialCacheMatchesFreshApply(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Review).withEditors()
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
 	cl.accept(PutObject{Config: policy.Config{ReviewRules: []policy.ReviewRule{{Name: "places", Kinds: []string{"place"}}}}})
 
 	without := cl.s.Config()

@@ -70,6 +70,7 @@ func Upgrade(f policy.FeatureStatus) (*RaiseFeature, error) {
 // PutMember records a member when it joins, and when its own settings change.
 type PutMember struct {
 	policy.Member
+	Proof *JoinProof `json:"proof,omitempty"` // when it joins, from feature.MemberKeys
 }
 
 func (b PutMember) apply(tx *txn) error {
@@ -95,6 +96,12 @@ func (b PutMember) apply(tx *txn) error {
 		}
 	}
 
+	if b.Proof != nil && tx.Feature >= feature.MemberKeys {
+		if err := tx.admitKey(b.ID, *b.Proof); err != nil {
+			return err
+		}
+	}
+
 	tx.Members.Set(b.ID, b.Member)
 	tx.retireAddresses(tx.base)
 	return nil
@@ -110,6 +117,7 @@ func (b DeleteMember) apply(tx *txn) error {
 		return apierr.Errorf(apierr.NotFound, "there is no member with id %q", b.ID)
 	}
 
+	tx.dropMemberKey(b.ID)
 	tx.Stops.Delete(b.ID)
 	tx.Removed.Set(b.ID, tx.Clock)
 	tx.retireAddresses(tx.base)

@@ -5,12 +5,17 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // RecoverCluster rebuilds a cluster from one surviving node's state, with that node and the agents as members. It never
 // appears in a log: `meridian recover` applies it to the node's own files.
 type RecoverCluster struct {
 	Member policy.Member `json:"member"` // the surviving node, with an ID that has never voted
+
+	// From feature.MemberKeys: the node's public key, and the ID that it had.
+	Public []byte `json:"public,omitempty"`
+	Former string `json:"former,omitempty"`
 }
 
 // The lost nodes may have committed changes that the survivor never saw. Recovery skips the indexes and revisions that
@@ -42,6 +47,14 @@ func (b RecoverCluster) apply(tx *txn) error {
 		tx.Members.Delete(id)
 		tx.Stops.Delete(id)
 		tx.Removed.Set(id, policy.RemovedByRecovery)
+	}
+
+	if b.Public != nil && tx.Feature >= feature.MemberKeys {
+		key := policy.MemberKey{Public: b.Public, Generation: tx.Cluster.MemberKeys[b.Former].Generation}
+		tx.dropMemberKey(b.Former)
+		if err := tx.putMemberKey(b.Member.ID, key); err != nil {
+			return err
+		}
 	}
 
 	tx.Members.Set(b.Member.ID, b.Member)

@@ -13,13 +13,13 @@ import (
 // lost nodes may have used.
 func TestRecoverCluster(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Latest)
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
-	cl.accept(PutMember{policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: feature.Latest, Agent: true}})
-	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3", Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "a1", Node: "probe", Cluster: "192.0.2.9:7300", Feature: feature.Latest, Agent: true}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m3", Node: "ns3", Feature: feature.Latest}})
 	cl.accept(DeleteMember{"m3"})
 	before := cl.s
 	now := before.Clock + int64(90*time.Minute)
-	body := RecoverCluster{policy.Member{ID: "m4", Node: "ns1", Feature: feature.Latest, Voter: true}}
+	body := RecoverCluster{Member: policy.Member{ID: "m4", Node: "ns1", Feature: feature.Latest, Voter: true}}
 
 	s, o, err := Apply(before, RecoveredIndex(before, now), Change{Actor: "node/ns1", Body: body})
 	if err != nil || o.Refused != nil {
@@ -43,6 +43,6 @@ func TestRecoverCluster(t *testing.T) {
 	}
 
 	again := &testCluster{t: t, s: s, index: s.Index}
-	again.reject(apierr.Conflict, "with a new ID", RecoverCluster{policy.Member{ID: "m1", Node: "ns1"}})
-	again.accept(PutMember{policy.Member{ID: "m5", Node: "ns2", Feature: feature.Latest}})
+	again.reject(apierr.Conflict, "with a new ID", RecoverCluster{Member: policy.Member{ID: "m1", Node: "ns1"}})
+	again.accept(PutMember{Member: policy.Member{ID: "m5", Node: "ns2", Feature: feature.Latest}})
 }

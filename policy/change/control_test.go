@@ -109,7 +109,7 @@ func TestExpiry(t *testing.T) {
 	rev := cl.s.Revision
 
 	// Passing time alone lifts nothing: expiry is a change of its own.
-	cl.acceptChange(Change{Clock: at(111), Body: PutMember{policy.Member{ID: "m2", Node: "n2"}}})
+	cl.acceptChange(Change{Clock: at(111), Body: PutMember{Member: policy.Member{ID: "m2", Node: "n2"}}})
 	mustEqual(t, "the number of controls", cl.s.Controls.Len(), 3)
 	mustEqual(t, "something is overdue", ControlsDue(cl.s, cl.s.Clock), true)
 	mustEqual(t, "something was overdue before", ControlsDue(cl.s, at(109)), false)

@@ -94,7 +94,7 @@ func (cl *testCluster) withEditors() *testCluster {
 
 // withSpareNode adds a node to the cluster that is not part of the canary, and returns b.
 func (b StartCanary) withSpareNode(cl *testCluster) StartCanary {
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
 	return b
 }
 
@@ -136,7 +136,7 @@ func TestReviewRuleRequiresApproval(t *testing.T) {
 
 func TestCanary(t *testing.T) {
 	cl := startCluster(t).withLevel(feature.Review).withEditors()
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
 	cl.accept(PutSignal{Name: "slo", Status: policy.Up, MaxAge: units.Duration(time.Hour)})
 	id := cl.createDraft("anna", putRegion("sa", 1))
 	minute := units.Duration(time.Minute)

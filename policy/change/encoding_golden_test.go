@@ -95,9 +95,9 @@ func sampleChanges(t testingT) []Change {
 	return []Change{
 		with(&InitCluster{policy.Cluster{ID: "c1", CA: []byte{1, 2}, CAKey: []byte{3}, JoinKeys: map[string][]byte{"b": {4}, "a": {5}}}, member, policy.Token{ID: "t", Hash: []byte{6}, Role: "admin"}, 1}),
 		with(&RaiseFeature{1}),
-		with(&PutMember{member}),
+		with(&PutMember{Member: member}),
 		with(&DeleteMember{"6f1c"}),
-		with(&RecoverCluster{member}),
+		with(&RecoverCluster{Member: member}),
 		with(&PutZone{zone(t, "example.com", "www.example.com A", `a\.b.example.com TXT`, "*.example.com AAAA")}),
 		with(&DeleteZone{name(`\000.example.com`)}),
 		with(&RecordFetches{[]Fetch{{name("example.org"), 7, true, "why", false, &policy.CompletedTransfer{SOATimers: dnszone.SOATimers{Serial: 1, Refresh: 2, Retry: 3, Expire: 5}, Primary: "192.0.2.1:53", Incremental: true, SignaturesExpire: 9},
@@ -327,7 +327,7 @@ func fullState(t testingT) *policy.State {
 		}
 	}
 
-	cl.accept(PutMember{policy.Member{ID: "m3", Node: "ns3"}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m3", Node: "ns3"}})
 	cl.accept(DeleteMember{"m3"})
 	cl.accept(PutControl{Target: "region/us", Action: policy.Drain, ExpiresIn: units.Duration(2 * time.Hour)})
 	cl.accept(StageChunk{"s-1", 0, []byte("abc")})

@@ -219,7 +219,7 @@ func TestMeasuredNeedsItsFeatureLevel(t *testing.T) {
 		cl.reject(apierr.Conflict, KindOf(b)+" needs feature level 3 on every node, and node ns1 is at 1: upgrade it", b)
 		v, _ := cl.s.Members.Get("m1")
 		v.Feature = feature.Steering
-		cl.accept(PutMember{v})
+		cl.accept(PutMember{Member: v})
 		cl.reject(apierr.Conflict, "or wait for the automatic switch after cluster.upgradeAfter", b)
 		cl.accept(RaiseFeature{feature.Steering})
 		cl.accept(b)

@@ -236,7 +236,7 @@ func (cl *testCluster) withLevel(feature int) *testCluster {
 	cl.t.Helper()
 	for _, v := range cl.s.Members.All {
 		v.Feature = feature
-		cl.accept(PutMember{v})
+		cl.accept(PutMember{Member: v})
 	}
 	cl.accept(RaiseFeature{feature})
 	return cl

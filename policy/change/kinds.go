@@ -149,6 +149,10 @@ var kinds = []kind{
 	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints
 	{"control.end", 1, func() Body { return new(EndDrains) }},                // likewise
 	{"failing.put", 1, func() Body { return new(PutReceiverFailure) }},       // from feature.Receipts
+	{"member.key", 1, func() Body { return new(PutMemberKey) }},              // from feature.MemberKeys
+	{"rekey.start", 1, func() Body { return new(StartRekey) }},               // likewise
+	{"rekey.step", 1, func() Body { return new(StepRekey) }},                 // likewise
+	{"rekey.reseal", 1, func() Body { return new(ResealValues) }},            // likewise
 	{"cluster.recover", 1, func() Body { return new(RecoverCluster) }},       // never in a log
 	{"batch", 1, func() Body { return new(Batch) }},
 }

@@ -18,7 +18,7 @@ func TestNewerMonitorKindsNeedLevelAndSecrets(t *testing.T) {
 
 	for _, v := range cl.s.Members.All {
 		v.Feature = feature.Health - 1
-		cl.accept(PutMember{v})
+		cl.accept(PutMember{Member: v})
 	}
 
 	if err := CheckFeatureLevel(cl.s, put); apierr.KindOf(err) != apierr.Conflict {
@@ -27,7 +27,7 @@ func TestNewerMonitorKindsNeedLevelAndSecrets(t *testing.T) {
 
 	for _, v := range cl.s.Members.All {
 		v.Feature = feature.Health
-		cl.accept(PutMember{v})
+		cl.accept(PutMember{Member: v})
 	}
 
 	cl.accept(RaiseFeature{feature.Health})

@@ -59,7 +59,7 @@ func TestRestoreIntoARunningCluster(t *testing.T) {
 	cl.accept(PutZone{zone(t, "example.org", "www.example.org A")})
 	cl.accept(PutZone{zone(t, "example.com", "other.example.com A")})
 	cl.accept(DeleteObject{Object: "service/www.example.com"})
-	cl.accept(PutMember{policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
+	cl.accept(PutMember{Member: policy.Member{ID: "m2", Node: "ns2", Feature: feature.Latest}})
 	cl.accept(PutUser{policy.User{Name: "later", Password: []byte{1}, Role: policy.RoleEditor}})
 	cl.s = cl.s.Clone()
 	cl.s.Tokens.Delete("cleo")

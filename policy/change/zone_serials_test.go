@@ -150,7 +150,7 @@ func TestManagedSerial(t *testing.T) {
 	step(502, zoneAtSerial(t, 1, "example.org", "b.example.org A"))
 	step(503, backup)
 	step(503, DeleteObject{Object: "zone-transfer/all"})
-	step(10_503, RecoverCluster{policy.Member{ID: "again", Node: "ns1", Feature: feature.Latest}})
+	step(10_503, RecoverCluster{Member: policy.Member{ID: "again", Node: "ns1", Feature: feature.Latest}})
 	step(1<<31, zoneAtSerial(t, 1<<31, "example.org"))
 	step(1<<32-1, zoneAtSerial(t, 1<<32-1, "example.org"))
 	step(1, zoneAtSerial(t, 1<<32-1, "example.org", "a.example.org A"))

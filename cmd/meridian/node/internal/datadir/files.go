@@ -24,6 +24,7 @@ const (
 	NodeIDFile     = "tls/node-id" // the ID that the certificate was issued to
 	NextIDFile     = "join-id"     // the ID under which this node is trying to join
 	ClusterKeyFile = "cluster.key"
+	spareKeysFile  = "spare.keys" // further cluster keys, during a rekey
 	TokenFile      = "admin.token"
 	LocalTokenFile = localadmin.TokenFile
 	PassphraseFile = "backup.passphrase" // generated for a node whose backups name it
@@ -58,13 +59,15 @@ type Dir struct {
 	rootPath   string
 	mu         sync.RWMutex
 	clusterKey []byte // nil until the node has joined, or while the key must be fetched from a peer
+	spareKeys  [][]byte
+	keyFiles   sync.Mutex // held while the spare keys are written
 }
 
 // New returns the data directory at path, without reading or creating it.
 func New(path string) *Dir { return &Dir{rootPath: path} }
 
-// WithKey returns a Dir without files, which can only seal and unseal with key.
-func WithKey(key []byte) *Dir { return &Dir{clusterKey: key} }
+// WithKey returns a Dir without files, which can only seal with key, and unseal with key and the spare keys.
+func WithKey(key []byte, spare ...[]byte) *Dir { return &Dir{clusterKey: key, spareKeys: spare} }
 
 // Root returns the path of the directory itself.
 func (d *Dir) Root() string { return d.rootPath }

@@ -11,34 +11,7 @@ import (
 )
 
 // AuthorityKeyName is the name under which the key of the cluster's certificate authority is sealed.
-const AuthorityKeyName = "cluster-ca"
-
-// Key returns the cluster key, or nil.
-func (d *Dir) Key() []byte {
-	d.mu.RLock()
-	defer d.mu.RUnlock()
-	return d.clusterKey
-}
-
-// SetKey puts a cluster key in use, without saving it.
-func (d *Dir) SetKey(key []byte) {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	d.clusterKey = key
-}
-
-// LoadKey reads the cluster key, if the directory has one.
-func (d *Dir) LoadKey() error {
-	b, err := d.Read(ClusterKeyFile)
-	if err != nil {
-		return err
-	}
-	if b != nil && len(b) != chacha20poly1305.KeySize {
-		return fmt.Errorf("%s has %d bytes, not %d; copy it from another node of the cluster", d.Path(ClusterKeyFile), len(b), chacha20poly1305.KeySize)
-	}
-	d.SetKey(b)
-	return nil
-}
+const AuthorityKeyName = policy.AuthoritySealName
 
 // Seal encrypts a value with the cluster key (XChaCha20-Poly1305), bound to its name.
 func (d *Dir) Seal(name string, value []byte) ([]byte, error) {
@@ -56,26 +29,27 @@ func (d *Dir) Seal(name string, value []byte) ([]byte, error) {
 	return aead.Seal(nonce, nonce, value, []byte(name)), nil
 }
 
-// Unseal decrypts a value that Seal encrypted under the same name.
+// Unseal decrypts a value that Seal encrypted under the same name, with the cluster key or a spare key.
 func (d *Dir) Unseal(name string, sealed []byte) ([]byte, error) {
-	key := d.Key()
-	if key == nil {
+	keys := d.keys()
+	if len(keys) == 0 {
 		return nil, errors.New("this node has no cluster key (the key that encrypts stored secrets), so it cannot decrypt the secret")
 	}
-
-	aead, err := chacha20poly1305.NewX(key)
-	if err != nil {
-		return nil, err
-	}
-	if len(sealed) < aead.NonceSize() {
+	if len(sealed) < chacha20poly1305.NonceSizeX {
 		return nil, fmt.Errorf("the secret %q is damaged: its stored value is too short to decrypt", name)
 	}
 
-	value, err := aead.Open(nil, sealed[:aead.NonceSize()], sealed[aead.NonceSize():], []byte(name))
-	if err != nil {
-		return nil, fmt.Errorf("the secret %q cannot be decrypted with this cluster's key", name)
+	for _, key := range keys {
+		aead, err := chacha20poly1305.NewX(key)
+		if err != nil {
+			return nil, err
+		}
+
+		if value, err := aead.Open(nil, sealed[:aead.NonceSize()], sealed[aead.NonceSize():], []byte(name)); err == nil {
+			return value, nil
+		}
 	}
-	return value, nil
+	return nil, fmt.Errorf("the secret %q cannot be decrypted with this cluster's key", name)
 }
 
 // Secret returns the unsealed value of one of a state's secrets.
