@@ -1,6 +1,7 @@
 package peer
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -31,6 +32,9 @@ type Config struct {
 	Identity *Identity    // nil until the node has joined; see SetIdentity
 	Logger   *slog.Logger
 
+	// Verify compares the credentials of either end with the members' recorded keys. Call [Port.Reverify] when it may
+	// refuse what it has accepted. Nil leaves the decision to the authority.
+	Verify func(Credentials) KeyVerdict
 	// Refuse reports whether a member was removed, and must be rejected despite its valid certificate. Its calls fail
 	// with an error that [IsRemoved] recognizes. Nil rejects none.
 	Refuse func(nodeID string) bool
@@ -63,6 +67,7 @@ type Port struct {
 	perAddr         map[netip.Addr]int
 	closed          bool
 	rejectionLogged map[string]time.Time // when the rejection of each ID was last logged
+	removedCallers  map[string]RemovedCaller
 	running         sync.WaitGroup
 }
 
@@ -84,11 +89,11 @@ func New(cfg Config) (*Port, error) {
 }
 
 // SetIdentity sets the port's identity, or replaces it after a renewal. Open connections are unaffected, but no further
-// call is made under an earlier node ID.
+// call is made under an earlier node ID or key.
 func (p *Port) SetIdentity(id *Identity) {
 	if was := p.identity.Swap(id); was == nil {
 		close(p.hasIdentity)
-	} else if was.NodeID != id.NodeID {
+	} else if was.NodeID != id.NodeID || !bytes.Equal(was.key, id.key) {
 		p.calls.resetClient()
 	}
 }
@@ -190,7 +195,11 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	cancel()
 
 	if err != nil {
-		p.log.Debug("a connection to the cluster port was refused", "from", c.RemoteAddr(), "error", err)
+		level := slog.LevelDebug
+		if errors.Is(err, errKeyRefused) && p.shouldLogRejection("", time.Now()) {
+			level = slog.LevelWarn
+		}
+		p.log.Log(ctx, level, "a connection to the cluster port was refused", "from", c.RemoteAddr(), "error", err)
 		_ = c.Close()
 		return
 	}
@@ -208,17 +217,17 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 		return
 	}
 
-	from, expires, err := p.authenticate(state)
-	if err == nil && from.agent && proto == protoRaft {
-		err = fmt.Errorf("%s is an agent (a member that only runs probes), and agents do not take part in Raft", from.id)
+	from, err := credentialsOf(state, p.identity.Load().ClusterID)
+	if err == nil && from.Agent && proto == protoRaft {
+		err = fmt.Errorf("%s is an agent (a member that only runs probes), and agents do not take part in Raft", from.ID)
 	}
-	if err == nil && proto != protoCall && p.isRemoved(from.id) { // calls get an error instead; see calls.serveHTTP
-		err = NotMemberError(from.id)
+	if err == nil && proto != protoCall && p.isRemoved(from.ID) { // calls get an error instead; see calls.serveHTTP
+		err = NotMemberError(from.ID)
 	}
 
 	if err != nil {
 		level := slog.LevelDebug // a rejected peer reconnects at once
-		if p.shouldLogRejection(from.id, time.Now()) {
+		if p.shouldLogRejection(from.ID, time.Now()) {
 			level = slog.LevelWarn
 		}
 		p.log.Log(ctx, level, "a connection to the cluster port was refused", "from", c.RemoteAddr(), "error", err)
@@ -226,7 +235,7 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 		return
 	}
 
-	c.closeAt(expires)
+	c.closeAt(from.expires())
 	switch proto {
 	case protoRaft:
 		p.streams.offer(ctx, conn)
@@ -283,20 +292,7 @@ func (p *Port) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
 		}
 		return id.joinServerConfig(), nil
 	}
-	return id.serverConfig(), nil
-}
-
-// authenticate returns the member at the other end of a mutual TLS connection, and when the connection must close.
-func (p *Port) authenticate(state tls.ConnectionState) (from caller, expires time.Time, err error) {
-	id := p.identity.Load()
-	if id == nil || len(state.PeerCertificates) == 0 {
-		return from, expires, errors.New("cannot authenticate a connection to the cluster port: the peer showed no certificate, or this node has none yet")
-	}
-	cert := state.PeerCertificates[0]
-	if from.id, from.agent, err = memberOf(cert, id.ClusterID); err != nil {
-		return from, expires, err
-	}
-	return from, cert.NotAfter.Add(clockTolerance), nil
+	return p.serverConfig(id), nil
 }
 
 // dial opens a mutual TLS connection to the member expect at addr, or to any member if expect is "". It also returns
@@ -318,7 +314,7 @@ func (p *Port) dial(ctx context.Context, expect, addr, proto string) (*tls.Conn,
 		return nil, time.Time{}, err
 	}
 
-	conn := tls.Client(raw, id.clientConfig(proto, expect, p.cfg.Agent != nil && p.cfg.Agent(addr)))
+	conn := tls.Client(raw, p.clientConfig(id, proto, expect, p.cfg.Agent != nil && p.cfg.Agent(addr)))
 	if err := conn.HandshakeContext(ctx); err != nil {
 		_ = raw.Close()
 		return nil, time.Time{}, fmt.Errorf("the TLS handshake with %s failed: %w", addr, err)

@@ -293,7 +293,7 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 
 	id := newTestIdentity(t, a, "n2")
 	for name, proto := range map[string][]string{"no ALPN": nil, "foreign ALPN": {"h2"}} {
-		cfg := id.clientConfig(protoRaft, "", false)
+		cfg := p.clientConfig(id, protoRaft, "", false)
 		cfg.NextProtos, cfg.VerifyConnection = proto, nil
 		conn, err := tls.Dial("tcp", p.Addr().String(), cfg)
 		if err == nil {
@@ -305,7 +305,7 @@ func TestPlainAndForeignBytesAreRefused(t *testing.T) {
 		}
 	}
 
-	old := id.clientConfig(protoRaft, "", false)
+	old := p.clientConfig(id, protoRaft, "", false)
 	old.MinVersion, old.MaxVersion = tls.VersionTLS12, tls.VersionTLS12
 	if conn, err := tls.Dial("tcp", p.Addr().String(), old); err == nil {
 		_ = conn.Close()

@@ -102,13 +102,13 @@ func TestCompressionIsNegotiated(t *testing.T) {
 	server.Handle("echo", echo)
 
 	id := newTestIdentity(t, a, "n2")
-	earlier := id.clientConfig(protoCall, "", false)
+	earlier := server.clientConfig(id, protoCall, "", false)
 	earlier.NextProtos = []string{protoCall}
 	agent := *id
 	agent.Agent = true
 
 	for name, config := range map[string]*tls.Config{
-		"a node": id.clientConfig(protoCall, "", false), "an earlier release": earlier, "an agent": agent.clientConfig(protoCall, "", false),
+		"a node": server.clientConfig(id, protoCall, "", false), "an earlier release": earlier, "an agent": server.clientConfig(&agent, protoCall, "", false),
 	} {
 		raw := must(tls.Dial("tcp", server.Addr().String(), config))
 		defer raw.Close()

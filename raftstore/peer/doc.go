@@ -9,7 +9,8 @@
 //
 // Two nodes compress the first two if both offer them with the suffix "+s2"; see compress.go.
 //
-// With mutual TLS, both ends need a certificate from the cluster's own authority. It must carry this cluster's server
-// role ("server.<cluster-id>.meridian"), or for some calls its agent role, and one node ID
-// ("<node-id>.node.<cluster-id>.meridian"). No byte of a connection reaches a decoder before that is verified.
+// With mutual TLS, both ends must prove the key that the cluster has recorded for them ([Config.Verify]), or while there
+// is none, show a certificate from the cluster's own authority. The certificate must carry this cluster's server role
+// ("server.<cluster-id>.meridian"), or for some calls its agent role, and one node ID
+// ("<node-id>.node.<cluster-id>.meridian"). No byte of a connection reaches Raft or a handler before that is verified.
 package peer

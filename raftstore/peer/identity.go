@@ -26,6 +26,9 @@ type Identity struct {
 	ClusterID   string
 	Certificate tls.Certificate
 	CA          *x509.CertPool
+	Authority   []byte // the certificate in CA, as DER
+
+	key []byte // PKCS #8
 }
 
 // NewIdentity returns the identity for a node's certificates (DER) and key (PKCS #8). It rejects those that other nodes
@@ -53,7 +56,7 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 	}
 
 	id := &Identity{
-		NodeID: nodeID, ClusterID: clusterID, CA: x509.NewCertPool(),
+		NodeID: nodeID, ClusterID: clusterID, CA: x509.NewCertPool(), Authority: ca, key: key,
 		Certificate: tls.Certificate{Certificate: [][]byte{cert}, PrivateKey: k, Leaf: leaf},
 	}
 
@@ -82,8 +85,14 @@ func NewIdentity(nodeID, clusterID string, ca, cert, key []byte) (*Identity, err
 // Expires returns when the node's certificate expires.
 func (id *Identity) Expires() time.Time { return id.Certificate.Leaf.NotAfter }
 
+// PublicKey returns the member's public key in DER, as SubjectPublicKeyInfo.
+func (id *Identity) PublicKey() []byte { return id.Certificate.Leaf.RawSubjectPublicKeyInfo }
+
+// PrivateKey returns the key that was passed to [NewIdentity].
+func (id *Identity) PrivateKey() []byte { return id.key }
+
 // serverConfig returns the TLS configuration for incoming connections with mutual TLS.
-func (id *Identity) serverConfig() *tls.Config {
+func (p *Port) serverConfig(id *Identity) *tls.Config {
 	return &tls.Config{
 		MinVersion:             tls.VersionTLS13,
 		Certificates:           []tls.Certificate{id.Certificate},
@@ -91,7 +100,18 @@ func (id *Identity) serverConfig() *tls.Config {
 		ClientCAs:              id.CA,
 		NextProtos:             []string{protoRaft + compressedSuffix, protoCall + compressedSuffix, protoRaft, protoCall},
 		SessionTicketsDisabled: true, // so that every connection's certificate is verified
-		VerifyConnection:       func(cs tls.ConnectionState) error { return id.verify(cs, "", x509.ExtKeyUsageClientAuth) },
+		VerifyConnection: func(cs tls.ConnectionState) error {
+			from, err := credentialsOf(cs, id.ClusterID)
+			if err != nil {
+				return err
+			}
+
+			err = p.verify(from, "", x509.ExtKeyUsageClientAuth)
+			if errors.Is(err, errKeyRefused) && p.isRemoved(from.ID) {
+				return nil // it is told of its removal and nothing else, so that it stops serving
+			}
+			return err
+		},
 	}
 }
 
@@ -107,7 +127,7 @@ func (id *Identity) joinServerConfig() *tls.Config {
 
 // clientConfig returns the TLS configuration for an outgoing connection to a node or an agent. expect is the ID that
 // the other end must have, or "" for any.
-func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
+func (p *Port) clientConfig(id *Identity, proto, expect string, agent bool) *tls.Config {
 	role := serverRoleName(id.ClusterID)
 	if agent {
 		role = agentRoleName(id.ClusterID)
@@ -131,41 +151,20 @@ func (id *Identity) clientConfig(proto, expect string, agent bool) *tls.Config {
 			if agreed, _ := protocolOf(cs); agreed != proto {
 				return fmt.Errorf("the other end does not speak %s; check that the address is the cluster port of a Meridian node", proto)
 			}
-			if err := id.verify(cs, role, x509.ExtKeyUsageServerAuth); err != nil {
+
+			to, err := credentialsOf(cs, id.ClusterID)
+			if err != nil {
 				return err
 			}
-			if got, _, _ := memberOf(cs.PeerCertificates[0], id.ClusterID); expect != "" && got != expect {
-				return fmt.Errorf("node %s answers where node %s is expected; check that each node has its own cluster.advertise address", got, expect)
+			if err := p.verify(to, role, x509.ExtKeyUsageServerAuth); err != nil {
+				return err
+			}
+			if expect != "" && to.ID != expect {
+				return fmt.Errorf("node %s answers where node %s is expected; check that each node has its own cluster.advertise address", to.ID, expect)
 			}
 			return nil
 		},
 	}
-}
-
-// clockTolerance is how far outside its validity period a certificate is still accepted, because the issuer's or this
-// node's clock may be wrong. Removed members are rejected by ID, not by expiry.
-const clockTolerance = 24 * time.Hour
-
-// verify checks the peer's certificate against the cluster's authority, as TLS would but with clockTolerance, and
-// checks its role and cluster. name is a DNS name that it must have, or "".
-func (id *Identity) verify(cs tls.ConnectionState, name string, use x509.ExtKeyUsage) error {
-	if len(cs.PeerCertificates) == 0 {
-		return errors.New("the other end showed no certificate, so it cannot be verified as a cluster member")
-	}
-
-	cert, now := cs.PeerCertificates[0], time.Now()
-	if early := cert.NotBefore.Sub(now); early > 0 && early < clockTolerance {
-		now = cert.NotBefore
-	} else if late := now.Sub(cert.NotAfter); late > 0 && late < clockTolerance {
-		now = cert.NotAfter
-	}
-
-	if _, err := cert.Verify(x509.VerifyOptions{Roots: id.CA, DNSName: name, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{use}}); err != nil {
-		return err
-	}
-
-	_, _, err := memberOf(cert, id.ClusterID)
-	return err
 }
 
 // serverRoleName returns the DNS name that marks a certificate as a node's.

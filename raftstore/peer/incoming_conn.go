@@ -67,7 +67,7 @@ func (c *trackedConn) Close() error {
 // protocols in the ALPN result.
 type callConn struct {
 	net.Conn
-	caller caller // set only for incoming connections
+	caller Credentials // set only for incoming connections
 }
 
 // chanListener is a net.Listener that yields the connections which the port routes to it.

@@ -50,6 +50,10 @@ type JoinReply struct {
 	Certificate []byte          `json:"cert"`       // DER
 	ClusterKey  []byte          `json:"clusterKey"` // unseals the secrets in the state; not sent to agents
 	Members     []policy.Member `json:"members"`
+
+	// From feature.MemberKeys.
+	Roster  json.RawMessage `json:"roster,omitempty"`  // the members' public keys
+	OldKeys [][]byte        `json:"oldKeys,omitempty"` // as in policy.Cluster; not sent to agents
 }
 
 // JoinKey returns the verifier of a join token, which the cluster stores, sealed, instead of the token. Tokens should

@@ -47,6 +47,18 @@ func (s *Streams) Cut() {
 	}
 }
 
+// closeRefused closes the streams whose other end is no longer accepted.
+func (s *Streams) closeRefused() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for c := range s.conns {
+		if s.port.verdict(c.other) == KeyRefused {
+			c.abort()
+		}
+	}
+}
+
 // Mend allows streams again after Cut.
 func (s *Streams) Mend() {
 	s.mu.Lock()
@@ -119,12 +131,15 @@ func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 	_ = conn.NetConn().Close()
 }
 
-// add registers a stream. If the streams are cut, it closes the connection and returns nil.
+// add registers a stream. If the streams are cut or the other end is now refused, it closes the connection and returns nil.
 func (s *Streams) add(conn *tls.Conn, accepted bool) *stream {
-	c := &stream{Conn: withCompression(conn), socket: conn.NetConn(), owner: s, accepted: accepted}
+	other, err := credentialsOf(conn.ConnectionState(), s.port.Identity().ClusterID)
+	c := &stream{Conn: withCompression(conn), socket: conn.NetConn(), owner: s, other: other, accepted: accepted}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.connected.Err() != nil {
+
+	if err != nil || s.connected.Err() != nil || s.port.verdict(other) == KeyRefused {
 		c.abort()
 		return nil
 	}
@@ -137,6 +152,7 @@ type stream struct {
 	net.Conn
 	socket    net.Conn // below TLS
 	owner     *Streams
+	other     Credentials
 	accepted  bool
 	inMessage bool // a request has begun and is unanswered; only for accepted streams, which one goroutine uses
 	timer     *time.Timer

@@ -2,7 +2,11 @@ package peer
 
 import (
 	"errors"
+	"maps"
+	"net/netip"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/message"
@@ -10,6 +14,37 @@ import (
 
 // isRemoved reports whether a member was removed from the cluster.
 func (p *Port) isRemoved(id string) bool { return p.cfg.Refuse != nil && p.cfg.Refuse(id) }
+
+// RemovedCaller describes the last call that was made in the name of a removed member.
+type RemovedCaller struct {
+	ID   string
+	From netip.Addr
+	At   time.Time
+}
+
+// RemovedCallers returns the removed members that have called since the port was opened, sorted by ID.
+func (p *Port) RemovedCallers() []RemovedCaller {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.SortedFunc(maps.Values(p.removedCallers), func(a, b RemovedCaller) int { return strings.Compare(a.ID, b.ID) })
+}
+
+// noteRemovedCaller records and logs a call from a removed member.
+func (p *Port) noteRemovedCaller(id, addr string) {
+	if p.shouldLogRejection(id, time.Now()) {
+		p.log.Warn("rejected a call from a removed node", "id", id, "from", addr)
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if p.removedCallers == nil {
+		p.removedCallers = map[string]RemovedCaller{}
+	}
+
+	from, _ := netip.ParseAddrPort(addr) // the address of a TCP connection
+	p.removedCallers[id] = RemovedCaller{ID: id, From: from.Addr().Unmap(), At: time.Now()}
+}
 
 // NotMemberError returns the error sent to a removed member. Older nodes match its text and that of leftBehindError, so
 // neither may change.

@@ -30,15 +30,6 @@ const callPath = "/call/"
 // Handler serves a call. from is the ID of the calling node, taken from its certificate.
 type Handler func(ctx context.Context, from string, body []byte) ([]byte, error)
 
-// callerKey is the context key for the caller of an incoming call.
-type callerKey struct{}
-
-// caller identifies the other end of a connection, by its certificate.
-type caller struct {
-	id    string
-	agent bool
-}
-
 // calls is the port's RPC client and server. Calls are HTTP requests over mutual TLS.
 type calls struct {
 	port   *Port
@@ -186,19 +177,9 @@ func (e *unsentError) Unwrap() error { return e.err }
 
 // serveHTTP authorizes an incoming call and passes it to its handler.
 func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
-	from, _ := r.Context().Value(callerKey{}).(caller)
+	from := CallerOf(r.Context())
 	name, ok := strings.CutPrefix(r.URL.Path, callPath)
-	behind := c.port.cfg.Behind != nil && c.port.cfg.Behind(from.id)
-	switch {
-	case behind && name == callRejoin:
-	case behind:
-		writeError(w, leftBehindError(from.id))
-		return
-	case c.port.isRemoved(from.id):
-		if c.port.shouldLogRejection(from.id, time.Now()) {
-			c.port.log.Warn("rejected a call from a removed node", "id", from.id, "from", r.RemoteAddr)
-		}
-		writeError(w, NotMemberError(from.id))
+	if !c.authorize(w, r, name) {
 		return
 	}
 
@@ -217,12 +198,15 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 		writeError(w, apierr.Errorf(apierr.Invalid, "the call %q could not be read: %v", name, err))
 		return
 	}
-	if from.agent && !forAgents[name] {
-		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent (a member that only runs probes), and the call %q is for nodes only", from.id, name))
+	if !c.authorize(w, r, name) { // again, because the caller may have held back the body
+		return
+	}
+	if from.Agent && !forAgents[name] {
+		writeError(w, apierr.Errorf(apierr.Conflict, "%s is an agent (a member that only runs probes), and the call %q is for nodes only", from.ID, name))
 		return
 	}
 
-	answer, err := c.callHandler(r.Context(), fn, from.id, name, body)
+	answer, err := c.callHandler(r.Context(), fn, from.ID, name, body)
 	if err != nil {
 		writeError(w, err)
 		return
@@ -231,6 +215,29 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 	w.Header()["Content-Type"] = nil // no member reads these
 	w.Header()["Date"] = nil
 	_, _ = w.Write(answer) // the caller is gone if this fails
+}
+
+// authorize reports whether the caller is still a member, and otherwise sends it the reason.
+func (c *calls) authorize(w http.ResponseWriter, r *http.Request, name string) bool {
+	p, from := c.port, CallerOf(r.Context())
+	refused := p.verdict(from) == KeyRefused
+	behind := !refused && p.cfg.Behind != nil && p.cfg.Behind(from.ID)
+
+	switch {
+	case behind && name == callRejoin:
+		return true
+	case behind:
+		writeError(w, leftBehindError(from.ID))
+	case p.isRemoved(from.ID):
+		p.noteRemovedCaller(from.ID, r.RemoteAddr)
+		writeError(w, NotMemberError(from.ID))
+	case refused:
+		w.Header().Set("Connection", "close")
+		writeError(w, errKeyRefused)
+	default:
+		return true
+	}
+	return false
 }
 
 // callHandler calls fn, and converts a panic into the call's error.

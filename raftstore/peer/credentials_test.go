@@ -1,0 +1,119 @@
+package peer
+
+import (
+	"slices"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+// accepting returns an option for a port that accepts only the key of the identity in recorded.
+func accepting(recorded *atomic.Pointer[Identity]) func(*Config) {
+	return func(c *Config) {
+		c.Verify = func(from Credentials) KeyVerdict {
+			if from.Proves(recorded.Load().PublicKey()) {
+				return KeyProven
+			}
+			return KeyRefused
+		}
+	}
+}
+
+// successor returns an identity with a new key, which id has endorsed.
+func successor(t *testing.T, a *Authority, id *Identity) *Identity {
+	t.Helper()
+	next := newTestIdentity(t, a, id.NodeID)
+	if err := id.Endorse(next); err != nil {
+		t.Fatal(err)
+	}
+	return next
+}
+
+func TestRecordedKeys(t *testing.T) {
+	old, other := must(NewAuthority("c1")), must(NewAuthority("c1"))
+	first := newTestIdentity(t, old, "n2")
+	second := successor(t, old, first)
+	third := successor(t, other, second)
+	fourth := successor(t, other, third)
+
+	copied := newTestIdentity(t, old, "n2")
+	copied.Certificate.Certificate = slices.Concat(copied.Certificate.Certificate, third.Endorsements())
+	spliced := successor(t, old, newTestIdentity(t, old, "n2"))
+	spliced.Certificate.Certificate = slices.Concat(spliced.Certificate.Certificate[:2], second.Endorsements())
+
+	var recorded atomic.Pointer[Identity]
+	recorded.Store(second)
+	judge := startPort(t, newTestIdentity(t, old, "n1"), accepting(&recorded))
+	judge.Handle("echo", echo)
+
+	for name, tt := range map[string]struct {
+		id   *Identity
+		want bool
+	}{
+		"the recorded key":                      {second, true},
+		"its successor, from another authority": {third, true},
+		"two rekeys later":                      {fourth, true},
+		"the replaced key":                      {first, false},
+		"a successor of the replaced key":       {successor(t, old, first), false},
+		"only the authority's signature":        {newTestIdentity(t, old, "n2"), false},
+		"another's endorsements":                {copied, false},
+		"an endorsement by another key":         {spliced, false},
+	} {
+		p := startPort(t, tt.id, func(c *Config) { c.Verify = func(Credentials) KeyVerdict { return KeyProven } })
+		p.Handle("echo", echo)
+
+		if _, err := p.Call(t.Context(), judge.Addr().String(), "echo", nil); (err == nil) != tt.want {
+			t.Errorf("%s as the client: error = %v, want success = %v", name, err, tt.want)
+		}
+		if _, err := judge.Call(t.Context(), p.Addr().String(), "echo", nil); (err == nil) != tt.want || IsUntrusted(err) == tt.want {
+			t.Errorf("%s as the server: error = %v, want success = %v", name, err, tt.want)
+		}
+	}
+}
+
+func TestOpenConnectionsLoseTrust(t *testing.T) {
+	a := must(NewAuthority("c1"))
+	stolen := newTestIdentity(t, a, "n2")
+
+	var recorded atomic.Pointer[Identity]
+	recorded.Store(stolen)
+	judge, thief := startPort(t, newTestIdentity(t, a, "n1"), accepting(&recorded)), startPort(t, stolen)
+	judge.Handle("echo", echo)
+	thief.Handle("echo", echo)
+
+	must(thief.Call(t.Context(), judge.Addr().String(), "echo", nil))
+	must(judge.Call(t.Context(), thief.Addr().String(), "echo", nil))
+	must(thief.Streams().Dial("n1", judge.Addr().String(), time.Minute))
+	incoming := must(judge.Streams().Accept(t.Context()))
+	outgoing := must(judge.Streams().Dial("n2", thief.Addr().String(), time.Minute))
+
+	recorded.Store(successor(t, a, stolen))
+	judge.Reverify()
+
+	_, callIn := thief.Call(t.Context(), judge.Addr().String(), "echo", nil)
+	_, callOut := judge.Call(t.Context(), thief.Addr().String(), "echo", nil)
+	_, streamIn := incoming.Write([]byte("x"))
+	_, streamOut := outgoing.Write([]byte("x"))
+	if errs := []error{callIn, callOut, streamIn, streamOut}; slices.Contains(errs, nil) {
+		t.Errorf("calls and streams in each direction gave %v, want four errors", errs)
+	}
+}
+
+// A node that may not rejoin any more learns that it was removed, although its key is no longer recorded.
+func TestRemovedKeyIsTold(t *testing.T) {
+	a := must(NewAuthority("c1"))
+	judge := startPort(t, newTestIdentity(t, a, "n1"), func(c *Config) {
+		c.Verify = func(Credentials) KeyVerdict { return KeyRefused }
+		c.Refuse = func(id string) bool { return id == "n2" }
+		c.Behind = c.Refuse
+	})
+	judge.Handle(callRejoin, echo)
+
+	_, err := startPort(t, newTestIdentity(t, a, "n2")).Call(t.Context(), judge.Addr().String(), callRejoin, nil)
+	if !IsRemoved(err, "n2") {
+		t.Errorf("error = %v, want that n2 was removed", err)
+	}
+	if got := judge.RemovedCallers(); len(got) != 1 || got[0].ID != "n2" || !got[0].From.IsLoopback() {
+		t.Errorf("RemovedCallers = %v, want n2 from loopback", got)
+	}
+}
