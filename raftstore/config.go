@@ -81,6 +81,10 @@ type Config struct {
 	OnCommit  func(Commit)
 	OnRestore func(*policy.State)
 
+	// Usable reports whether State may go from current to next. If not, a hold begins, which Release ends only once
+	// Usable agrees. It runs on Raft's goroutine, and must be fast. Nil accepts every state.
+	Usable func(current, next *policy.State) bool
+
 	// OnLost is called when this node's Raft log or votes are irrecoverably lost, so that it must not vote under
 	// ServerID again. State stays available.
 	OnLost func(error)

@@ -101,7 +101,14 @@ func (s *Store) prepareTerm(inst *instance, lt *leaderTerm) {
 		}
 	}
 
-	s.holder.release() // a leader must decide on the newest state
+	for !s.holder.release() { // a leader must decide on the newest state
+		select {
+		case <-time.After(100 * time.Millisecond):
+		case <-lt.ctx.Done():
+			return
+		}
+	}
+
 	s.startTermClock(lt)
 	close(lt.ready)
 	s.changed.fire()

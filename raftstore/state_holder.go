@@ -17,6 +17,7 @@ type stateHolder struct {
 	log        *slog.Logger
 	onCommit   func(Commit)
 	onRestore  func(*policy.State)
+	usable     func(current, next *policy.State) bool
 	state      atomic.Pointer[policy.State]
 	clocks     func() ClockReading
 	timekeeper *Timekeeper
@@ -33,6 +34,10 @@ type stateHolder struct {
 func newStateHolder(cfg Config) *stateHolder {
 	h := &stateHolder{
 		log: cfg.Logger, onCommit: cfg.OnCommit, onRestore: cfg.OnRestore, watchers: map[chan struct{}]struct{}{}, clocks: cfg.Clocks, held: cfg.Hold,
+		usable: cfg.Usable,
+	}
+	if h.usable == nil {
+		h.usable = func(_, _ *policy.State) bool { return true }
 	}
 	if h.clocks == nil {
 		h.clocks = newClockReader()
@@ -61,7 +66,7 @@ func (h *stateHolder) advance(prev *policy.State, c Commit) {
 	h.publishMu.Lock()
 	defer h.publishMu.Unlock()
 
-	if h.held || h.state.Load() != prev {
+	if h.held || h.state.Load() != prev || !h.usable(prev, c.State) {
 		h.restoreLocked(c.State)
 		return
 	}
@@ -87,8 +92,9 @@ func (h *stateHolder) hold() {
 	h.held = true
 }
 
-// release ends a hold, and publishes the newest state that arrived during it.
-func (h *stateHolder) release() {
+// release ends a hold, and publishes the newest state that arrived during it. The hold goes on if that state is not
+// usable yet.
+func (h *stateHolder) release() (ended bool) {
 	h.publishMu.Lock()
 	defer h.publishMu.Unlock()
 	s := h.pending
@@ -97,6 +103,7 @@ func (h *stateHolder) release() {
 		h.restoreLocked(s)
 	}
 	h.notifyWatchers()
+	return !h.held
 }
 
 // isHeld reports whether a call to hold is in effect.
@@ -132,6 +139,7 @@ func (h *stateHolder) restoreLocked(s *policy.State) {
 		return // a replay of entries that are already published
 	}
 
+	h.held = h.held || !h.usable(published, s)
 	if h.held {
 		if h.pending == nil || h.pending.Position().Before(next) { // a reopened Raft may replay older states
 			h.pending = s

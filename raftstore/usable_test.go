@@ -1,0 +1,31 @@
+package raftstore
+
+import (
+	"log/slog"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+func TestUnusableStateIsHeld(t *testing.T) {
+	usable := false
+	var journalled uint64
+	h := newStateHolder(Config{
+		Logger:    slog.New(slog.DiscardHandler),
+		Usable:    func(_, _ *policy.State) bool { return usable },
+		OnCommit:  func(c Commit) { journalled = c.Index },
+		OnRestore: func(s *policy.State) { journalled = s.Index },
+	})
+
+	next := policy.NewState()
+	next.Index = 1
+	h.advance(h.state.Load(), Commit{Index: 1, State: next})
+	if h.release() || h.state.Load() == next || journalled != 0 {
+		t.Fatal("a state was published before it was usable")
+	}
+
+	usable = true
+	if !h.release() || h.state.Load() != next || journalled != 1 {
+		t.Error("the state was not published once it was usable")
+	}
+}
