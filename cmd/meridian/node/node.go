@@ -32,6 +32,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rekey"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/reload"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
@@ -42,6 +43,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/traffic"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
@@ -119,6 +121,8 @@ type Node struct {
 	port         *peer.Port
 	peers        *rpc.Client
 	members      *membership.Manager
+	trust        *trust.Keeper
+	keyring      *rekey.Keyring
 	leaders      *membership.LeaderTracker
 	freshness    *freshness.Tracker
 	stranded     *stranded.Guard

@@ -25,6 +25,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/metrics"
@@ -268,8 +269,9 @@ func (n *Node) openListeners() (err error) {
 	}
 	n.apiListeners.OpenUnix(n.dir.Path(policy.SocketName), n.log)
 
+	n.trust = &trust.Keeper{Dir: n.dir, Log: n.log}
 	n.port, err = peer.New(peer.Config{
-		Listener: n.clusterListener, Logger: n.log,
+		Listener: n.clusterListener, Logger: n.log, Verify: n.trust.Verify,
 		Refuse: func(id string) bool { return find.IsRemoved(n.State(), id) },
 		Behind: func(id string) bool { return find.IsLeftBehind(n.State(), id) },
 		Agent:  func(addr string) bool { return find.IsAgentAddr(n.State(), addr) },

@@ -50,11 +50,11 @@ func TestMemberRejoinsWithCertificate(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			_, csr, err := n2.dir.CertificateRequest(id)
+			csr, err := peer.NewRequest(n2.port.Identity().PrivateKey(), id)
 			if err != nil {
 				t.Fatal(err)
 			}
-			if _, err := n1.members.HandleRejoin(t.Context(), old.ID, peer.JoinRequest{NodeID: id, NodeLabel: "ns2", ClusterAddr: old.Cluster, DNS: old.DNS, Feature: old.Feature, CSR: csr}); err != nil {
+			if _, err := n1.members.HandleRejoin(t.Context(), credentialsOf(n2), peer.JoinRequest{NodeID: id, NodeLabel: "ns2", ClusterAddr: old.Cluster, DNS: old.DNS, Feature: old.Feature, CSR: csr}); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -104,10 +104,10 @@ func TestRejoinIsRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := n1.members.HandleRejoin(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns2", ClusterAddr: "192.0.2.1:7300", Feature: feature.Latest - 1, CSR: csr}); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "feature level") {
+	if _, err := n1.members.HandleRejoin(t.Context(), credentialsOf(n2), peer.JoinRequest{NodeID: "x1", NodeLabel: "ns2", ClusterAddr: "192.0.2.1:7300", Feature: feature.Latest - 1, CSR: csr}); apierr.KindOf(err) != apierr.Conflict || !strings.Contains(err.Error(), "feature level") {
 		t.Errorf("a node of an earlier version than the cluster needs: %v", err)
 	}
-	if _, err := n1.members.HandleRejoin(t.Context(), old, peer.JoinRequest{NodeID: "x1", NodeLabel: "ns3", ClusterAddr: "192.0.2.1:7300", Feature: feature.Latest, CSR: csr}); apierr.KindOf(err) == "" {
+	if _, err := n1.members.HandleRejoin(t.Context(), credentialsOf(n2), peer.JoinRequest{NodeID: "x1", NodeLabel: "ns3", ClusterAddr: "192.0.2.1:7300", Feature: feature.Latest, CSR: csr}); apierr.KindOf(err) == "" {
 		t.Errorf("it takes the label of another: %v", err)
 	}
 	if m, _ := nodetest.MemberOf(n1, "ns2"); m.ID != old || !m.Voter {
@@ -147,4 +147,10 @@ func TestDeletedDataDirectory(t *testing.T) {
 	}
 	n2, _ := restartNode(t, cfgs[1])
 	nodetest.Eventually(t, "it serves its journal", func() bool { return n2.Ready() == nil && n2.State().Secrets.Has("s0") })
+}
+
+// credentialsOf returns what a node proves when it calls another.
+func credentialsOf(n *Node) peer.Credentials {
+	id := n.port.Identity()
+	return peer.Credentials{ID: id.NodeID, Keys: [][]byte{id.PublicKey()}}
 }

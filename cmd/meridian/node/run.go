@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rekey"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/requests"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -97,6 +98,8 @@ func (n *Node) Run(ctx context.Context) error {
 	})
 	work.Go(func() error { return n.members.RunMaintenance(workCtx) })
 	work.Go(func() error { return n.signing.RunClock(workCtx) })
+	work.Go(func() error { return n.trust.Run(workCtx) })
+	work.Go(func() error { return n.keyring.Run(workCtx) })
 	work.Go(func() error { return n.members.RunDiscovery(workCtx) })
 	work.Go(func() error { return n.members.RunCopyCheck(workCtx) })
 	work.Go(func() error { return n.dnsReach.Run(workCtx) })
@@ -267,6 +270,10 @@ func (n *Node) lead(ctx context.Context, store *raftstore.Store) {
 	duties.Go(func() { transfers.RaiseSerials(ctx, term, n.dns.SigningTime, n.yield) })
 	duties.Go(func() { n.entryPoints.Run(ctx) })
 	duties.Go(func() { n.signing.RunRollovers(ctx, term) })
+	duties.Go(func() {
+		duty := rekey.Duty{Term: term, Dir: n.dir, Silence: n.vantage.Reports.Silence}
+		duty.Run(ctx)
+	})
 	duties.Go(func() { leader.RunShedding(ctx, term, n.publisher.Snapshot) })
 	duties.Go(func() {
 		_ = timing.Every(ctx, hostnames.ResolveInterval, func() { n.hostnames.CommitResolutions(ctx, term) })

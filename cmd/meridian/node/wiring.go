@@ -44,6 +44,7 @@ import (
 func (n *Node) connect() {
 	n.connectNotifier()
 	n.connectCluster()
+	n.connectKeys()
 	n.connectReporting()
 	n.connectStops()
 	n.connectAlerting()
@@ -78,7 +79,7 @@ func (n *Node) connectCluster() {
 		Leaders: n.leaders, Log: n.log, Registry: n.registry, Validated: &n.validated,
 		SavedAhead: raftstore.SavedClockAhead(n.dir.Path(datadir.RaftDir)), OnState: n.applyState,
 		OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes,
-		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit,
+		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit, Trust: n.trust,
 	})
 
 	n.connectIsland()

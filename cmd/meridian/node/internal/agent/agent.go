@@ -25,6 +25,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/restart"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -59,6 +60,7 @@ type Agent struct {
 	registry       *prometheus.Registry
 	dir            *datadir.Dir
 	port           *peer.Port
+	trust          *trust.Keeper
 	cluster        net.Listener
 	statusListener net.Listener // serves /healthz, /readyz and /metrics; nil without api.listen
 	prober         *probes.Prober
@@ -116,9 +118,13 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 		}
 	}
 
-	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log}); err != nil {
+	a.trust = &trust.Keeper{Dir: a.dir, Log: a.log, Addrs: a.nodeAddrs, Removed: a.isRemoved, Refused: a.logRefusal}
+	if a.port, err = peer.New(peer.Config{Listener: a.cluster, Logger: a.log, Verify: a.trust.Verify}); err != nil {
 		return nil, err
 	}
+
+	a.trust.Port = a.port
+	a.trust.Load()
 
 	a.crashes = crashloop.New(cfg.DataDir, a.log)
 	if a.prober, a.references, err = vantage.NewProber(cfg, a.crashes, a.secret, a.steeredNames, nil, nil, a.log, a.registry); err != nil {
@@ -206,6 +212,7 @@ func (a *Agent) Run(outer context.Context) error {
 		work.Go(func() error { return a.runReporter(ctx) })
 		work.Go(func() error { return alarms.LogStalls(ctx, a.log, a.stalls) })
 		work.Go(func() error { return a.runMaintenance(ctx) })
+		work.Go(func() error { return a.trust.Run(ctx) })
 		defer a.requests.Wait()
 		return timing.Every(ctx, assignmentInterval, func() { a.pollAssignment(ctx) })
 	})

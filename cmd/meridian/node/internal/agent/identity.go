@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/membership"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -29,6 +30,10 @@ func (a *Agent) ownRecord() policy.Member {
 
 // obtainIdentity loads the agent's identity, or obtains one by joining the cluster.
 func (a *Agent) obtainIdentity(ctx context.Context) error {
+	if err := a.repairIdentity(); err != nil {
+		return err
+	}
+
 	id, err := a.dir.Read(datadir.NodeIDFile)
 	if err != nil {
 		return err
@@ -59,6 +64,32 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 	})
 }
 
+// repairIdentity restores the agent's key and certificate from their copy, if they are damaged or half replaced.
+func (a *Agent) repairIdentity() error {
+	stored, damage := a.dir.LoadIdentity("")
+	copied := a.dir.CopiedIdentity()
+	if stored != nil || copied == nil {
+		return nil
+	}
+
+	a.log.Warn("the key or certificate of the cluster port was damaged; replacing the files", "error", damage)
+	return a.dir.RepairIdentity(copied)
+}
+
+// isRemoved reports whether a node has reported this agent's removal.
+func (a *Agent) isRemoved() bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	return a.removed
+}
+
+// logRefusal logs the remedy for an agent that cannot authenticate with any node. Unlike a node, it does not join again
+// by itself, because it could not tell the cluster from somebody who has stolen its token's verifier.
+func (a *Agent) logRefusal(context.Context) {
+	a.log.Error("this agent and the nodes that it reaches do not accept each other's keys. "+
+		"Start it with an empty data directory and a new token in MERIDIAN_TOKEN", "dataDir", a.cfg.DataDir)
+}
+
 // joinAt makes one attempt to join through the node at addr, and stores the certificate that it issues.
 func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 	key, csr, err := datadir.NewKeyAndRequest(id)
@@ -73,7 +104,7 @@ func (a *Agent) joinAt(ctx context.Context, addr, id string) error {
 	if err != nil {
 		return err
 	}
-	if err := a.dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, nil); err != nil {
+	if err := a.trust.Joined(id, key, reply); err != nil {
 		return err
 	}
 	if err := a.loadIdentity(id); err != nil {
@@ -167,9 +198,8 @@ func (a *Agent) tryEachNode(ctx context.Context, operation string, do func(ctx c
 
 // renewCertificate has the node at addr issue a new certificate, and starts using it.
 func (a *Agent) renewCertificate(ctx context.Context, addr string) error {
-	next, err := a.dir.RenewCertificate(*a.id.Load(), func(csr []byte) ([]byte, error) { return a.port.Call(ctx, addr, "renew", csr) })
-	if err == nil {
-		a.port.SetIdentity(next)
-	}
-	return err
+	return a.trust.Renew(func(csr []byte) (trust.Certificate, error) {
+		cert, err := a.port.Call(ctx, addr, "renew", csr)
+		return trust.Certificate{CA: a.port.Identity().Authority, Leaf: cert}, err
+	})
 }

@@ -21,7 +21,7 @@ func (d *Dir) ApplyEnrollment() error {
 		return nil
 	}
 
-	for _, part := range []string{RaftDir, JournalDir, ClusterKeyFile, TokenFile, PassphraseFile, TLSDir} {
+	for _, part := range []string{RaftDir, JournalDir, ClusterKeyFile, TokenFile, PassphraseFile, RosterFile, identityFile, TLSDir} {
 		if !enrolled.Has(part) {
 			continue
 		}

@@ -21,8 +21,10 @@ const (
 	certFile       = "tls/node.crt"
 	caFile         = "tls/ca.crt"
 	ClusterIDFile  = "tls/cluster-id"
-	NodeIDFile     = "tls/node-id" // the ID that the certificate was issued to
-	NextIDFile     = "join-id"     // the ID under which this node is trying to join
+	NodeIDFile     = "tls/node-id"   // the ID that the certificate was issued to
+	identityFile   = "identity.json" // a copy of the files in TLSDir
+	RosterFile     = "members.json"  // the members' public keys
+	NextIDFile     = "join-id"       // the ID under which this node is trying to join
 	ClusterKeyFile = "cluster.key"
 	spareKeysFile  = "spare.keys" // further cluster keys, during a rekey
 	TokenFile      = "admin.token"
@@ -60,7 +62,7 @@ type Dir struct {
 	mu         sync.RWMutex
 	clusterKey []byte // nil until the node has joined, or while the key must be fetched from a peer
 	spareKeys  [][]byte
-	keyFiles   sync.Mutex // held while the spare keys are written
+	keyFiles   sync.Mutex // held while keys are written
 }
 
 // New returns the data directory at path, without reading or creating it.

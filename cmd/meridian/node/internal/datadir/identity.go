@@ -22,50 +22,47 @@ func (d *Dir) LoadIdentity(id string) (*peer.Identity, error) {
 		}
 	}
 
-	return peer.NewIdentity(id, string(parts[0]), parts[1], parts[2], parts[3])
+	identity, err := peer.NewIdentity(id, string(parts[0]), parts[1], parts[2], parts[3])
+	if err != nil {
+		return nil, err
+	}
+
+	identity.SetEndorsements(d.readCopy().Endorsements)
+	return identity, nil
 }
 
-// SaveIdentity saves a member's certificates and keys. The cluster ID is written last, because the rest is ignored
-// without it.
+// SaveIdentity saves a member's certificates and key, and the cluster key unless seal is nil.
 func (d *Dir) SaveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte) error {
-	for _, f := range []struct {
-		name string
-		data []byte // nil to skip the file
-	}{{caFile, ca}, {keyFile, key}, {ClusterKeyFile, seal}, {certFile, cert}, {NodeIDFile, []byte(nodeID)}, {ClusterIDFile, []byte(clusterID)}} {
-		if f.data == nil {
-			continue
-		}
-		if err := d.Write(f.name, f.data); err != nil {
+	id, err := peer.NewIdentity(nodeID, clusterID, ca, cert, key)
+	if err != nil {
+		return err
+	}
+
+	if seal != nil {
+		if err := d.UseKey(seal); err != nil {
 			return fmt.Errorf("saving the node's keys: %w", err)
 		}
 	}
 
-	if seal != nil {
-		d.SetKey(seal)
-	}
-	return nil
+	id.SetEndorsements(d.readCopy().Endorsements)
+	return d.StoreIdentity(id)
 }
 
-// RenewCertificate has issue sign a new certificate for the existing key, saves it, and returns the new identity.
-func (d *Dir) RenewCertificate(id string, issue func(csr []byte) ([]byte, error)) (*peer.Identity, error) {
-	key, err := d.Read(keyFile)
-	if err != nil {
-		return nil, err
+// StoreIdentity saves an identity. The copy is written first, so that it can repair the other files after a crash.
+func (d *Dir) StoreIdentity(id *peer.Identity) error {
+	if err := d.CopyIdentity(id); err != nil {
+		return fmt.Errorf("saving the node's keys: %w", err)
 	}
 
-	csr, err := peer.NewRequest(key, id)
-	if err != nil {
-		return nil, err
+	for _, f := range []struct {
+		name string
+		data []byte
+	}{{caFile, id.Authority}, {keyFile, id.PrivateKey()}, {certFile, id.Certificate.Leaf.Raw}, {NodeIDFile, []byte(id.NodeID)}, {ClusterIDFile, []byte(id.ClusterID)}} {
+		if err := d.Write(f.name, f.data); err != nil {
+			return fmt.Errorf("saving the node's keys: %w", err)
+		}
 	}
-
-	cert, err := issue(csr)
-	if err != nil {
-		return nil, err
-	}
-	if err := d.Write(certFile, cert); err != nil {
-		return nil, err
-	}
-	return d.LoadIdentity(id)
+	return nil
 }
 
 // ReadID returns the member ID in a file, or "" if the file is missing or malformed.
@@ -92,19 +89,6 @@ func (d *Dir) ReserveID() (string, error) {
 	}
 	id := RandomID()
 	return id, d.Write(NextIDFile, []byte(id))
-}
-
-// CertificateRequest returns a key and a certificate request for a new member ID. A node that has a certificate keeps
-// its key, so that a crash between writing the two files leaves a valid pair.
-func (d *Dir) CertificateRequest(id string) (key, csr []byte, err error) {
-	if was, _ := d.LoadIdentity(""); was == nil {
-		return NewKeyAndRequest(id)
-	}
-	if key, err = d.Read(keyFile); err != nil {
-		return nil, nil, err
-	}
-	csr, err = peer.NewRequest(key, id)
-	return key, csr, err
 }
 
 // NewKeyAndRequest generates a private key and a certificate request for the given member ID.

@@ -75,7 +75,7 @@ func TestDataDirFiles(t *testing.T) {
 		}
 		return nil
 	})
-	if err != nil || files != 7 {
+	if err != nil || files != 8 {
 		t.Errorf("%d files, %v", files, err)
 	}
 

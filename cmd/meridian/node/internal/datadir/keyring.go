@@ -76,7 +76,10 @@ func (d *Dir) rememberKey(key []byte) {
 func (d *Dir) AddKey(key []byte) error {
 	d.keyFiles.Lock()
 	defer d.keyFiles.Unlock()
+	return d.addKey(key)
+}
 
+func (d *Dir) addKey(key []byte) error {
 	saved, _ := d.Read(spareKeysFile) // an unreadable file is replaced
 	if !bytes.Contains(saved, key) {
 		if err := d.Write(spareKeysFile, slices.Concat(key, saved)); err != nil {
@@ -90,8 +93,11 @@ func (d *Dir) AddKey(key []byte) error {
 
 // UseKey saves key as the cluster key, and keeps the previous one as a spare.
 func (d *Dir) UseKey(key []byte) error {
+	d.keyFiles.Lock()
+	defer d.keyFiles.Unlock()
+
 	if previous := d.Key(); previous != nil && !bytes.Equal(previous, key) {
-		if err := d.AddKey(previous); err != nil {
+		if err := d.addKey(previous); err != nil {
 			return err
 		}
 	}
@@ -129,9 +135,15 @@ func (d *Dir) KeyFor(authorityKey []byte) []byte {
 
 // OldKeys returns the cluster keys that rekeys have replaced, oldest first. They open old backups.
 func (d *Dir) OldKeys(s *policy.State) (keys [][]byte) {
-	for _, sealed := range s.Cluster.OldKeys {
-		if key, err := d.Unseal(policy.OldKeySealName, sealed); err == nil {
-			keys = append(keys, key)
+	return d.UnsealKeys(s.Cluster.OldKeys)
+}
+
+// UnsealKeys unseals a list like policy.Cluster.OldKeys. During a rekey, the last of them seals the others.
+func (d *Dir) UnsealKeys(list [][]byte) (keys [][]byte) {
+	for _, sealed := range slices.Backward(list) {
+		known := WithKey(nil, slices.Concat(d.keys(), keys)...)
+		if key, err := known.Unseal(policy.OldKeySealName, sealed); err == nil {
+			keys = slices.Insert(keys, 0, key)
 		}
 	}
 	return keys

@@ -24,7 +24,7 @@ func (d *Dir) ApplyRecovery() error {
 		return nil
 	}
 
-	for _, part := range []string{RaftDir, TLSDir, JournalDir} {
+	for _, part := range []string{RaftDir, identityFile, TLSDir, JournalDir} {
 		if _, err := os.Stat(recovered.Path(part)); errors.Is(err, os.ErrNotExist) {
 			continue // already moved
 		}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -32,7 +33,7 @@ func (m *Manager) joinKeys() [][]byte {
 
 // handleJoin serves the join request of a member that has proved it knows a token.
 func (m *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
-	reply, err := m.admit(ctx, r, "")
+	reply, err := m.admit(ctx, r, peer.Credentials{})
 	if err == nil {
 		m.noteTokenUse(ctx, r.Key)
 	}
@@ -59,9 +60,9 @@ func (m *Manager) noteTokenUse(ctx context.Context, verifier []byte) {
 	}
 }
 
-// admit adds a member and issues its certificate. A node is a non-voter until it has caught up. from is the old ID of a
-// rejoining node, proved by its certificate, or "".
-func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (peer.JoinReply, error) {
+// admit adds a member and issues its certificate. A node is a non-voter until it has caught up. former holds the
+// credentials of a rejoining node, and is empty for a member that joins with a token.
+func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Credentials) (peer.JoinReply, error) {
 	store := m.store.Load()
 	if store == nil {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
@@ -79,7 +80,12 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	}, s.Feature)
 	next.Witness = r.Witness // refused below its level, because drains would wait for it
 
-	body := change.PutMember{Member: next}
+	proof, err := m.joinProof(s, r, former)
+	if err != nil {
+		return peer.JoinReply{}, err
+	}
+
+	body := change.PutMember{Member: next, Proof: proof}
 	if err := next.Check(); err != nil {
 		return peer.JoinReply{}, err
 	}
@@ -94,7 +100,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 	}
 
 	for id, member := range s.Members.All {
-		if id == r.NodeID || id == from || (member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID) {
+		if id == r.NodeID || id == former.ID || (member.Node != r.NodeLabel && member.Node != replacedLabelPrefix+r.NodeID) {
 			continue
 		}
 		if member.Agent != r.Agent {
@@ -120,38 +126,36 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, from string) (p
 		}
 	}
 
-	authority, err := m.authority(s, nil)
+	cert, err := m.issue(s, next, r.CSR)
 	if err != nil {
 		return peer.JoinReply{}, err
 	}
 
-	issue := authority.Issue
-	if r.Agent {
-		issue = authority.IssueAgent
-	}
-
-	cert, err := issue(r.CSR, r.NodeID)
-	if err != nil {
-		return peer.JoinReply{}, err
-	}
-
-	if was, ok := s.Members.Get(from); ok {
+	if was, ok := s.Members.Get(former.ID); ok {
 		if err := m.demoteVoter(ctx, was, r.NodeID); err != nil {
 			return peer.JoinReply{}, err
 		}
 	}
 
-	if _, err := store.Propose(ctx, change.Change{Actor: actor, Body: body}); err != nil {
+	out, err := store.Propose(ctx, change.Change{Actor: actor, Body: body})
+	if err != nil {
 		return peer.JoinReply{}, err
 	}
+	if err := store.Wait(ctx, out.Index); err != nil {
+		return peer.JoinReply{}, err
+	}
+
+	m.Trust.Update(trust.RosterOf(store.State()))
+	reply := peer.JoinReply{ClusterID: s.Cluster.ID, CA: cert.CA, Certificate: cert.Leaf, Roster: m.Trust.Roster().Encode()}
 	if r.Agent {
-		return peer.JoinReply{ClusterID: s.Cluster.ID, CA: s.Cluster.CA, Certificate: cert}, nil
+		return reply, nil
 	}
 	if err := store.AddNonvoter(ctx, next.ID, next.Cluster); err != nil {
 		return peer.JoinReply{}, err
 	}
 
-	reply := peer.JoinReply{ClusterID: s.Cluster.ID, CA: s.Cluster.CA, Certificate: cert, ClusterKey: m.Dir.Key()}
+	reply.ClusterKey = m.Dir.KeyFor(s.Cluster.CAKey)
+	reply.OldKeys = s.Cluster.OldKeys
 	for _, member := range store.State().Members.All {
 		reply.Members = append(reply.Members, member)
 	}

@@ -146,6 +146,7 @@ func (m *Manager) bootstrapCluster() (*change.Change, error) {
 				CA:          authority.Certificate,
 				CAKey:       sealedCA,
 				JoinKeys:    map[string][]byte{record.ID: joinKey},
+				MemberKeys:  map[string]policy.MemberKey{id: {Public: identity.PublicKey()}},
 				Geolocation: policy.GeolocationSubdivisions,
 			},
 			Member: member, Token: record, Feature: feature.Latest,

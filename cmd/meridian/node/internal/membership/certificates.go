@@ -2,12 +2,14 @@ package membership
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -51,31 +53,68 @@ func (m *Manager) RenewCertificate(ctx context.Context, now time.Time) error {
 		return err
 	}
 
-	next, err := m.Dir.RenewCertificate(id.NodeID, func(csr []byte) ([]byte, error) { return authority.Issue(csr, id.NodeID) })
+	err = m.Trust.Renew(func(csr []byte) (trust.Certificate, error) {
+		cert, err := authority.Issue(csr, id.NodeID)
+		return trust.Certificate{CA: authority.Certificate, Leaf: cert}, err
+	})
 	if err != nil {
 		return err
 	}
 
-	m.Port.SetIdentity(next)
-	m.Log.Info("this node has renewed its cluster certificate", "expires", next.Expires())
+	m.Log.Info("this node has renewed its cluster certificate", "expires", m.Port.Identity().Expires())
 	return nil
 }
 
-// HandleRenewAgent serves an agent's request for a new certificate. Unlike a node, an agent cannot issue its own.
-func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
-	s := m.State()
-	if member, ok := s.Members.Get(from); !ok || !member.Agent {
-		return nil, apierr.Errorf(apierr.Conflict, "%s is not an agent of this cluster", from)
-	}
-	if _, err := m.CheckClock(ctx); err != nil {
-		return nil, err
+// issue signs a member's certificate request with the authority of a state.
+func (m *Manager) issue(s *policy.State, member policy.Member, csr []byte) (trust.Certificate, error) {
+	authority, err := m.authority(s, nil)
+	if err != nil {
+		return trust.Certificate{}, err
 	}
 
-	authority, err := m.authority(s, nil)
+	sign := authority.Issue
+	if member.Agent {
+		sign = authority.IssueAgent
+	}
+
+	cert, err := sign(csr, member.ID)
+	return trust.Certificate{CA: authority.Certificate, Leaf: cert}, err
+}
+
+// certify issues a new certificate to an existing member.
+func (m *Manager) certify(ctx context.Context, id string, csr []byte) (trust.Certificate, error) {
+	member, ok := m.State().Members.Get(id)
+	if !ok {
+		return trust.Certificate{}, apierr.Errorf(apierr.Conflict, "%s is not a member of this cluster", id)
+	}
+	if _, err := m.CheckClock(ctx); err != nil {
+		return trust.Certificate{}, err
+	}
+	return m.issue(m.State(), member, csr)
+}
+
+// HandleRenewAgent serves an agent's yearly request for a new certificate, in the form that all releases know.
+func (m *Manager) HandleRenewAgent(ctx context.Context, from string, csr []byte) ([]byte, error) {
+	if member, _ := m.State().Members.Get(from); !member.Agent {
+		return nil, apierr.Errorf(apierr.Conflict, "%s is not an agent of this cluster", from)
+	}
+
+	cert, err := m.certify(ctx, from, csr)
+	return cert.Leaf, err
+}
+
+// HandleCertify serves [trust.CallCertify].
+func (m *Manager) HandleCertify(ctx context.Context, from string, body []byte) ([]byte, error) {
+	var csr []byte
+	if err := json.Unmarshal(body, &csr); err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	}
+
+	cert, err := m.certify(ctx, from, csr)
 	if err != nil {
 		return nil, err
 	}
-	return authority.IssueAgent(csr, from)
+	return json.Marshal(cert)
 }
 
 // maxClockError is how far off a clock may be and still issue certificates. Earlier releases refuse certificates from

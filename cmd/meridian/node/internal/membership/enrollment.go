@@ -15,6 +15,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -160,7 +161,7 @@ func (e *Enrollment) Join(ctx context.Context, addr, token string, retrying func
 
 	dir := datadir.New(e.Config.DataDir)
 	return nodes, errors.Join(
-		dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey),
+		trust.SaveJoin(dir, id, key, reply),
 		raftstore.CreateLog(dir.Path(datadir.RaftDir)), // or the node would think that it has lost its votes
 		dir.Write(datadir.ServerIDFile, []byte(id)),
 	)

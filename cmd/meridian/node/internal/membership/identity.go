@@ -64,30 +64,53 @@ func (m *Manager) useIdentity(id *peer.Identity) {
 	m.Port.SetIdentity(id)
 }
 
-// loadIdentity loads the node's identity, or returns nil if it has none. If the certificate is damaged, the node issues
-// itself a new one from the state and the cluster key. It finds its member record by id, or else by its label.
+// loadIdentity loads the node's identity, or returns nil if it has none. It repairs damaged files if it can. id is the
+// ID in Raft's directory, or "".
 func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 	identity, damage := m.Dir.LoadIdentity("")
-	s := m.State()
-	if identity != nil || s.Cluster.CAKey == nil {
-		return identity, damage
-	}
-
-	if !s.Members.Has(id) {
-		member, err := find.Member(s, m.Config.Node, "")
-		if err != nil {
-			return nil, errors.Join(damage, err)
+	if identity != nil {
+		if err := m.Dir.CopyIdentity(identity); err != nil {
+			m.Log.Error("could not save a second copy of this node's key; retrying at the next start", "error", err)
 		}
-		id = member.ID
+		return identity, nil
 	}
 
+	identity = m.Dir.CopiedIdentity()
+	if identity == nil && m.State().Cluster.CAKey == nil {
+		return nil, damage
+	}
 	if damage == nil {
 		damage = errors.New("a key or certificate file for the cluster port is missing")
 	}
 
-	authority, err := m.authority(s, nil)
-	if err != nil {
-		return nil, errors.Join(damage, err)
+	if identity == nil || (id != "" && identity.NodeID != id) {
+		var err error
+		if identity, err = m.issueIdentity(id); err != nil {
+			return nil, errors.Join(damage, err)
+		}
+	}
+
+	m.Log.Warn("the key or certificate of the cluster port was damaged; replacing the files", "id", identity.NodeID, "kept in", m.Dir.Path(datadir.TLSDir+datadir.DamagedSuffix), "error", damage)
+	if err := m.Dir.RepairIdentity(identity); err != nil {
+		m.Log.Error("could not save the key and certificate; the next start tries again", "error", err)
+	}
+	return identity, nil
+}
+
+// issueIdentity makes a new key and certificate for this node, which the others accept only if its key is not recorded
+// yet. It finds its member record by id, or else by its label.
+func (m *Manager) issueIdentity(id string) (*peer.Identity, error) {
+	s := m.State()
+	if !s.Members.Has(id) {
+		member, err := find.Member(s, m.Config.Node, "")
+		if err != nil {
+			return nil, err
+		}
+		id = member.ID
+	}
+
+	if _, recorded := s.Cluster.MemberKeys[id]; recorded {
+		return nil, errors.New("the second copy of the key is lost too")
 	}
 
 	key, csr, err := datadir.NewKeyAndRequest(id)
@@ -95,20 +118,11 @@ func (m *Manager) loadIdentity(id string) (*peer.Identity, error) {
 		return nil, err
 	}
 
-	cert, err := authority.Issue(csr, id)
+	cert, err := m.issue(s, policy.Member{ID: id}, csr)
 	if err != nil {
 		return nil, err
 	}
-
-	m.Log.Warn("the key or certificate of the cluster port was damaged; creating new ones", "id", id, "kept in", m.Dir.Path(datadir.TLSDir+datadir.DamagedSuffix), "error", damage)
-	err = m.Dir.SetAside(datadir.TLSDir, datadir.DamagedSuffix)
-	if err == nil {
-		err = m.Dir.SaveIdentity(id, s.Cluster.ID, s.Cluster.CA, cert, key, nil)
-	}
-	if err != nil {
-		m.Log.Error("could not save the new key and certificate; the next start creates them again", "error", err)
-	}
-	return peer.NewIdentity(id, s.Cluster.ID, s.Cluster.CA, cert, key)
+	return peer.NewIdentity(id, s.Cluster.ID, cert.CA, cert.Leaf, key)
 }
 
 // repairIDFiles rewrites the files that hold this node's ID if they are damaged. The rest of Raft's directory must be
@@ -171,13 +185,16 @@ func (m *Manager) handleLostLog(why error) {
 	m.problemText.Store(&text)
 }
 
-// saveFromMemory writes the state and the cluster key again after a deletion in the data directory. This process may
+// saveFromMemory writes the state and the keys again after a deletion in the data directory. This process may
 // have the only copies, and a rejoin or a recovery can make everything else from them.
 func (m *Manager) saveFromMemory() {
 	m.deleted.Store(true)
 	m.Log.Error("files were deleted from the data directory; saving the state and the cluster's key again", "dir", m.Config.DataDir)
 
 	m.Journal.Rewrite()
+	if err := m.Dir.StoreIdentity(m.Port.Identity()); err != nil {
+		m.Log.Error("could not save this node's key", "error", err)
+	}
 	if key := m.Dir.Key(); key != nil {
 		if err := m.Dir.Write(datadir.ClusterKeyFile, key); err != nil {
 			m.Log.Error("could not save the cluster's key", "error", err)

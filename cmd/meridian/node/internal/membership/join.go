@@ -97,22 +97,18 @@ func jitter(d time.Duration) time.Duration {
 
 // joinAt makes one attempt to join through the node at addr, and stores the identity that it issues.
 func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
-	key, csr, err := m.Dir.CertificateRequest(id)
-	if err != nil {
-		return err
-	}
-
-	request := joinRequest(m.Config, id, csr)
+	request := joinRequest(m.Config, id, nil)
 	request.Memory = m.Memory
 	request.Replaces = m.previousID()
-	reply, err := m.requestJoin(ctx, addr, request)
+
+	key, reply, err := m.requestJoin(ctx, addr, request)
 	if err != nil {
 		return err
 	}
 	if was := m.State().Cluster.ID; was != "" && was != reply.ClusterID {
 		return apierr.Errorf(apierr.Conflict, "%s is in cluster %s, but the data on this node's disk belongs to cluster %s; to join the other cluster, empty this node's data directory, after copying any backups out of it", addr, reply.ClusterID, was)
 	}
-	if err := m.Dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey); err != nil {
+	if err := m.Trust.Joined(id, key, reply); err != nil {
 		return err
 	}
 	if err := errors.Join(m.Dir.Remove(datadir.RemovedFile), m.Dir.Remove(datadir.NextIDFile)); err != nil { // first, so that no ID is used twice
@@ -129,12 +125,7 @@ func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 		return err
 	}
 
-	identity, err := m.Dir.LoadIdentity(id)
-	if err != nil {
-		return err
-	}
-
-	m.useIdentity(identity)
+	m.ID.Set(id)
 	m.Log.Info("this node has joined the cluster", "cluster", reply.ClusterID, "at", addr)
 	return nil
 }
@@ -149,26 +140,36 @@ func joinRequest(c nodeconfig.Config, id string, csr []byte) peer.JoinRequest {
 	}
 }
 
-// requestJoin asks the node at addr to admit this one. It authenticates with the node's certificate if it has one, and
-// otherwise with its token.
-func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinRequest) (peer.JoinReply, error) {
-	was := m.Port.Identity()
-	if was != nil {
-		reply, err := m.Port.Rejoin(ctx, addr, r)
+// requestJoin asks the node at addr to admit this one, and returns the key for which it got a certificate. It
+// authenticates with the node's key if it has one, and keeps that key, by which nodes that are behind recognize it.
+// Otherwise it uses its token and a new key, because the old one may have been shut out for a reason.
+func (m *Manager) requestJoin(ctx context.Context, addr string, r peer.JoinRequest) (key []byte, reply peer.JoinReply, err error) {
+	if was := m.Port.Identity(); was != nil && was.NodeID != r.NodeID {
+		if r.CSR, err = peer.NewRequest(was.PrivateKey(), r.NodeID); err != nil {
+			return nil, reply, err
+		}
+
+		reply, err = m.Port.Rejoin(ctx, addr, r)
 		switch {
 		case err == nil || ctx.Err() != nil:
-			return reply, err
+			return was.PrivateKey(), reply, err
 		case m.Token != "":
 			m.Log.Info("could not rejoin with this node's certificate; trying its token", "at", addr, "error", err)
 		case apierr.KindOf(err) == apierr.NotFound:
-			return reply, apierr.Errorf(apierr.NotFound, "this node cannot rejoin the cluster without a token, because the node that it contacted is still starting or runs an older version; wait for that node or upgrade it, or start this node with MERIDIAN_TOKEN")
+			return nil, reply, apierr.Errorf(apierr.NotFound, "this node cannot rejoin the cluster without a token, because the node that it contacted is still starting or runs an older version; wait for that node or upgrade it, or start this node with MERIDIAN_TOKEN")
 		default:
 			m.CheckRemoved(err, addr)
-			return reply, err
+			return nil, reply, err
 		}
 	}
 
-	return peer.Join(ctx, addr, m.Token, r)
+	if key, r.CSR, err = datadir.NewKeyAndRequest(r.NodeID); err != nil {
+		return nil, reply, err
+	}
+	if reply, err = peer.Join(ctx, addr, m.Token, r); err != nil {
+		return nil, reply, err
+	}
+	return key, reply, m.checkSuccession(addr, reply)
 }
 
 // LabelConflictTimeout is how long a joining member keeps trying when its label is in use. The holder may be its own

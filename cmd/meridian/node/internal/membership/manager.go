@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodeconfig"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -63,14 +64,16 @@ type Deps struct {
 
 	SavedAhead time.Duration // the previous process's result of ClockAhead
 
-	Validated *change.ValidationCache // passed to the Raft store; may be nil
-	Admit     raftstore.Admission     // likewise
+	Validated *change.ValidationCache                // passed to the Raft store; may be nil
+	Admit     raftstore.Admission                    // likewise
+	Usable    func(current, next *policy.State) bool // likewise
 
 	ID        *ID // set by the Manager
 	State     func() *policy.State
 	Dir       *datadir.Dir
 	Journal   *datadir.Journal
 	Port      *peer.Port
+	Trust     *trust.Keeper
 	Peers     *rpc.Client
 	Publisher Publisher
 	Reports   Reports
@@ -233,6 +236,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		Where:     m.AddressOf,
 		Validated: m.Validated,
 		Admit:     m.Admit,
+		Usable:    m.Usable,
 	})
 	if err != nil {
 		return err
@@ -254,15 +258,12 @@ func (m *Manager) runStore(outer context.Context) error {
 	go func() {
 		leadDone <- store.RunAsLeader(ctx, func(ctx context.Context, _ uint64) { m.Lead(ctx, store) })
 	}()
-	var background sync.WaitGroup
-	defer background.Wait()
-	defer cancel()
 
-	background.Go(func() { m.recoverClusterKey(ctx) })
 	changed := store.Watch(ctx)
 	serving := false
 	for {
 		held := store.Held()
+		m.Trust.Update(trust.RosterOf(store.State()))
 		m.OnState(store.State())
 		if !held {
 			m.Publisher.Release()
@@ -270,9 +271,10 @@ func (m *Manager) runStore(outer context.Context) error {
 
 		if !serving && store.State().Cluster.ID != "" { // until then there is no cluster to join, and no token
 			m.Port.ServeJoin(m.handleJoin, m.joinKeys)
-			m.Port.ServeRejoin(m.HandleRejoin)
+			m.Port.ServeRejoin(func(ctx context.Context, _ string, r peer.JoinRequest) (peer.JoinReply, error) {
+				return m.HandleRejoin(ctx, peer.CallerOf(ctx), r)
+			})
 			m.Port.Handle(callCancelJoin, m.handleCancelJoin)
-			m.serveClusterKey()
 			serving = true
 		}
 

@@ -36,11 +36,13 @@ type Recovery struct {
 	dir     *datadir.Dir
 	remains *raftstore.SalvagedLog
 
-	id        string // the node's new ID
-	cert, key []byte
-	port      *peer.Port
-	others    []RecoveryPeer
-	stop      func()
+	id       string // the node's new ID
+	former   string // the ID that it had, if its key is intact
+	identity *peer.Identity
+	port     *peer.Port
+	others   []RecoveryPeer
+	refusing string // the address of a running node with which it cannot authenticate, or ""
+	stop     func()
 }
 
 // RecoveryPeer is another node of the cluster that is being recovered.
@@ -117,37 +119,6 @@ func (r *Recovery) readState() error {
 	return nil
 }
 
-// openPort issues the node's new identity, and starts a cluster port with it for calling the others.
-func (r *Recovery) openPort(listener net.Listener) error {
-	cluster := r.remains.State.Cluster
-	authority := peer.Authority{ClusterID: cluster.ID, Certificate: cluster.CA}
-	var err error
-	if authority.Key, err = r.dir.Unseal(datadir.AuthorityKeyName, cluster.CAKey); err != nil {
-		return fmt.Errorf("%w; copy %s from any other node of the cluster", err, datadir.ClusterKeyFile)
-	}
-
-	var csr []byte
-	if r.key, csr, err = datadir.NewKeyAndRequest(r.id); err != nil {
-		return err
-	}
-	if r.cert, err = authority.Issue(csr, r.id); err != nil {
-		return err
-	}
-
-	identity, err := peer.NewIdentity(r.id, cluster.ID, cluster.CA, r.cert, r.key)
-	if err != nil {
-		return err
-	}
-
-	port, stop, err := StartPort(peer.Config{Listener: listener, Identity: identity, Logger: r.log})
-	if err != nil {
-		return err
-	}
-
-	r.port, r.stop = port, stop
-	return nil
-}
-
 // queryPeers asks for the status of the nodes listed in the state and in cluster.join.
 func (r *Recovery) queryPeers(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
@@ -175,6 +146,11 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 		all.Go(func() {
 			var reply rpc.StatusReply
 			if rpc.CallJSON(ctx, r.port, addr, "status", struct{}{}, &reply) != nil {
+				if found, err := peer.DiscoverCluster(ctx, addr); err == nil && found.Cluster == s.Cluster.ID {
+					mu.Lock()
+					defer mu.Unlock()
+					r.refusing = addr
+				}
 				return
 			}
 
@@ -195,6 +171,11 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 
 // checkNeeded returns an error if the cluster is still alive or already recovered, or if another node has newer data.
 func (r *Recovery) checkNeeded() error {
+	if r.refusing != "" {
+		return apierr.Errorf(apierr.Conflict, "a node of this cluster runs at %s, but the two do not accept each other's keys, so the cluster may still be alive. "+
+			"If it is, replace this node. Otherwise stop or block the other one, and try again", r.refusing)
+	}
+
 	s := r.remains.State
 	voters := 0
 	liveVoters := 0
@@ -266,7 +247,8 @@ func (r *Recovery) Run() error {
 	}
 
 	next, out, err := change.Apply(s, change.RecoveredIndex(s, time.Now().UnixNano()), change.Change{
-		Actor: "node/" + r.cfg.Node, Reason: reason, Body: change.RecoverCluster{Member: member},
+		Actor: "node/" + r.cfg.Node, Reason: reason,
+		Body: change.RecoverCluster{Member: member, Public: r.identity.PublicKey(), Former: r.former},
 	})
 	if err == nil && out.Refused != nil {
 		err = out.Refused
@@ -276,7 +258,7 @@ func (r *Recovery) Run() error {
 	}
 
 	return stageRecovery(r.dir, r.id, func(staging *datadir.Dir) error {
-		if err := staging.SaveIdentity(r.id, s.Cluster.ID, s.Cluster.CA, r.cert, r.key, nil); err != nil {
+		if err := staging.StoreIdentity(r.identity); err != nil {
 			return err
 		}
 		if err := raftstore.BootstrapFromState(staging.Path(datadir.RaftDir), r.id, member.Cluster, next, r.log); err != nil {

@@ -64,13 +64,14 @@ func (m *Manager) abandonID(ctx context.Context, why string) error {
 // label, while its old certificate stays valid in case it has to ask again.
 const replacedLabelPrefix = change.ReplacedLabelPrefix
 
-// HandleRejoin serves the request of the member from to join again under a new ID.
-func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequest) (peer.JoinReply, error) {
+// HandleRejoin serves the request of a member to join again under a new ID.
+func (m *Manager) HandleRejoin(ctx context.Context, caller peer.Credentials, r peer.JoinRequest) (peer.JoinReply, error) {
 	store := m.store.Load()
 	if store == nil {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Unavailable, "this node cannot accept joins right now, because it is still starting; try again, or join through another node")
 	}
 
+	from := caller.ID
 	was, ok := store.State().Members.Get(from)
 	if find.IsLeftBehind(m.State(), from) {
 		if member, err := find.Member(store.State(), r.NodeLabel, ""); err == nil && member.ID != r.NodeID && m.ReportedRecently(member.ID) {
@@ -84,7 +85,7 @@ func (m *Manager) HandleRejoin(ctx context.Context, from string, r peer.JoinRequ
 	}
 
 	r.Agent, r.Key = false, nil
-	return m.admit(ctx, r, from)
+	return m.admit(ctx, r, caller)
 }
 
 // demoteVoter removes a member from Raft, and relabels it as being replaced by the ID next.

@@ -103,6 +103,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	}
 
 	svc.Members.AddDeletionAlarm(&a)
+	svc.Members.AddRefusalAlarm(&a)
 	svc.Losses.AddAlarms(&a)
 
 	stalls := svc.Stalls()

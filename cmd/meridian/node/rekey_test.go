@@ -1,0 +1,180 @@
+package node
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/nodetest"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/secrets"
+)
+
+// startRekey starts a rekey, and returns the new admin token.
+func startRekey(t *testing.T, n *Node) string {
+	t.Helper()
+	id, token := datadir.RandomID(), datadir.RandomID()
+	verifier, err := n.SealJoinKey(id, token)
+	nodetest.Must(t, err)
+
+	hash := sha256.Sum256([]byte(token))
+	start := change.StartRekey{Token: change.PutToken{Token: policy.Token{ID: id, Name: "bootstrap", Hash: hash[:], Role: policy.RoleAdmin}, JoinKey: verifier}}
+	for id := range n.State().Members.All {
+		start.Members = append(start.Members, id)
+	}
+
+	want := n.State().Cluster.Generation() + 1
+	nodetest.Must(t, n.commit(t.Context(), start))
+	nodetest.Eventually(t, "the rekey has begun", func() bool { return n.State().Cluster.Generation() == want })
+	return token
+}
+
+// rekeyed returns a condition that holds when n sees the given rekey finished, with so many members lagging.
+func rekeyed(n *Node, generation, lagging int) func() bool {
+	return func() bool {
+		s := n.State()
+		return s.Cluster.Generation() == generation && !s.Cluster.Rekey.Running() && len(s.RekeyPending()) == lagging
+	}
+}
+
+func putSecret(t *testing.T, nodes []*Node, name string) {
+	t.Helper()
+	sealed, err := nodes[0].Seal(name, []byte("value"))
+	nodetest.Must(t, err)
+	nodetest.Must(t, nodes[0].commit(t.Context(), change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed}}))
+
+	for _, n := range nodes {
+		nodetest.Eventually(t, "all have the secret", func() bool { return n.State().Secrets.Has(name) })
+	}
+}
+
+func startAgent(t *testing.T, cfg Config, token string) (stop func()) {
+	t.Helper()
+	a, err := NewAgent(cfg, Options{Token: token, Log: nodetest.DiscardLog()})
+	nodetest.Must(t, err)
+	return nodetest.RunInBackground(t, a)
+}
+
+// A node and an agent that miss two whole rekeys catch up without a token, and the node can read its secrets throughout.
+func TestRekeyWithoutSomeMembers(t *testing.T) {
+	t.Parallel()
+	nodes, cfgs, stops := startThreeNodes(t)
+	n1 := nodes[0]
+	putSecret(t, nodes, "db")
+
+	agent := nodetest.AgentConfig(t, "probe1", cfgs[0].Cluster.Listen)
+	nodetest.Must(t, agent.Complete())
+	stopAgent := startAgent(t, agent, nodetest.Token)
+	nodetest.Eventually(t, "the agent reports", func() bool {
+		m, _ := nodetest.MemberOf(n1, "probe1")
+		return n1.members.ReportedRecently(m.ID)
+	})
+
+	before, oldKey := n1.State().Cluster, n1.dir.Key()
+	stopAgent()
+	stops[2]()
+	for generation := 1; generation <= 2; generation++ {
+		startRekey(t, n1)
+		nodetest.Eventually(t, fmt.Sprint("the others finish rekey ", generation), rekeyed(n1, generation, 2))
+	}
+
+	startAgent(t, agent, "")
+	n3, _ := restartNode(t, cfgs[2])
+	nodetest.Eventually(t, "both catch up", func() bool {
+		if _, err := n3.secret("db"); err != nil && n3.State().Index > 0 {
+			t.Fatalf("at index %d: %v", n3.State().Index, err)
+		}
+		return rekeyed(n3, 2, 0)() && !n3.dir.Has("spare.keys")
+	})
+
+	for id, key := range n3.State().Cluster.MemberKeys {
+		if bytes.Equal(key.Public, before.MemberKeys[id].Public) {
+			t.Errorf("member %s still has its first key", id)
+		}
+	}
+
+	disk := datadir.New(cfgs[2].DataDir)
+	nodetest.Must(t, disk.LoadKey())
+	if got := disk.OldKeys(n3.State()); len(got) != 2 || !bytes.Equal(got[0], oldKey) {
+		t.Errorf("the key on its disk opens %d old keys, want the two that were replaced", len(got))
+	}
+}
+
+// A disk from before a rekey is shut out, even if its node is still a member. It serves on, and a new token readmits it.
+func TestRekeyShutsOutAnOldDisk(t *testing.T) {
+	t.Parallel()
+	nodes, cfgs, stops := startThreeNodes(t)
+	stops[2]()
+
+	copied := cfgs[2]
+	copied.DataDir = t.TempDir()
+	nodetest.Must(t, os.CopyFS(copied.DataDir, os.DirFS(cfgs[2].DataDir)))
+
+	_, stop := restartNode(t, cfgs[2])
+	token := startRekey(t, nodes[0])
+	nodetest.Eventually(t, "the rekey is done", rekeyed(nodes[0], 1, 0))
+	stop()
+
+	n3, stop := startNode(t, copied)
+	nodetest.Eventually(t, "it says that it is refused", func() bool {
+		return n3.trust.IsRefused() && strings.Contains(strings.Join(n3.Cluster(t.Context()).Critical, "\n"), "do not accept each other's keys")
+	})
+	if n3.State().Cluster.Rekey != nil || n3.publisher.ServedIndex() == 0 {
+		t.Fatal("the old disk received changes, or serves nothing")
+	}
+	stop()
+
+	nodetest.Must(t, copied.Complete())
+	n3, err := New(copied, Options{Token: token, Log: nodetest.DiscardLog()})
+	nodetest.Must(t, err)
+	nodetest.RunInBackground(t, n3)
+	nodetest.Eventually(t, "it joins again", rekeyed(n3, 1, 0))
+}
+
+// The survivor of a majority that was lost during a rekey finishes it, and the others can still return.
+func TestRecoverDuringRekey(t *testing.T) {
+	t.Parallel()
+	nodes, cfgs, stops := startThreeNodes(t)
+	putSecret(t, nodes, "db")
+
+	startRekey(t, nodes[0])
+	nodetest.Eventually(t, "the first step is over", func() bool { return nodes[0].State().Cluster.Rekey.Step != policy.RekeyMembers })
+	for _, stop := range slices.Backward(stops) {
+		stop()
+	}
+
+	recoverCluster(t, cfgs[0])
+	n1, _ := restartNode(t, cfgs[0])
+	nodetest.Eventually(t, "the survivor finishes", rekeyed(n1, 1, 0))
+
+	n2, _ := restartNode(t, cfgs[1])
+	nodetest.Eventually(t, "another node returns", func() bool { return n2.State().Epoch == 2 && rekeyed(n2, 1, 0)() })
+	if value, err := n2.secret("db"); value != "value" {
+		t.Errorf("secret = %q, %v; want its value", value, err)
+	}
+}
+
+// A node that was off while the present leader joined learns that leader's key from another node.
+func TestUnknownLeaderIsLearned(t *testing.T) {
+	t.Parallel()
+	nodes, cfgs, stops := startThreeNodes(t)
+	stops[2]()
+
+	cfg := nodetest.NodeConfig(t, "ns4")
+	cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{cfgs[0].Cluster.Listen}
+	n4, _ := startNode(t, cfg)
+	nodetest.Eventually(t, "the new node votes", isVoter(nodes[0], "ns4"))
+	nodetest.Eventually(t, "it leads", func() bool {
+		_, _, _ = nodes[0].members.StepDown(t.Context(), nodes[0].leaders.LeaderID(), n4.id.Get()) // repeated if it fails
+		return n4.leaders.LeaderID() == n4.id.Get()
+	})
+
+	n3, _ := restartNode(t, cfgs[2])
+	nodetest.Eventually(t, "the returning node follows it", isVoter(n3, "ns4"))
+}

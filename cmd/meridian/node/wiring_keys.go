@@ -1,0 +1,46 @@
+package node
+
+import (
+	"slices"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rekey"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
+)
+
+// connectKeys connects the components that keep the node's keys, and registers their handlers. It needs the journal, the
+// cluster port and the membership manager.
+func (n *Node) connectKeys() {
+	n.keyring = &rekey.Keyring{
+		Dir: n.dir, Port: n.port, Trust: n.trust, Log: n.log, State: n.appliedState,
+		Settled: func() uint64 {
+			saved, _, _ := n.journal.Durable()
+			return min(saved.Index, n.publisher.ServedIndex())
+		},
+	}
+	n.members.Usable = n.keyring.Usable
+
+	n.trust.Port = n.port
+	n.trust.Removed = n.members.IsRemoved
+	n.trust.Refused = n.members.HandleRefusal
+	n.trust.Node = &trust.Node{
+		Address: n.port.Addr().String(), Progress: n.keyring.Progress,
+		UpToDate: func() bool {
+			return !n.members.CatchingUp() && n.leaders.Leaderless() == 0 && n.freshness.Lag().For == 0
+		},
+	}
+	n.trust.Addrs = func() []string {
+		addrs := slices.Clone(n.cfg.Cluster.Join)
+		for _, m := range n.members.OtherNodes() {
+			addrs = append(addrs, m.Cluster)
+		}
+		return addrs
+	}
+
+	n.trust.Load()
+	n.trust.Update(trust.RosterOf(n.journal.Initial))
+
+	n.port.Handle(rekey.CallKey, n.keyring.HandleKey)
+	n.port.HandleForAgents(trust.CallRoster, n.trust.HandleRoster)
+	n.port.HandleForAgents(trust.CallCertify, n.members.HandleCertify)
+	n.port.HandleForAgents(trust.CallRecord, rekey.Registrar{State: n.appliedState, Commit: n.commit}.HandleRecord)
+}
