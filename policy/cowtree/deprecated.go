@@ -4,10 +4,10 @@ package cowtree
 
 // Deprecated: Use [Tree.Descend].
 func (t *Tree[V]) Down(start string, yield func(key string, v V) bool) {
-	t.values(descending, start, yield)
+	values(&t.core, descending, start, yield)
 }
 
 // Deprecated: Use [Tree.Ascend].
 func (t *Tree[V]) From(start string, yield func(key string, v V) bool) {
-	t.values(ascending, start, yield)
+	values(&t.core, ascending, start, yield)
 }

@@ -4,8 +4,10 @@ import "github.com/tidwall/btree"
 
 // index finds the entries of a tree by terms other than their keys. The zero index is switched off.
 type index struct {
-	terms    func(v any) []string
-	postings *btree.BTreeG[posting]
+	terms func(v any) []string
+	// tree is a *btree.BTreeG[posting]. If the field had that type, each package that uses a Tree would compile all of
+	// its methods again.
+	tree any
 }
 
 // A posting records that the entry with a key has a term.
@@ -30,27 +32,44 @@ func newIndex(terms func(v any) []string) index {
 
 //go:noinline
 func (x index) ascend(start string, yield func(term, key string) bool) {
-	x.postings.Ascend(posting{term: start}, func(p posting) bool { return yield(p.term, p.key) })
+	postings(x).Ascend(posting{term: start}, func(p posting) bool { return yield(p.term, p.key) })
 }
 
 // copy returns an index with the same content that may be modified.
+//
+//go:noinline
 func (x index) copy() index {
 	if x.terms != nil {
-		x.postings = x.postings.IsoCopy()
+		x.tree = postings(x).IsoCopy()
 	}
 	return x
 }
 
-// update calls op for each posting of an entry.
-func (x index) update(key string, v any, op func(posting) (posting, bool)) {
-	if x.terms == nil {
-		return
-	}
-
-	for _, term := range x.terms(v) {
-		op(posting{term, key})
+// add records the postings of an entry.
+//
+//go:noinline
+func (x index) add(key string, v any) {
+	for _, term := range x.termsOf(v) {
+		postings(x).Set(posting{term, key})
 	}
 }
 
-func (x index) add(key string, v any)    { x.update(key, v, x.postings.Set) }
-func (x index) remove(key string, v any) { x.update(key, v, x.postings.Delete) }
+// remove deletes the postings of an entry.
+//
+//go:noinline
+func (x index) remove(key string, v any) {
+	for _, term := range x.termsOf(v) {
+		postings(x).Delete(posting{term, key})
+	}
+}
+
+// termsOf returns the terms of a value, or none if the index is switched off.
+func (x index) termsOf(v any) []string {
+	if x.terms == nil {
+		return nil
+	}
+	return x.terms(v)
+}
+
+// postings returns the tree of an index that is switched on. As a method, it would expose the tree's type again.
+func postings(x index) *btree.BTreeG[posting] { return x.tree.(*btree.BTreeG[posting]) }

@@ -100,31 +100,33 @@ func (t *Tree[V]) Since(earlier *Tree[V]) (keys []string, ok bool) {
 func (t *Tree[V]) Touched(earlier *Tree[V]) []string { return touched(&t.core, &earlier.core) }
 
 // All iterates over the entries in key order: for key, v := range t.All.
-func (t *Tree[V]) All(yield func(key string, v V) bool) { t.values(allEntries, "", yield) }
+func (t *Tree[V]) All(yield func(key string, v V) bool) { values(&t.core, allEntries, "", yield) }
 
 // Ascend calls yield for the entries in key order, beginning at the first key that is not below start.
 func (t *Tree[V]) Ascend(start string, yield func(key string, v V) bool) {
-	t.values(ascending, start, yield)
+	values(&t.core, ascending, start, yield)
 }
 
 // Descend calls yield for the entries in reverse key order, beginning at the last key that is not above start.
 func (t *Tree[V]) Descend(start string, yield func(key string, v V) bool) {
-	t.values(descending, start, yield)
+	values(&t.core, descending, start, yield)
 }
 
 // Refs is like All, but does not copy the values. The caller must not modify them.
-func (t *Tree[V]) Refs(yield func(key string, v *V) bool) { t.refs(allEntries, yield) }
+func (t *Tree[V]) Refs(yield func(key string, v *V) bool) { refs(&t.core, allEntries, yield) }
 
 // MarkedRefs is like Refs, but visits only the entries that the function given to MarkWith selects. It does not scan
 // the others.
-func (t *Tree[V]) MarkedRefs(yield func(key string, v *V) bool) { t.refs(markedEntries, yield) }
+func (t *Tree[V]) MarkedRefs(yield func(key string, v *V) bool) { refs(&t.core, markedEntries, yield) }
 
+// values and refs are functions, because a method also costs a wrapper and a type for each value type.
+//
 //go:noinline
-func (t *Tree[V]) values(order walkOrder, start string, yield func(string, V) bool) {
-	walk(&t.core, order, start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
+func values[V any](c *core, order walkOrder, start string, yield func(string, V) bool) {
+	walk(c, order, start, func(key string, e entry) bool { return yield(key, *e.v.(*V)) })
 }
 
 //go:noinline
-func (t *Tree[V]) refs(order walkOrder, yield func(string, *V) bool) {
-	walk(&t.core, order, "", func(key string, e entry) bool { return yield(key, e.v.(*V)) })
+func refs[V any](c *core, order walkOrder, yield func(string, *V) bool) {
+	walk(c, order, "", func(key string, e entry) bool { return yield(key, e.v.(*V)) })
 }
