@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -136,7 +137,7 @@ func voterAdvice(c policy.ClusterStatus) []problem {
 		members = append(members, m.Member)
 	}
 
-	risk, ok := wording.SiteRiskOf(members)
+	risk, ok := health.SiteRiskOf(members)
 	if !ok {
 		return nil
 	}

@@ -17,7 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
-	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 const (
@@ -147,7 +147,7 @@ func (m *machine) adviseOnVoters(members []policy.Member) {
 		members[i].Voter = !members[i].Agent
 	}
 
-	if risk, ok := wording.SiteRiskOf(members); ok {
+	if risk, ok := health.SiteRiskOf(members); ok {
 		m.say("note: %s, so %s.\n%s.", risk.Summary, risk.Effect, risk.Next)
 	}
 }

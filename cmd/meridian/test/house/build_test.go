@@ -11,7 +11,7 @@ import (
 // Every package that uses the state compiles the generic code of all its tables again. policy/wording has almost no code
 // of its own, so its size shows that cost. It was over 15 MB while cowtree.Tree held the tree's logic.
 func TestHouseTreeStaysThin(t *testing.T) {
-	const limit = 12_000_000
+	const limit = 11_000_000
 
 	out, err := harness.GoCommand("list", "-export", "-f", "{{.Export}}", "./policy/wording").Output()
 	if err != nil {

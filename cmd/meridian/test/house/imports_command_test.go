@@ -17,7 +17,7 @@ var commandImports = importRules{
 	"cmd/meridian/internal/resolver":   {},
 	"cmd/meridian/internal/localadmin": {},
 	"cmd/meridian/internal/logqueue":   {},
-	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/wording", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
+	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
 	"cmd/meridian/internal/manual":     {},
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},

@@ -11,12 +11,12 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/pathmtu"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/transfers"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/units"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // statusTimeout is how long a member whose reports still arrive may take to give its status. It allows for a few lost
@@ -124,7 +124,7 @@ func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 		}
 
 		if stop, _ := svc.State().Stops.Get(r.ID); stop.Confirmed != nil && !st.Reachable {
-			st.Stopped = wording.ConfirmedStop(svc.State(), &stop)
+			st.Stopped = stops.ConfirmationText(svc.State(), &stop)
 		}
 
 		for _, seen := range r.Value.Expiring {

@@ -6,10 +6,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
 // Stops returns the stop that is in force for the node with an ID, or nil. A nil Stops knows none.
@@ -47,7 +47,7 @@ func (svc *Service) byReport(stop *policy.Stop, q policy.WindowQuery, n policy.N
 	}
 
 	w.Node, w.ID = n.Node, n.ID
-	w.Stopped = wording.Shutdown(stop)
+	w.Stopped = stops.ShutdownText(stop)
 	w.Error = w.Stopped
 	return w, true
 }
@@ -68,7 +68,7 @@ func (svc *Service) byConfirmation(stop *policy.Stop, q policy.WindowQuery, n po
 		n.MaxTTL = ttl
 	}
 
-	n.Stopped = wording.ConfirmedStop(svc.State(), stop)
+	n.Stopped = stops.ConfirmationText(svc.State(), stop)
 	n.Error = n.Stopped // for the views that show only the publication
 	return n
 }

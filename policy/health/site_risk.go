@@ -1,10 +1,9 @@
-package wording
+package health
 
 import (
 	"fmt"
 	"maps"
 	"slices"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -58,15 +57,3 @@ func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
 	}
 	return risk, true
 }
-
-// ConfirmedStop says who has stated that a node is off. stop must have a confirmation.
-func ConfirmedStop(s *policy.State, stop *policy.Stop) string {
-	return fmt.Sprintf("%s confirmed at %s that %s is stopped", Actor(s, stop.Confirmed.Actor), stopTime(stop.Confirmed.At), stop.Node)
-}
-
-// Shutdown says when a node reported its shutdown. stop must have that report.
-func Shutdown(stop *policy.Stop) string {
-	return fmt.Sprintf("%s reported at %s that it was shutting down", stop.Node, stopTime(stop.Shutdown.At))
-}
-
-func stopTime(clock int64) string { return time.Unix(0, clock).UTC().Format(time.DateTime) + "Z" }
