@@ -93,14 +93,14 @@ func representativeChecks(s *policy.State, vantages []Vantage) (checks []policy.
 // simulateLoss returns each monitor's Loss for one domain.
 func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain string) []Loss {
 	var reports []VantageReport
-	var voters, votersLeft, nodesLeft int
+	var voters Voters
+	var nodesLeft int
 	left, later := make([]bool, len(rule.Assigned)), slices.Clone(rule.Assigned)
 	for i, v := range rule.Assigned {
 		m, _ := s.Members.Get(v.ID)
-		if m.Voter {
-			voters++
-		}
-		if v.Absent || v.within(domain) {
+		lost := v.Absent || v.within(domain)
+		voters.Count(&m, lost)
+		if lost {
 			later[i].Absent = !v.Node
 			continue
 		}
@@ -109,11 +109,9 @@ func simulateLoss(s *policy.State, checks []policy.Check, rule Rule, domain stri
 		if v.Node {
 			nodesLeft++
 		}
-		if m.Voter {
-			votersLeft++
-		}
 	}
-	leaderless := voters > 0 && votersLeft < Quorum(voters)
+
+	leaderless := voters.Leaderless()
 	if leaderless {
 		rule.Only = left
 	}

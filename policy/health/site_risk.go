@@ -17,28 +17,30 @@ type SiteRisk struct {
 
 // SiteRiskOf reports whether a region holds at least half of several voters, and describes that.
 func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
-	voters, byRegion, serving := 0, map[string]int{}, map[string]bool{}
+	without, serving := map[string]Voters{}, map[string]bool{}
 	for _, m := range members {
-		if m.Voter {
-			voters++
-			byRegion[m.Region]++
-		}
 		if m.ServesDNS() {
 			serving[m.Region] = true
 		}
+		if !m.Voter || m.Region == "" {
+			continue
+		}
+
+		if voters := votersWithout(members, m.Region); voters.All > 1 && voters.Leaderless() {
+			without[m.Region] = voters
+		}
 	}
 
-	regions := slices.DeleteFunc(slices.Sorted(maps.Keys(byRegion)), func(region string) bool {
-		return region == "" || 2*byRegion[region] < voters
-	})
-	if voters < 2 || len(regions) == 0 {
+	regions := slices.Sorted(maps.Keys(without))
+	if len(regions) == 0 {
 		return risk, false
 	}
 
 	lost := regions[0]
-	risk.Summary = fmt.Sprintf("Region %s holds %d of the %d voters", lost, byRegion[lost], voters)
+	voters := without[lost]
+	risk.Summary = fmt.Sprintf("Region %s holds %d of the %d voters", lost, voters.All-voters.Left, voters.All)
 	risk.Next = "Add a voter in another place; meridian join --witness is enough"
-	if more := 2*byRegion[lost] + 1 - voters; more > 1 {
+	if more := voters.missing(); more > 1 {
 		risk.Next = fmt.Sprintf("Add %d voters outside %s, or move nodes, so that each region has fewer than half; "+
 			"the one in a third place can be a witness (meridian join --witness)", more, lost)
 	}
@@ -56,4 +58,12 @@ func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
 		}
 	}
 	return risk, true
+}
+
+// votersWithout counts the voters before and after the loss of a region.
+func votersWithout(members []policy.Member, region string) (voters Voters) {
+	for i := range members {
+		voters.Count(&members[i], members[i].Region == region)
+	}
+	return voters
 }

@@ -151,21 +151,16 @@ func pause(ctx context.Context, d time.Duration) bool {
 // so it would measure a failover that cannot happen.
 func checkMajority(s *policy.State, plan *policy.DrillPlan) []policy.DrillCheck {
 	lost := health.NewOutage(drill.Begun(s, plan), nil, health.Rule{Assigned: health.Vantages(s)}, nil).Lost
-	voters, left := 0, 0
+	var voters health.Voters
 	for id, m := range s.Members.Refs {
-		if m.Voter {
-			voters++
-		}
-		if m.Voter && lost[id] == "" {
-			left++
-		}
+		voters.Count(m, lost[id] != "")
 	}
 
-	if len(lost) == 0 || left >= health.Quorum(voters) {
+	if len(lost) == 0 || !voters.Leaderless() {
 		return nil
 	}
 
 	text := fmt.Sprintf("a real outage of all the plan's targets at once would leave %d of %d voting nodes, and a drill cannot rehearse having no leader; "+
-		"keep most nodes outside any one region or provider, or give the plan fewer or smaller targets", left, voters)
+		"keep most nodes outside any one region or provider, or give the plan fewer or smaller targets", voters.Left, voters.All)
 	return []policy.DrillCheck{{Name: drill.CheckMajority, Result: policy.CheckFail, Text: text}}
 }
