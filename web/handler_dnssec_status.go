@@ -57,7 +57,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		out.Warnings = append(out.Warnings, ttlWarnings(signing, "its largest", s.largestTTLs.get(state, z))...)
 		if len(rollover.FindDamage(signing, s.cfg.Node.Open)) > 0 {
 			out.Warnings = append(out.Warnings, "a KSK cannot be decrypted, so validating resolvers get no answers; "+
-				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency")
+				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency (for a combined key, meridian zone unsign)")
 		}
 	}
 

@@ -144,15 +144,41 @@ func TestSigningEmergencyInterruptsFromItsFeatureLevel(t *testing.T) {
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 }
 
-func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
+func TestSigningEmergencyReplacesACombinedKey(t *testing.T) {
 	r := newLoadedRig(t)
-	signZoneAndAdvance(r)
+	r.send("PUT", dnssecPath, `{"name":"example.com"}`).wantStatus(200)
+	r.advanceSigning()
+	r.send("POST", dnssecPath+"/rollovers", `{}`).wantStatus(200)
+
+	r.node.SetFeature(feature.CombinedKeys - 1)
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantProblem(409, "unsafe")
+
+	r.node.SetFeature(feature.CombinedKeys)
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true,"algorithm":15}`).wantProblem(422, "invalid")
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
+	if keys := r.dnssec().Keys; len(keys) != 3 || !keys[0].Retiring || !keys[1].Retiring || keys[2].Retiring {
+		t.Errorf("keys = %+v, want two retiring keys and a new one", keys)
+	}
+
+	r.damageFirstKey()
+	r.checkGetContains(dnssecPath, "for a combined key, meridian zone unsign")
+	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantProblem(409, "unsafe")
+}
+
+// damageFirstKey makes the sample zone's oldest key impossible to decrypt.
+func (r *rig) damageFirstKey() {
 	state, key := r.node.State().Clone(), dnszone.MustName("example.com").Key()
 	signing, _ := state.Signings.Get(key)
 	signing.Keys = slices.Clone(signing.Keys)
 	signing.Keys[0].Sealed = []byte("damaged")
 	state.Signings.Set(key, signing)
 	r.node.SetState(state)
+}
+
+func TestSigningReplacesAKSKThatCannotBeDecrypted(t *testing.T) {
+	r := newLoadedRig(t)
+	signZoneAndAdvance(r)
+	r.damageFirstKey()
 	r.checkGetContains(dnssecPath, "a KSK cannot be decrypted")
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantStatus(200)
 

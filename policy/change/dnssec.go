@@ -195,8 +195,22 @@ func (b RollKeys) isEmergency(state *policy.State) bool {
 	return state.Feature >= feature.Guards && b.Request.Emergency && b.Request.Role != zonesign.KeyZSK
 }
 
+// resolve turns the emergency rollover of a combined key into the ordinary one that replaces it. It returns other
+// rollovers as they are.
+func (b RollKeys) resolve(state *policy.State, s *zonesign.Signing) (_ RollKeys, _ *zonesign.Signing, err error) {
+	if state.Feature >= feature.CombinedKeys && b.isEmergency(state) && rollover.HasUsableCombinedKey(s, b.Damage) {
+		s, b.Request, err = rollover.CombinedEmergency(s, b.Request)
+	}
+	return b, s, err
+}
+
 // Order returns the keys that the rollover needs, or the error with which it would be rejected.
 func (b RollKeys) Order(state *policy.State, s *zonesign.Signing) (rollover.KeySpec, error) {
+	b, s, err := b.resolve(state, s)
+	if err != nil {
+		return rollover.KeySpec{}, err
+	}
+
 	if b.isEmergency(state) {
 		return rollover.EmergencyKeys(s, b.Request, b.Damage)
 	}
@@ -209,10 +223,15 @@ func (b RollKeys) apply(tx *txn) error {
 		return err
 	}
 
-	if b.isEmergency(tx.State) {
-		s, err = rollover.Emergency(s, b.Request, b.Damage, b.Keys, tx.signingNow())
+	roll, s, err := b.resolve(tx.State, s)
+	if err != nil {
+		return err
+	}
+
+	if roll.isEmergency(tx.State) {
+		s, err = rollover.Emergency(s, roll.Request, roll.Damage, roll.Keys, tx.signingNow())
 	} else {
-		s, err = rollover.Roll(s, b.Request, b.Keys, tx.signingNow())
+		s, err = rollover.Roll(s, roll.Request, roll.Keys, tx.signingNow())
 	}
 
 	if err != nil {

@@ -106,6 +106,8 @@ const (
 
 	Promotions = 17 // the leader adopts the promotions that nodes followed without it
 
+	CombinedKeys = 17 // an emergency rollover can replace a combined DNSSEC key
+
 	Witnesses = 17 // a member can be a witness, and the state records which nodes have stopped
 
 	Failovers = 17 // a plan can be run as a real failover, and drills run beside the controls that agree with them

@@ -12,13 +12,13 @@ import (
 // DamagedKeys lists the sealed private keys that cannot be decrypted. It stops matching a key once an import repairs that.
 type DamagedKeys [][]byte
 
-// FindDamage returns the zone's KSKs that open cannot unseal. It returns nil if another key fails too, because a new
-// KSK would not help then.
+// FindDamage returns the zone's KSKs and combined keys that open cannot unseal. It returns nil if a ZSK fails too,
+// because a new KSK would not help then.
 func FindDamage(s *zonesign.Signing, open func(name string, sealed []byte) ([]byte, error)) (d DamagedKeys) {
 	for _, k := range s.Keys {
 		switch _, err := open(k.SealName(), k.Sealed); {
 		case err == nil:
-		case k.Role != zonesign.KeyKSK:
+		case !isAnchor(k):
 			return nil
 		case k.SignsKeys:
 			d = append(d, k.Sealed)
@@ -34,8 +34,7 @@ func (d DamagedKeys) includes(k zonesign.Key) bool {
 
 // EmergencyKeys is like NextKeys for a lost KSK. Unlike other rollovers, this one may interrupt another.
 func EmergencyKeys(s *zonesign.Signing, r Request, d DamagedKeys) (KeySpec, error) {
-	split := slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Role == zonesign.KeyKSK })
-	if why := whyUninterruptible(s, d); why != "" && split {
+	if why := whyUninterruptible(s, d); why != "" && hasRole(s, zonesign.KeyKSK) {
 		return KeySpec{}, apierr.Errorf(apierr.Unsafe, "cannot replace the KSK of zone %[1]s now: "+why, s.Zone)
 	}
 	resting := *s
@@ -53,14 +52,14 @@ func whyUninterruptible(s *zonesign.Signing, d DamagedKeys) string {
 		status = " (see meridian zone status %[1]s)"
 		resign = "run meridian zone unsign %[1]s, and sign the zone again once it is unsigned"
 	)
-	combined := slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Role == zonesign.KeyCombined })
+	bothSchemes := hasRole(s, zonesign.KeyCombined) && hasRole(s, zonesign.KeyKSK)
 	switch {
 	case Step(s) == "":
 	case s.Leaving != "":
 		return "signing is ending, which destroys the key; let it end" + status + ", or cancel with meridian zone sign %[1]s and try again"
 	case s.Standby || Step(s) == stepSign:
 		return "signing is still starting; try again afterwards" + status + ", or " + resign
-	case combined || len(algorithms(s.Keys)) > 1:
+	case bothSchemes || len(algorithms(s.Keys)) > 1:
 		return "a change of algorithm or key scheme is replacing all keys; finish it" + status + ", or " + resign
 	case len(KeysToShare(s)) > 0:
 		return "the other signer must publish the new ZSK first; try again after this step" + status

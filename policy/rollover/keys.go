@@ -54,6 +54,11 @@ func keyScheme(s *zonesign.Signing) string {
 	return zonesign.KeysSplit
 }
 
+// hasRole reports whether a zone has a key with the role.
+func hasRole(s *zonesign.Signing, role zonesign.KeyRole) bool {
+	return slices.ContainsFunc(s.Keys, func(k zonesign.Key) bool { return k.Role == role })
+}
+
 // rolesOf returns the roles of the keys that a key scheme needs.
 func rolesOf(scheme string) []zonesign.KeyRole {
 	if scheme == zonesign.KeysSplit {

@@ -54,7 +54,6 @@ func TestE2ELabLifeCycle(t *testing.T) {
 	l.driveToState(labZones, "secure", l.restartLeader)
 	a.outlastCaches()
 	a.secure.Store(true)
-	l.assertFails("meridian zone key roll nsec.com --emergency", "remove the DS")
 	l.assertFails("meridian zone key add-foreign nsec.com $(ldns-keygen -a ED25519 nsec.com).key", "algorithm")
 
 	a.rollWithLaggingParent()
@@ -80,6 +79,28 @@ func TestE2ELabLifeCycle(t *testing.T) {
 	l.runForEachZone("zone unsign ZONE --yes")
 	l.driveToState(labZones, "unsigned", l.restartLeader)
 	a.outlastCaches()
+}
+
+// TestE2ELabStolenKey replaces both combined keys of a running rollover while validators watch.
+func TestE2ELabStolenKey(t *testing.T) {
+	requireFullLab(t)
+	l := newLab(t)
+	l.hostZones()
+	a := l.watchValidators(labZones, labQuestions)
+	l.runForEachZone("zone sign ZONE --denial DENIAL" + labSignFlags)
+	l.driveToState(labZones, "secure", nil)
+	a.outlastCaches()
+	a.secure.Store(true)
+
+	l.runForEachZone("zone key roll ZONE")
+	stolen := l.signingStatusOf("nsec.com").Keys
+	l.runForEachZone("zone key roll ZONE --emergency")
+	l.driveToState(labZones, "secure", nil)
+	a.outlastCaches()
+
+	if keys := l.signingStatusOf("nsec.com").Keys; len(keys) != 1 || slices.Contains(stolen, keys[0]) {
+		t.Errorf("keys = %+v, want one that is not among %+v", keys, stolen)
+	}
 }
 
 // rollWithLaggingParent rolls a combined key, which must stay for as long as one server of the parent has its DS.

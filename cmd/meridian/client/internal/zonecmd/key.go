@@ -80,8 +80,8 @@ func zoneKeyRollCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Start a rollover. Each step waits until no resolver can depend on the one before. A ZSK
 rolls by itself. Other keys need a new DS record, and meridian zone status says when.
 
-Use --emergency for a lost KSK: the new DS record is published first, and the old key signs
-no new DNSKEY set. For a lost combined key, the only option is to remove the DS record.`,
+Use --emergency for a stolen combined key, which is the default kind, or a lost or stolen KSK.
+It can interrupt another rollover. It keeps a separate ZSK: replace that afterwards with --zsk.`,
 		Example: `  meridian zone key roll example.com
   meridian zone key roll example.com --zsk
   meridian zone key roll example.com --algorithm ed25519`,
@@ -107,7 +107,7 @@ no new DNSKEY set. For a lost combined key, the only option is to remove the DS 
 	c.Flags().BoolVar(&ksk, "ksk", false, "replace only the key-signing key")
 	c.Flags().BoolVar(&zsk, "zsk", false, "replace only the zone-signing key")
 	c.Flags().StringVar(&request.Algorithm, "algorithm", "", "change to ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8)")
-	c.Flags().BoolVar(&request.Emergency, "emergency", false, "the KSK is lost")
+	c.Flags().BoolVar(&request.Emergency, "emergency", false, "the KSK or the combined key is lost or stolen")
 	c.MarkFlagsMutuallyExclusive("zsk", "emergency")
 	w.addDraftFlag(c)
 	return w.addFlags(c)
