@@ -23,7 +23,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 # Node.js is needed only to change or check the UI. The binary embeds the committed web/ui/dist.zip.
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
-.PHONY: build run ui docs site packages geo clean help
+.PHONY: build run ui docs site packages reproducible geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-race test-unprivileged test-replay peers
 .PHONY: fuzz sim sim-clients e2e faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills soak harm real-clients brownouts oceans roles
@@ -56,6 +56,9 @@ PROVIDERS ?= $(ARCHES:%=linux_%) darwin_arm64
 packages: bin/tools/nfpm ## binaries, deb, rpm, container image, Terraform provider, SBOMs and checksums in bin/packages
 	rm -rf bin/packages
 	$(GO) run ./deploy/release -version '$(VERSION)' -arches '$(ARCHES)' -providers '$(PROVIDERS)'
+
+reproducible: bin/tools/nfpm ## build the last commit's packages twice, once without Go's build cache, and compare them; ARCHES=amd64 PROVIDERS= is fastest
+	sh deploy/release/reproduce.sh ARCHES='$(ARCHES)' PROVIDERS='$(PROVIDERS)'
 
 # These tools stay out of go.mod because of their many dependencies. Unoptimized, they compile faster.
 TOOLS = helm nfpm pebble external-dns
