@@ -27,22 +27,22 @@ jobs:
     steps:
       - name: Install git and make
         run: apt-get update -q && apt-get install -y -q --no-install-recommends bzip2 ca-certificates curl git make xz-utils
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           fetch-depth: 0 # tests build earlier releases
           persist-credentials: false
       - name: Trust the checkout
         run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: deploy/go-version
           cache: false # the groups would share one key, but compile different things
-      - uses: actions/setup-node@v5
+      - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
           node-version: 22
       - name: Install micromamba, with which .ci/run installs OpenTofu and Helm
         if: matrix.group == 'black-box'
-        uses: mamba-org/setup-micromamba@v2
+        uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with:
           init-shell: none
       - run: bash .ci/run ${{ matrix.group }}

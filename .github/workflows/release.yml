@@ -6,6 +6,10 @@ on:
 
 permissions:
   contents: write
+  id-token: write # for the certificate that signs the attestation
+  attestations: write
+
+concurrency: release-${{ github.ref }}
 
 jobs:
   release:
@@ -14,10 +18,10 @@ jobs:
     env:
       GOTOOLCHAIN: local # never another Go than the pinned one
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
           persist-credentials: false
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: deploy/go-version
           cache: false # build a release from its sources alone
@@ -25,13 +29,39 @@ jobs:
         run: make test-replay
       - name: Build the packages and the plain binaries
         run: make packages VERSION="$GITHUB_REF_NAME"
-      - name: Attach them to the release
+      - name: Collect the files
+        # A release has no folders, and GitHub renames files with a tilde, which pre-releases have.
+        run: |
+          mkdir bin/release
+          while read -r sum file; do
+            name=$(basename "$file" | tr '~' .)
+            cp "bin/packages/$file" "bin/release/$name"
+            echo "$sum  $name"
+          done <bin/packages/SHA256SUMS >bin/release/SHA256SUMS
+      - name: Check that the release has no files yet
+        id: release
         env:
           GH_TOKEN: ${{ github.token }}
+        # This comes before the attestation, so that a moved tag gets none. The count is empty if there is no release.
         run: |
-          gh release view "$GITHUB_REF_NAME" >/dev/null 2>&1 ||
-            gh release create "$GITHUB_REF_NAME" --verify-tag --notes 'See CHANGELOG.md, and read docs/operate/upgrade.md before you upgrade.'
-          # A release has no folders, so the checksums must not name any.
-          sed -i 's|  .*/|  |' bin/packages/SHA256SUMS
-          find bin/packages -type f \( -name 'meridian*' -o -name '*.zip' -o -name SHA256SUMS \) \
-            -exec gh release upload --clobber "$GITHUB_REF_NAME" {} +
+          files=$(gh api --paginate "repos/$GITHUB_REPOSITORY/releases" \
+            --jq '.[] | select(.tag_name == env.GITHUB_REF_NAME) | .assets | length')
+          if [ "${files:-0}" != 0 ]; then
+            echo "::error::$GITHUB_REF_NAME already has files, which are never replaced. Tag a new version, or delete the release if it is still a draft."
+            exit 1
+          fi
+          echo "exists=${files:+true}" >>"$GITHUB_OUTPUT"
+      - uses: actions/attest@59d89421af93a897026c735860bf21b6eb4f7b26 # v4.1.0
+        with:
+          subject-path: bin/release/*
+      - name: Publish the files
+        env:
+          GH_TOKEN: ${{ github.token }}
+          EXISTS: ${{ steps.release.outputs.exists }}
+        run: |
+          if [ "$EXISTS" = true ]; then
+            gh release upload "$GITHUB_REF_NAME" bin/release/*
+          else
+            gh release create "$GITHUB_REF_NAME" bin/release/* --verify-tag \
+              --notes 'See CHANGELOG.md, and read docs/operate/upgrade.md before you upgrade.'
+          fi

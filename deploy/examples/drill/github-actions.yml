@@ -10,11 +10,11 @@ jobs:
     runs-on: self-hosted
     timeout-minutes: 90
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@11d5960a326750d5838078e36cf38b85af677262 # v4.4.0
       - run: sh drill.sh weekly
         env:
           MERIDIAN_ADDR: https://gtm.example.com
           MERIDIAN_TOKEN: ${{ secrets.MERIDIAN_TOKEN }}
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         if: always()
         with: {name: drill-report, path: drill.xml}
