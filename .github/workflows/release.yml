@@ -20,11 +20,14 @@ jobs:
     steps:
       - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with:
+          fetch-depth: 0 # a patch release is compared with an earlier tag
           persist-credentials: false
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version-file: deploy/go-version
           cache: false # build a release from its sources alone
+      - name: Check that a patch release keeps the feature level
+        run: go run ./deploy/release -check-tag "$GITHUB_REF_NAME"
       - name: Check that this Go applies the logs of earlier releases as they did
         run: make test-replay
       - name: Build the packages and the plain binaries

@@ -42,7 +42,16 @@ func main() {
 	formats := flag.String("formats", "deb rpm image", "what to build; deb and rpm need nfpm in PATH")
 	providers := flag.String("providers", "", "the platforms to build the Terraform provider for, such as linux_amd64")
 	flag.StringVar(&r.out, "out", "bin/packages", "the output directory")
+	tag := flag.String("check-tag", "", "build nothing, and fail if the last commit may not be released under this tag")
 	flag.Parse()
+
+	if *tag != "" {
+		if err := checkTag(*tag); err != nil {
+			log.Fatal(err)
+		}
+		return
+	}
+
 	r.arches = strings.Fields(*arches)
 	r.formats = strings.Fields(*formats)
 	r.date = sourceDate()

@@ -22,7 +22,7 @@ func TestWorkflowsPinActionsByCommit(t *testing.T) {
 }
 
 func TestReleaseChecksAndAttestsBeforePublishing(t *testing.T) {
-	want := []string{"make packages", "already has files", "actions/attest@", "gh release upload", "gh release create"}
+	want := []string{"fetch-depth: 0", "-check-tag", "make packages", "already has files", "actions/attest@", "gh release upload", "gh release create"}
 	steps := regexp.MustCompile(strings.Join(want, "|") + "|--clobber|gh release delete")
 	if got := steps.FindAllString(harness.ReadRepoFile(t, ".github/workflows/release.yml"), -1); !slices.Equal(got, want) {
 		t.Errorf("release.yml has the steps %q, want %q", got, want)
