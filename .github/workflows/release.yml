@@ -61,10 +61,11 @@ jobs:
         env:
           GH_TOKEN: ${{ github.token }}
           EXISTS: ${{ steps.release.outputs.exists }}
+          PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
           if [ "$EXISTS" = true ]; then
             gh release upload "$GITHUB_REF_NAME" bin/release/*
           else
-            gh release create "$GITHUB_REF_NAME" bin/release/* --verify-tag \
+            gh release create "$GITHUB_REF_NAME" bin/release/* --verify-tag --prerelease="$PRERELEASE" \
               --notes 'See CHANGELOG.md, and read docs/operate/upgrade.md before you upgrade.'
           fi
