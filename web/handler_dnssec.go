@@ -140,6 +140,12 @@ func (s *server) newRollover(state *policy.State, zone dnszone.Name, r rollover.
 		b.Damage = rollover.FindDamage(signing, s.cfg.Node.Open)
 	}
 
+	// At these levels change.Apply would refuse too, but with the advice to unsign the zone.
+	if r.Emergency && state.Feature < feature.CombinedKeys && rollover.HasUsableCombinedKey(signing, b.Damage) {
+		return b, apierr.Errorf(apierr.Unsafe, "an emergency rollover of a combined key needs feature level %d; "+
+			"replace the key with meridian zone key roll %s, or first run meridian cluster upgrade", feature.CombinedKeys, zone)
+	}
+
 	b.Keys, err = s.generateKeys(b.Order(state, signing))
 	return b, err
 }

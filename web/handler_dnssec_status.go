@@ -56,8 +56,7 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 		out.addSigning(signing)
 		out.Warnings = append(out.Warnings, ttlWarnings(signing, "its largest", s.largestTTLs.get(state, z))...)
 		if len(rollover.FindDamage(signing, s.cfg.Node.Open)) > 0 {
-			out.Warnings = append(out.Warnings, "a KSK cannot be decrypted, so validating resolvers get no answers; "+
-				"repair it with meridian zone key import, or without a backup run meridian zone key roll --emergency (for a combined key, meridian zone unsign)")
+			out.Warnings = append(out.Warnings, damageWarning(signing))
 		}
 	}
 
@@ -72,6 +71,18 @@ func (s *server) GetDnssec(c *gin.Context, _ string) {
 	out.Warnings = append(out.Warnings, s.validationWarnings(c.Request.Context(), state, z)...)
 	setVersionHeaders(c, state, declared.Rev)
 	s.writeJSON(c, http.StatusOK, out)
+}
+
+// damageWarning says what to do about a KSK or a combined key that cannot be decrypted.
+func damageWarning(s *zonesign.Signing) string {
+	key, remedy := "a KSK", "run meridian zone key roll --emergency"
+	for _, k := range s.Keys {
+		if k.Role == zonesign.KeyCombined {
+			key, remedy = "a key", "run meridian zone unsign, and then sign the zone again"
+		}
+	}
+
+	return key + " cannot be decrypted, so validating resolvers get no answers; repair it with meridian zone key import, or without a backup " + remedy
 }
 
 // validationWarnings returns the faults outside this cluster that resolvers can meet in a zone: at its parent, its primary

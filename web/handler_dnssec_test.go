@@ -152,6 +152,10 @@ func TestSigningEmergencyReplacesACombinedKey(t *testing.T) {
 
 	r.node.SetFeature(feature.CombinedKeys - 1)
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantProblem(409, "unsafe")
+	roll := change.RollKeys{Zone: dnszone.MustName("example.com"), Request: rollover.Request{Emergency: true}}
+	if _, err := r.node.Apply(change.Change{Body: roll}); err == nil || !strings.Contains(err.Error(), "has one combined key") {
+		t.Errorf("error of Apply = %v, want the refusal of earlier levels", err)
+	}
 
 	r.node.SetFeature(feature.CombinedKeys)
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true,"algorithm":15}`).wantProblem(422, "invalid")
@@ -161,7 +165,7 @@ func TestSigningEmergencyReplacesACombinedKey(t *testing.T) {
 	}
 
 	r.damageFirstKey()
-	r.checkGetContains(dnssecPath, "for a combined key, meridian zone unsign")
+	r.checkGetContains(dnssecPath, "without a backup run meridian zone unsign")
 	r.send("POST", dnssecPath+"/rollovers", `{"emergency":true}`).wantProblem(409, "unsafe")
 }
 

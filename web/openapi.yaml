@@ -3970,7 +3970,7 @@ components:
       properties:
         role: {type: string, x-go-type: string, enum: [ksk, zsk], description: Replace only this key.}
         algorithm: {$ref: '#/components/schemas/SigningAlgorithm'}
-        emergency: {type: boolean, description: 'The KSK or the combined key is lost or stolen. May interrupt another rollover. The DS record of a new KSK precedes the new DNSKEY set. A combined key needs feature level 17, and must still be able to sign.'}
+        emergency: {type: boolean, description: 'The KSK is lost or stolen, or the combined key is stolen. May interrupt another rollover. The DS record of a new KSK precedes the new DNSKEY set. A combined key needs feature level 17, and must still be able to sign.'}
       examples: [{"role": "zsk"}]
     KeyImport:
       type: object

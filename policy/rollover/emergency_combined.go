@@ -17,7 +17,8 @@ func HasUsableCombinedKey(s *zonesign.Signing, d DamagedKeys) bool {
 //
 // Such a key also signs the zone's data, so it must stay in the DNSKEY set beside its successor, as in an ordinary
 // rollover. But a rollover that is running starts again, because its new key may be stolen too. That is safe at any
-// step: the first step only adds keys, and all earlier keys stay published until the last.
+// step: the first step only adds keys, and all earlier keys stay published until the last. A pending change to
+// split keys is included, because it takes the same steps.
 func CombinedEmergency(s *zonesign.Signing, r Request) (*zonesign.Signing, Request, error) {
 	if why := whyUninterruptible(s, nil); why != "" {
 		return nil, r, apierr.Errorf(apierr.Unsafe, "cannot replace the key of zone %[1]s now: "+why, s.Zone)

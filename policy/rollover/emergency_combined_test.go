@@ -55,6 +55,20 @@ func TestCombinedEmergencyIsSafeAtAnyStep(t *testing.T) {
 	}
 }
 
+func TestCombinedEmergencyIncludesAPendingSplit(t *testing.T) {
+	sim := secureSimulation(t, zonesign.Policy{})
+	_ = sim.roll(Request{})
+	sim.signing.Policy.Keys = zonesign.KeysSplit
+	if err := sim.replaceCombined(); err != nil {
+		t.Fatal(err)
+	}
+
+	sim.runUntil(Secure)
+	if len(sim.generated) != 4 || hasRole(sim.signing, zonesign.KeyCombined) {
+		t.Errorf("keys = %+v of %d generated, want a KSK and a ZSK of 4", sim.signing.Keys, len(sim.generated))
+	}
+}
+
 func TestCombinedEmergencyRefusals(t *testing.T) {
 	for want, prepare := range map[string]func(*simulation){
 		"a change of algorithm": func(sim *simulation) { _ = sim.roll(Request{Algorithm: 15}) },

@@ -13,7 +13,7 @@ import (
 type Request struct {
 	Role      zonesign.KeyRole   `json:"role,omitempty"`      // KeyKSK or KeyZSK; default all keys
 	Algorithm zonesign.Algorithm `json:"algorithm,omitempty"` // default the policy's
-	Emergency bool               `json:"emergency,omitempty"` // the KSK or the combined key is lost or stolen
+	Emergency bool               `json:"emergency,omitempty"` // the KSK is lost or stolen, or the combined key is stolen
 }
 
 // NextKeys specifies the keys for a rollover, or returns why it cannot begin.

@@ -7885,7 +7885,7 @@ type RolloverRequest struct {
 	// Examples: ed25519
 	Algorithm SigningAlgorithm `json:"algorithm,omitempty,omitzero"`
 
-	// Emergency The KSK or the combined key is lost or stolen. May interrupt another rollover. The DS record of a new KSK precedes the new DNSKEY set. A combined key needs feature level 17, and must still be able to sign.
+	// Emergency The KSK is lost or stolen, or the combined key is stolen. May interrupt another rollover. The DS record of a new KSK precedes the new DNSKEY set. A combined key needs feature level 17, and must still be able to sign.
 	Emergency bool `json:"emergency,omitempty,omitzero"`
 
 	// Role Replace only this key.

@@ -81,7 +81,8 @@ func zoneKeyRollCommand(g *cli.GlobalFlags) *cobra.Command {
 rolls by itself. Other keys need a new DS record, and meridian zone status says when.
 
 Use --emergency for a stolen combined key, which is the default kind, or a lost or stolen KSK.
-It can interrupt another rollover. It keeps a separate ZSK: replace that afterwards with --zsk.`,
+Run it once: it interrupts a running rollover, and all waits start again. It keeps a separate
+ZSK, so replace that afterwards with --zsk.`,
 		Example: `  meridian zone key roll example.com
   meridian zone key roll example.com --zsk
   meridian zone key roll example.com --algorithm ed25519`,
@@ -107,7 +108,7 @@ It can interrupt another rollover. It keeps a separate ZSK: replace that afterwa
 	c.Flags().BoolVar(&ksk, "ksk", false, "replace only the key-signing key")
 	c.Flags().BoolVar(&zsk, "zsk", false, "replace only the zone-signing key")
 	c.Flags().StringVar(&request.Algorithm, "algorithm", "", "change to ecdsap256sha256 (13), ed25519 (15) or rsasha256 (8)")
-	c.Flags().BoolVar(&request.Emergency, "emergency", false, "the KSK or the combined key is lost or stolen")
+	c.Flags().BoolVar(&request.Emergency, "emergency", false, "the KSK is lost or stolen, or the combined key is stolen")
 	c.MarkFlagsMutuallyExclusive("zsk", "emergency")
 	w.addDraftFlag(c)
 	return w.addFlags(c)
