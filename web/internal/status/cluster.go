@@ -162,7 +162,7 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 	}
 
 	n := membershipOf(c)
-	needed := n.voters/2 + 1
+	needed := health.Quorum(n.voters)
 	switch {
 	case from.Snapshot == nil:
 		add(rankBlind, toneUnknown, c.Node+" does not answer DNS yet, and knows nothing of your services", c.Problem, "Ask another node, and read this node's log")

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/health"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
@@ -85,7 +86,7 @@ func checkQuorum(c policy.ClusterStatus) policy.DrillCheck {
 	}
 
 	switch {
-	case reachable < voters/2+1:
+	case reachable < health.Quorum(voters):
 		out.Result = policy.CheckFail
 	case len(lost) > 0:
 		out.Result = policy.CheckWarn
