@@ -145,7 +145,7 @@ func (c *Config) validate(level int, p *apierr.Problems) {
 	}
 
 	for i := range c.Notifications {
-		c.Notifications[i].Validate(fmt.Sprintf("/notifications/%d", i), regions, owners, p)
+		c.Notifications[i].ValidateAt(level, fmt.Sprintf("/notifications/%d", i), regions, owners, p)
 	}
 
 	c.validateDrills(p)

@@ -5622,7 +5622,7 @@ components:
             In general, problems of pools, regions, services and cluster members are `critical`.
             Problems of single endpoints, rejected changes and leader changes are a `warning`, and everything else is `info`.
             A recovery has the severity of the problem that it resolves.
-        events: {type: array, items: {type: string, enum: [endpoint, pool, region, service, control, safety, member, leader, config, drill, dnssec]}, description: Send only these kinds of event.}
+        events: {type: array, items: {type: string, enum: [endpoint, pool, region, service, control, safety, member, leader, config, drill, dnssec, access]}, description: Send only these kinds of event.}
       examples: [{"severities":["critical"],"regions":["us-east"]}]
     ReceiverStatus:
       type: object

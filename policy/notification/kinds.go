@@ -66,6 +66,9 @@ func (r *Receiver) Feature() int {
 	if r.RoutesDNSSEC() {
 		level = feature.Zones
 	}
+	if r.routesAccess() {
+		level = feature.AccessEvents
+	}
 
 	for _, k := range r.kinds() {
 		level = max(level, k.level)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/internal/validate"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/secrets"
@@ -122,9 +123,11 @@ type Route struct {
 //   - drill, info: A drill starts, or ends successfully.
 //   - dnssec, critical: The parent of a signed zone has a DS record that matches none of its keys.
 //   - dnssec, warning: A [signed zone](/docs/zones/dnssec) needs you to act, such as to publish a DS record.
+//   - access, info: A user becomes an admin (`admin-added`), there is a new admin token (`admin-token-added`), or single
+//     sign-on changes (`sso-changed`). PagerDuty never gets this event, and Alertmanager only if its route lists it.
 var (
 	Severities   = []string{Info, Warning, Critical}
-	NoticeEvents = []string{"endpoint", "pool", "region", "service", "control", "safety", "member", "leader", "config", "drill", EventDNSSEC}
+	NoticeEvents = []string{"endpoint", "pool", "region", "service", "control", "safety", "member", "leader", "config", "drill", EventDNSSEC, EventAccess}
 )
 
 // EventDNSSEC is the event of a signed zone that needs an operator. Routes may name it from feature.Zones.
@@ -135,6 +138,14 @@ func (r Receiver) RoutesDNSSEC() bool {
 	return r.Route != nil && slices.Contains(r.Route.Events, EventDNSSEC)
 }
 
+// EventAccess is the event of a change in who can administer the cluster. Routes may name it from feature.AccessEvents.
+const EventAccess = "access"
+
+// routesAccess reports whether the receiver's route lists access events explicitly.
+func (r Receiver) routesAccess() bool {
+	return r.Route != nil && slices.Contains(r.Route.Events, EventAccess)
+}
+
 // MaxReceivers is the maximum number of receivers in a configuration.
 const MaxReceivers = 32
 
@@ -143,6 +154,10 @@ const MaxIncidents = 200
 
 // Wants reports whether the notice matches the receiver's route.
 func (r *Receiver) Wants(n *Notice) bool {
+	if n.Event == EventAccess && r.Alertmanager != nil && !r.routesAccess() {
+		return false // its default route may page for any alert
+	}
+
 	o := r.Route
 	if o == nil {
 		return true
@@ -159,9 +174,9 @@ func (r *Receiver) Wants(n *Notice) bool {
 	return some(o.Events, n.Event) && some(o.Severities, n.Severity) && some(o.Regions, n.Regions...) && some(services, n.Services...)
 }
 
-// Validate adds the mistakes in r to p. at is its JSON pointer, and the keys of regions and owners are the regions and
-// the services' names that its route may refer to.
-func (r *Receiver) Validate(at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {
+// ValidateAt adds to p the mistakes in r at a feature level. at is its JSON pointer, and the keys of regions and owners
+// are the regions and the services' names that its route may refer to.
+func (r *Receiver) ValidateAt(level int, at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {
 	if n := len(r.kinds()); n != 1 {
 		p.Add(at, "a receiver needs exactly one of webhook, slack, pagerduty, alertmanager, email, teams or discord; found %d", n)
 	}
@@ -203,7 +218,11 @@ func (r *Receiver) Validate(at string, regions map[string]int, owners map[dnszon
 
 	validateEachOneOf(p, at+"/route/severities", "severity", r.Route.Severities, Severities)
 	known := NoticeEvents
-	if !r.RoutesDNSSEC() { // stored refusals list the earlier events
+	switch { // stored refusals list the earlier events
+	case level >= feature.AccessEvents:
+	case r.RoutesDNSSEC():
+		known = known[:slices.Index(known, EventAccess)]
+	default:
 		known = known[:slices.Index(known, EventDNSSEC)]
 	}
 	validateEachOneOf(p, at+"/route/events", "event", r.Route.Events, known)

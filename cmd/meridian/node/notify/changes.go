@@ -47,11 +47,12 @@ func (l *noticeList) addNameLosses(old, next *policy.State) {
 	}
 }
 
-// tellRemoved sends a receiver that was removed between two states the losses of names between them. A change that
-// deletes everything would otherwise leave nobody to hear of it.
+// tellRemoved sends a receiver that was removed between two states the losses of names and the changes of access between
+// them. A change that deletes everything would otherwise leave nobody to hear of it.
 func (n *Notifier) tellRemoved(ctx context.Context, r *notification.Receiver, old, next *policy.State) {
 	l := noticeList{state: next}
 	l.addNameLosses(old, next)
+	l.addAccess(old, next)
 
 	list := slices.DeleteFunc(l.notices, func(v notification.Notice) bool { return !r.Wants(&v) })
 	if len(list) > 0 && r.PagerDuty == nil {

@@ -160,6 +160,7 @@ func diffNotices(old, next *policy.State, oldConds, nextConds conditions) []noti
 		l.add("config", "changed", "config", notification.Info, fmt.Sprintf("the configuration changed (revision %d)", next.ConfigRevision), 0)
 	}
 	l.addMembers(old, next)
+	l.addAccess(old, next)
 
 	return l.notices
 }
