@@ -158,7 +158,7 @@ func (s *Store) catchUpClock(lt *leaderTerm) {
 		later := *lt
 		later.baseClock += int64(late)
 		s.leaderTerm.CompareAndSwap(lt, &later)
-		s.log.Info("this machine's clock is synchronised, so its downtime is counted", "time", late)
+		s.log.Info("this machine's clock is synchronised, so its downtime is counted", "downtime", late)
 	}
 }
 

@@ -83,6 +83,7 @@ func (s *server) authenticate(c *gin.Context) {
 	case !ok:
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "unknown token: %s", tokenHint))
 	case token.Expired(s.stateClock()):
+		c.Set(claimedKey, token.ID)
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))
 	default:
 		s.authorize(c, caller{actor: token.ID, name: "token " + token.Name, role: token.Role, scopes: token.Scopes})
@@ -147,9 +148,9 @@ func findToken(state *policy.State, presented string) (found policy.Token, ok bo
 }
 
 // denyAccess logs a failed authentication and responds with refusal, or with 429 if the client's address has failed too
-// often. It does not log a browser that only asks whether it is logged in, as every visit to the login page does.
+// often.
 func (s *server) denyAccess(c *gin.Context, refusal *apierr.Error) {
-	if routeOf(c) != "GET /session" || c.GetHeader("Authorization") != "" {
+	if !asksIfLoggedIn(c) {
 		s.refusals.record(c.Request, c.GetString(actorKey), refusal)
 	}
 	if !s.failures.Allow(origin.LimitKey(c.Request)) {

@@ -221,20 +221,16 @@ func TestWritesAreLimited(t *testing.T) {
 }
 
 func TestRefusalLogIsRateLimited(t *testing.T) {
-	var text strings.Builder
-	s := newTestServer()
-	s.refusals = newRefusalLog(slog.New(slog.NewTextHandler(&text, nil)), s.cfg.Now, s.cfg.Local)
+	s, local := newTestServer(), &fakeLocal{}
+	s.refusals.local = local
 
 	e := s.newRouter()
 	for range 500 {
 		e.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("GET", basePath+"/config", nil))
 	}
 
-	if n := strings.Count(text.String(), "\n"); n == 0 || n > 20 {
-		t.Errorf("500 refused calls made %d lines", n)
-	}
-	if strings.Contains(text.String(), webtest.Token) {
-		t.Error("a token is in the log")
+	if n := len(local.acts); n == 0 || n > 20 {
+		t.Errorf("500 refused calls made %d entries", n)
 	}
 }
 

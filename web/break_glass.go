@@ -72,7 +72,7 @@ var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls
 func (s *server) auditBreakGlass(c *gin.Context, text string) {
 	err := s.cfg.Local.Note(auditlog.LocalEntry{At: s.cfg.Now().UTC(), Kind: auditlog.LocalBreakGlass, Actor: c.GetString(actorKey),
 		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: text})
-	s.cfg.Log.Warn("break-glass", "call", routeOf(c), "text", text, "peer", c.Request.RemoteAddr)
+	s.cfg.Log.Warn("break-glass", "actor", c.GetString(actorKey), "call", routeOf(c), "text", text, "peer", c.Request.RemoteAddr)
 	if err != nil {
 		s.cfg.Log.Error("cannot record a break-glass action", "error", err)
 	}

@@ -81,6 +81,10 @@ func errBadCredentials() *apierr.Error {
 // verifyPassword reports whether password is correct for the named user, and responds with an error if not. It takes
 // equally long for an unknown user.
 func (s *server) verifyPassword(c *gin.Context, name, password string) bool {
+	if s.cfg.Node.State().Users.Has(name) { // any other name may be a password in the wrong field
+		c.Set(claimedKey, "user/"+name)
+	}
+
 	l := s.logins
 	pair := name + "\x00" + origin.LimitKey(c.Request)
 	if !l.guesses.Allow(pair) || !l.account.Allow(name) {
@@ -161,6 +165,7 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 	}
 
 	token, ok := findToken(s.cfg.Node.State(), in.Token)
+	c.Set(claimedKey, token.ID)
 	switch {
 	case !ok || token.Expired(s.stateClock()):
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "the token is unknown or has expired"))

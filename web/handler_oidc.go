@@ -282,6 +282,7 @@ func (s *server) EndOIDC(c *gin.Context, params api.EndOIDCParams) {
 	var session policy.Session
 	if err == nil {
 		session, err = s.exchangeCode(c.Request.Context(), f, params.Code)
+		c.Set(claimedKey, session.Actor())
 	}
 
 	var refusal *apierr.Error
@@ -306,7 +307,7 @@ func providerError(code, description string) string {
 }
 
 // exchangeCode exchanges an authorization code, verifies the ID token, and returns a session with the role that its
-// claims map to.
+// claims map to. If it refuses a person, the session has only their name.
 func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (session policy.Session, err error) {
 	cfg, provider, client, err := s.oidcClient()
 	if err != nil {
@@ -346,6 +347,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 	claim := cmp.Or(cfg.GroupsClaim, "groups")
 	missing := s.addUserInfoClaims(ctx, provider, got, id.Subject, claims, "email", "email_verified", claim)
 	email, advice := claims.VerifiedEmail(cfg, missing)
+	session.Subject = cmp.Or(email, "sub/"+id.Subject)
 	_, domain, _ := strings.Cut(email, "@")
 	if len(cfg.Domains) > 0 && !slices.ContainsFunc(cfg.Domains, func(d string) bool { return email != "" && strings.EqualFold(d, domain) }) {
 		return session, apierr.Errorf(forbidden, "only verified email addresses at %s can log in%s%s", strings.Join(cfg.Domains, ", "), advice, missing)
@@ -362,10 +364,7 @@ func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (ses
 		}
 	}
 
-	session = policy.Session{Subject: email, Person: policy.OIDCPerson(cfg.Issuer, id.Subject), Role: role.Role, Scopes: role.Limits}
-	if email == "" {
-		session.Subject = "sub/" + id.Subject
-	}
+	session = policy.Session{Subject: session.Subject, Person: policy.OIDCPerson(cfg.Issuer, id.Subject), Role: role.Role, Scopes: role.Limits}
 	if len(session.Subject) > 255 || strings.ContainsFunc(session.Subject, func(r rune) bool { return r <= ' ' || r == 0x7f }) {
 		return session, apierr.Errorf(forbidden, "your user name from the provider is longer than 255 bytes or contains spaces")
 	}

@@ -64,6 +64,7 @@ func (s *server) writeError(c *gin.Context, err error) {
 		p.Request = request
 	}
 
+	s.logRefusal(c, p)
 	noteRefusal(c, p.Status)
 	s.displayProblem(c, &p)
 	writeProblem(c, p)

@@ -142,6 +142,7 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 	_ = http.NewResponseController(c.Writer).SetWriteDeadline(deadline) // fails only for a test's ResponseRecorder
 	if err == nil {
 		s.acknowledged.add(policy.Position{Epoch: s.cfg.Node.State().Epoch, Index: out.Index})
+		s.logSession(c, ch)
 	}
 	if out.Refused != nil { // tells a client that its earlier attempts with this key had no effect either
 		c.Header("X-Index", strconv.FormatUint(out.Index, 10))

@@ -11,7 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/internal/limits"
 )
 
-// refusalLog records rejected and unauthenticated requests in this node's log and local audit log, never through Raft.
+// refusalLog records rejected and unauthenticated requests in this node's local audit log, never through Raft.
 // It is rate-limited to protect the disk.
 type refusalLog struct {
 	log     *slog.Logger
@@ -26,7 +26,7 @@ func newRefusalLog(log *slog.Logger, now func() time.Time, local Local) *refusal
 	return &refusalLog{log: log, local: local, now: now, limiter: limits.NewRate(1, 20, now)}
 }
 
-// record logs a rejected request, or only counts it if the rate limit is exceeded.
+// record notes a rejected request, or only counts it if the rate limit is exceeded.
 func (l *refusalLog) record(r *http.Request, actor string, refusal *apierr.Error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -36,7 +36,6 @@ func (l *refusalLog) record(r *http.Request, actor string, refusal *apierr.Error
 		return
 	}
 
-	l.log.Warn("an API call was refused", "kind", refusal.Kind, "method", r.Method, "path", r.URL.Path, "peer", r.RemoteAddr, "unlogged", l.skipped)
 	act := auditlog.LocalEntry{At: l.now().UTC(), Kind: auditlog.LocalRefused, Actor: actor, Call: r.Method + " " + r.URL.Path, Peer: r.RemoteAddr, Text: string(refusal.Kind), Missed: l.skipped}
 	if len(act.Call) > 300 {
 		act.Call = act.Call[:300]

@@ -33,8 +33,8 @@ const basePath = "/api/v1"
 // Config holds the dependencies and settings of the API.
 type Config struct {
 	Node     Node
-	Local    Local // nil disables break-glass access
-	Log      *slog.Logger
+	Local    Local                // nil disables break-glass access
+	Log      *slog.Logger         // gets a line for every login and refusal, so its handler should limit floods
 	Registry *prometheus.Registry // receives the API's metrics and is served at /metrics; nil disables that path
 	Gatherer prometheus.Gatherer  // if set, /metrics shows this instead of Registry
 	Now      func() time.Time     // for rate limits; nil: time.Now

@@ -1,10 +1,9 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"io"
-	stdlog "log"
 	"log/slog"
 	"net"
 	"os"
@@ -15,7 +14,6 @@ import (
 	"golang.org/x/term"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
-	"github.com/meridian-gtm/meridian/cmd/meridian/internal/logqueue"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/manual"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/resolver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
@@ -67,19 +65,16 @@ current binary and configuration file, and takes over once it is serving.`,
 				}
 			}()
 
-			logs, closeOutput := queueOutput(cmd.Root())
+			cfg, configErr := node.LoadConfig(file)
+			logs, closeOutput := queueOutput(cmd.Root(), wantsJSON(cfg, file))
 			defer closeOutput()
 
-			log, err := newLogger(logs, level)
-			if err != nil {
+			threshold, err := parseLevel(level)
+			if err = cmp.Or(err, configErr); err != nil {
 				return err
 			}
 
-			cfg, err := node.LoadConfig(file)
-			if err != nil {
-				return err
-			}
-
+			log := slog.New(logs.Handler(threshold))
 			warnOfOwner(log, cfg.DataDir)
 
 			resolver.Install()
@@ -90,9 +85,10 @@ current binary and configuration file, and takes over once it is serving.`,
 			go manageHeap(heapCtx, memory) // before the state loads
 			version, _ := buildVersion()
 			options := node.Options{
-				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Terminal: term.IsTerminal(int(os.Stdout.Fd())),
-				Notify:  func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
-				Sockets: sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(ownManual()),
+				Version: version, Memory: memory, Token: os.Getenv("MERIDIAN_TOKEN"), Log: log, Audit: logs.Direct(),
+				Terminal: !logs.JSON && term.IsTerminal(int(os.Stdout.Fd())),
+				Notify:   func(line string) { fmt.Fprintln(cmd.OutOrStdout(), line) },
+				Sockets:  sockets, Before: predecessor, Succession: gracefulRestart(), Manual: manual.Handler(ownManual()),
 				DroppedLines: logs.Dropped,
 				Answers: func(sockets []*os.File) {
 					if err := notifySystemdReady(sockets); err != nil {
@@ -124,25 +120,8 @@ current binary and configuration file, and takes over once it is serving.`,
 	}
 
 	c.Flags().StringVarP(&file, "config", "c", "/etc/meridian/node.yaml", "the node's configuration file")
-	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error")
+	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error; audit entries are logged at every level")
 	return c
-}
-
-// queueOutput makes all of a command's output go through queues, so that no reader can hold up or end the process. It
-// returns the queue of standard error, and a function to call before exiting.
-func queueOutput(root *cobra.Command) (logs *logqueue.Writer, closeOutput func()) {
-	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE) // unlike Ignore, this is not inherited by other programs
-
-	out := logqueue.New(root.OutOrStdout())
-	logs = logqueue.New(root.ErrOrStderr())
-	root.SetOut(out)
-	root.SetErr(logs)
-	stdlog.SetOutput(logs) // libraries use it
-
-	return logs, func() {
-		out.Close()
-		logs.Close()
-	}
 }
 
 // warnOfOwner warns if root runs a node on another user's data. That is common in containers, so it is allowed.
@@ -171,13 +150,4 @@ func uiAddress(cfg *node.Config) string {
 		return "https://" + addr
 	}
 	return "http://" + addr
-}
-
-// newLogger returns a text logger for the level named by --log-level.
-func newLogger(w io.Writer, level string) (*slog.Logger, error) {
-	var l slog.Level
-	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, fmt.Errorf("--log-level %q is not debug, info, warn or error", level)
-	}
-	return slog.New(slog.NewTextHandler(w, &slog.HandlerOptions{Level: l})), nil
 }

@@ -212,7 +212,7 @@ func (p *Port) route(ctx context.Context, c *trackedConn, listener *chanListener
 	}
 
 	if proto == protoJoin {
-		p.join.serve(ctx, conn, state)
+		p.join.serve(ctx, conn, state, p.log)
 		_ = conn.Close()
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"net"
 	"time"
 
@@ -184,7 +185,7 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 }
 
 // serve performs the server's side of the join exchange.
-func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.ConnectionState) {
+func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.ConnectionState, log *slog.Logger) {
 	from := remoteIP(conn)
 	fn, keys := j.handler()
 	if fn == nil || !j.allowed(from) {
@@ -209,6 +210,8 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	key := matchKey(keys(), theirs, exporter)
 	if key == nil {
 		j.recordFailure(from)
+		log.Warn("a join was refused", "event", "refusal", "from", from, "peer", conn.RemoteAddr().String(),
+			"kind", "unauthenticated", "detail", "unknown or expired join token")
 		return
 	}
 	if !j.acquire() {

@@ -83,7 +83,7 @@ func (n *Node) registerDNSHandlers() {
 // newAPIServer returns the HTTP server of the REST API, whose backend is the Node itself.
 func (n *Node) newAPIServer() *http.Server {
 	handler := web.New(web.Config{
-		Node: n, Local: n.breakGlass, Log: n.log, Registry: n.registry, Proxies: n.cfg.API.TrustedProxies,
+		Node: n, Local: n.breakGlass, Log: n.activity.Logger(), Registry: n.registry, Proxies: n.cfg.API.TrustedProxies,
 		Version: n.opts.Version, Gatherer: n, MetricsNeedToken: n.cfg.Metrics.RequireToken,
 		SigningTime: n.dns.SigningTime, Memory: n.opts.Memory, Validated: &n.validated, Manual: n.opts.Manual,
 		Yield: n.yield, Behind: n.freshness.Behind, Incidents: n.incidents, Tracer: &n.incidents.Tracer,

@@ -13,6 +13,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/dnstap"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/activity"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/admission"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alerting"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/apiserver"
@@ -64,6 +65,10 @@ type Options struct {
 	Terminal bool
 
 	DroppedLines func() uint64 // counts the lines that Log has lost; may be nil
+
+	// Audit gets a line for each audit entry, whatever its level. It may block, and a line that fails is tried again.
+	// If it is nil, the entries are left for a later process.
+	Audit slog.Handler
 
 	Manual http.Handler // serves /docs on the API's port; may be nil
 
@@ -155,6 +160,8 @@ type Node struct {
 
 	// Reporting to operators.
 	status      *status.Service
+	activity    *activity.Filter
+	servers     *activity.Servers
 	events      *events.Log
 	evidence    *vantage.Inspector
 	incidents   *incidents.Recorder

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/history"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/activity"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/admission"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
@@ -100,6 +101,9 @@ func newNode(cfg Config, opts Options) *Node {
 		resolver:     hostnames.NewResolver(cfg.Probing.Resolvers),
 		upgradeTimer: leader.UpgradeTimer{Delay: time.Duration(cfg.Cluster.UpgradeAfter)},
 	}
+
+	n.activity = &activity.Filter{Log: n.log, Redactor: &activity.Redactor{State: n.State, Secret: n.dir.Secret}}
+	n.servers = activity.NewServers(n.activity.Logger())
 
 	n.clock.WallAhead = func() time.Duration { return n.members.ClockAhead() }
 	n.vantage = &vantage.Vantage{
@@ -221,6 +225,9 @@ func (n *Node) openRecorder() {
 		Initial: n.journal.Initial,
 		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
 			n.metrics.ObserveSnapshot(s, at, failovers)
+			if !n.cfg.Witness {
+				n.servers.Note(s)
+			}
 		},
 	}
 }
@@ -271,7 +278,7 @@ func (n *Node) openListeners() (err error) {
 
 	n.trust = &trust.Keeper{Dir: n.dir, Log: n.log}
 	n.port, err = peer.New(peer.Config{
-		Listener: n.clusterListener, Logger: n.log, Verify: n.trust.Verify,
+		Listener: n.clusterListener, Logger: n.activity.Logger(), Verify: n.trust.Verify,
 		Refuse: func(id string) bool { return find.IsRemoved(n.State(), id) },
 		Behind: func(id string) bool { return find.IsLeftBehind(n.State(), id) },
 		Agent:  func(addr string) bool { return find.IsAgentAddr(n.State(), addr) },

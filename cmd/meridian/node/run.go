@@ -5,12 +5,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/activity"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/alarms"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
@@ -51,6 +54,9 @@ func (n *Node) Run(ctx context.Context) error {
 	longLived.Go(func() error { return n.recorder.Store.Run(longLivedCtx) })
 	longLived.Go(func() error { return n.traffic.Rates.Run(longLivedCtx) })
 	longLived.Go(func() error { return n.traffic.Sampler.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.activity.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.servers.Run(longLivedCtx) })
+	longLived.Go(func() error { return n.logAudit(longLivedCtx) })
 	longLived.Go(func() error {
 		n.runTelemetry(longLivedCtx)
 		return nil
@@ -168,6 +174,19 @@ func (n *Node) awaitShutdown(ctx, work context.Context) error {
 	case <-work.Done():
 		return nil
 	}
+}
+
+// logAudit passes the audit log's entries to Options.Audit until ctx is done.
+func (n *Node) logAudit(ctx context.Context) error {
+	if n.opts.Audit == nil {
+		return nil
+	}
+
+	audit := activity.Audit{
+		State: n.State, Changed: n.Changed, File: n.dir.Path(datadir.AuditCursorFile), Redactor: n.activity.Redactor,
+		Out: n.opts.Audit.WithAttrs([]slog.Attr{slog.String("node", n.cfg.Node)}), Log: n.log,
+	}
+	return audit.Run(ctx)
 }
 
 // runTelemetry keeps the census and the history of loads, and sends dnstap samples, until ctx is done.

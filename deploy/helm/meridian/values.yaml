@@ -11,7 +11,7 @@ replicas: 3
 # The Meridian region that these pods probe from.
 region: ""
 logLevel: info
-# Further node.yaml settings (docs/reference/node.md), such as {probing: {allow: [10.0.0.0/8]}}.
+# Further node.yaml settings (docs/reference/node.md), such as {logFormat: json, probing: {allow: [10.0.0.0/8]}}.
 config: {}
 
 # A Secret whose key "token" is the first admin token, which pods also join with. If unset, the chart generates one.

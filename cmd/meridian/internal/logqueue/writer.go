@@ -18,7 +18,9 @@ const (
 
 // A Writer passes lines on to another writer in the background, in order. It drops those that do not fit into its queue.
 type Writer struct {
-	out     io.Writer
+	JSON bool // selects the format of its handlers; set it before any other use
+
+	out     *lineWriter
 	dropped atomic.Uint64
 
 	mu       sync.Mutex
@@ -30,7 +32,7 @@ type Writer struct {
 }
 
 // New returns a Writer that writes to out.
-func New(out io.Writer) *Writer { return &Writer{out: out} }
+func New(out io.Writer) *Writer { return &Writer{out: &lineWriter{out: out}} }
 
 // Write queues a line or drops it. It never fails, and until Close it never waits.
 func (w *Writer) Write(line []byte) (int, error) {
@@ -97,7 +99,7 @@ func (w *Writer) drain() {
 		}
 
 		if gap > 0 {
-			slog.New(slog.NewTextHandler(w.out, nil)).Warn("the log was blocked, so lines were dropped here", "lines", gap)
+			slog.New(w.Direct()).Warn("the log was blocked, so lines were dropped here", "lines", gap)
 		}
 	}
 }

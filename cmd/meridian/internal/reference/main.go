@@ -15,6 +15,7 @@ var pages = []page{
 	{"alerts.md", readAlerts},
 	{"reference/configuration.md", readConfiguration},
 	{"reference/findings.md", readFindings},
+	{"reference/log.md", readLog},
 	{"reference/metrics.md", readMetrics},
 	{"reference/node.md", readNode},
 }

@@ -8,7 +8,7 @@ var nodeImports = importRules{
 	"cmd/meridian/node":           nil, // wires all the other packages together
 	"cmd/meridian/node/update":    {"policy", "policy/change", "policy/zonefile", "dnsserver", "dnsserver/tsig", "dnsserver/wire"},
 	"cmd/meridian/node/acme":      {"policy", "policy/change", "policy/zonefile", component + "egress", component + "timing"},
-	"cmd/meridian/node/notify":    {"policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover", component + "egress", component + "paging", component + "timing"},
+	"cmd/meridian/node/notify":    {"policy/change", "policy/impact", "policy/assess", "policy", "policy/drill", "policy/snapshot", "policy/safety", "policy/wording", "policy/rollover", component + "egress", component + "paging", component + "timing"},
 	"cmd/meridian/node/metrics":   {"policy/assess", "policy", "policy/capacity", "policy/snapshot", "policy/steer", "dnsserver"},
 	"cmd/meridian/node/dnstap":    {"policy", "policy/snapshot", "dnsserver", "dnsserver/wire"},
 	"cmd/meridian/node/journal":   {"policy", "policy/change", "cmd/meridian/internal/atomicfile"},
@@ -16,6 +16,7 @@ var nodeImports = importRules{
 	"cmd/meridian/node/cadence":   {},
 	"cmd/meridian/node/crashloop": {},
 	"cmd/meridian/node/secondary": {"cmd/meridian/node/cadence", "policy", "policy/budget", "policy/change", "policy/zonefile", "dnsserver/tsig"},
+	component + "activity":        {"policy", "policy/change", "policy/snapshot", component + "timing", component + "window"},
 	component + "admission":       {"policy", "policy/change", "policy/snapshot"},
 	component + "agent":           {component + "trust", "policy", "probes", "raftstore/peer", "web", "cmd/meridian/node/crashloop", component + "alarms", component + "datadir", component + "find", component + "hostnames", component + "membership", component + "nodeconfig", component + "restart", component + "rpc", component + "timing", component + "vantage"},
 	component + "alarms":          {"policy/assess", "policy", "raftstore/peer", "cmd/meridian/node/crashloop", component + "rpc", component + "timing"},

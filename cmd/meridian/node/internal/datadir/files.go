@@ -36,6 +36,7 @@ const (
 	WindowFile           = "windows.json"   // departures whose TTL windows must survive a restart
 	BaselineFile         = "baselines.json" // the usual rates of drained servers
 	AuditFile            = "audit.jsonl"    // the node's own audit log
+	AuditCursorFile      = "logged.json"    // the last audit entry in the process log
 	BreakGlassTokenFile  = "breakglass.token"
 	BreakGlassDrainsFile = "breakglass.json"    // local drains in force
 	SuspendedDrainsFile  = "suspended.json"     // the cluster's drains that do not apply on this node

@@ -49,8 +49,6 @@ type Duties struct {
 
 	startClock  int64 // the state's clock at the start of the term
 	startTime   time.Time
-	auditHead   string // the audit head that was logged last
-	auditHeadAt int64
 	trials      map[string]*change.CanaryCache  // compiled canaries, by draft ID
 	recovered   atomic.Pointer[map[string]bool] // see findRecovered
 	chases      atomic.Pointer[[]health.Chase]  // likewise
@@ -104,7 +102,6 @@ func (d *Duties) maintainState(ctx context.Context) {
 	d.raiseFeatureLevel(ctx)
 	d.RollCookies(ctx)
 	d.advanceCanaries(ctx)
-	d.logAuditHead()
 }
 
 // Run performs the duties until ctx is done.

@@ -74,7 +74,7 @@ func (m *Manager) shouldJoinExisting(ctx context.Context) (bool, error) {
 		return false, apierr.Errorf(apierr.Conflict, "ignoring bootstrap: true: this node seems to have lost its data, because a node of cluster %s, at %s, still treats it as a member, or lists it in cluster.join. To rejoin, remove bootstrap, list the cluster ports of running nodes in cluster.join, and set MERIDIAN_TOKEN. To create a new cluster anyway, choose another port in cluster.listen", v.Cluster, v.From)
 	}
 
-	m.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "node", v.From)
+	m.Log.Warn("ignoring bootstrap: true: joining the existing cluster", "cluster", v.Cluster, "peer", v.From)
 	return true, nil
 }
 
@@ -188,7 +188,7 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 				continue
 			}
 			if v, err := peer.DiscoverCluster(ctx, addr); err == nil {
-				m.Log.Info("joining the existing cluster", "cluster", v.Cluster, "node", addr)
+				m.Log.Info("joining the existing cluster", "cluster", v.Cluster, "peer", addr)
 				return true, nil
 			}
 			unknown = append(unknown, addr)

@@ -41,6 +41,9 @@ type Config struct {
 	// Region is the region from which the node probes, as named in the configuration. A monitor's `vantages` and
 	// `quorum` refer to it.
 	Region string `json:"region,omitempty"`
+	// LogFormat is `text`, or `json` for a [log](/docs/operate/monitoring#ship-the-log) with one JSON object on each line.
+	// Default `text`.
+	LogFormat string `json:"logFormat,omitempty"`
 	// DataDir is the [data directory](/docs/reference/formats#the-data-directory). Required.
 	DataDir string  `json:"dataDir"`
 	DNS     DNS     `json:"dns"`
@@ -209,6 +212,10 @@ func withoutPasswords(data []byte) []byte {
 func (c *Config) setDefaults() {
 	if c.Role == "" {
 		c.Role = RoleNode
+	}
+
+	if c.LogFormat == "" {
+		c.LogFormat = "text"
 	}
 
 	if c.Role != RoleAgent {

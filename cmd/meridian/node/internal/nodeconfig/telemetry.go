@@ -13,6 +13,10 @@ type Metrics = metrics.Config
 type Dnstap = dnstap.Config
 
 func (c *Config) validateTelemetry(p *apierr.Problems) {
+	if f := c.LogFormat; f != "" && f != "text" && f != "json" {
+		p.Add("/logFormat", "%q is not a log format; use text or json", f)
+	}
+
 	if c.Role == RoleAgent && !c.Metrics.IsZero() {
 		p.Add("/metrics", "the metrics settings do not apply to an agent: an agent has no tokens, and its metrics name no services or endpoints; remove the \"metrics\" section")
 	}

@@ -8,6 +8,12 @@ import (
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
 
+// Cause returns why an endpoint left the answers of a service between two snapshots.
+func Cause(old, next *snapshot.Snapshot, service, endpoint string) string {
+	cause, _, _ := departureCause(old, next, service, endpoint)
+	return cause
+}
+
 // departureCause returns why an endpoint left the answers of a service, the object responsible, and when that was
 // decided. The cause is a promotion, a control, the endpoint's health, a configuration change, or else a preference for
 // other endpoints.
