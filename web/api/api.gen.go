@@ -457,6 +457,7 @@ const (
 
 // Defines values for RouteEvents.
 const (
+	RouteEventsAccess   RouteEvents = "access"
 	RouteEventsConfig   RouteEvents = "config"
 	RouteEventsControl  RouteEvents = "control"
 	RouteEventsDnssec   RouteEvents = "dnssec"

@@ -845,6 +845,8 @@ func (e Role) Valid() bool {
 // Valid reports whether e is one of the defined RouteEvents values.
 func (e RouteEvents) Valid() bool {
 	switch e {
+	case RouteEventsAccess:
+		return true
 	case RouteEventsConfig:
 		return true
 	case RouteEventsControl:
