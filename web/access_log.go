@@ -1,12 +1,14 @@
 package web
 
 import (
+	"cmp"
 	"net/http"
 	"strings"
 
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
@@ -43,13 +45,32 @@ func (s *server) logSession(c *gin.Context, ch change.Change) {
 
 // logLogin logs that the client has got a session.
 func (s *server) logLogin(c *gin.Context, session policy.Session) {
-	s.cfg.Log.Info("logged in", s.accessFields(c, "login", session.Actor())...)
+	state := s.cfg.Node.State()
+	user, _ := state.Users.Get(session.User)
+	token, _ := state.Tokens.Get(session.Token)
+
+	role := cmp.Or(user.Role, token.Role, session.Role)
+	s.cfg.Log.Info("logged in", append(s.accessFields(c, "login", session.Actor()), "role", role)...)
+}
+
+// auditLocally records an action that is not in the cluster's audit log, in this node's log and its own audit log.
+func (s *server) auditLocally(c *gin.Context, kind, text string) {
+	actor := c.GetString(actorKey)
+	s.cfg.Log.Warn(kind, append(s.accessFields(c, "local-audit", actor), "kind", kind, "text", text)...)
+
+	err := s.cfg.Local.Note(auditlog.LocalEntry{
+		At: s.cfg.Now().UTC(), Kind: kind, Actor: actor, Text: text,
+		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr,
+	})
+	if err != nil { // a failing disk must not prevent a drain or a backup
+		s.cfg.Log.Error("cannot write this node's own audit log", "kind", kind, "error", err)
+	}
 }
 
 // logRefusal logs a response that denies access.
 func (s *server) logRefusal(c *gin.Context, p api.Problem) {
 	denied := p.Status == http.StatusUnauthorized || p.Status == http.StatusForbidden || p.Status == http.StatusTooManyRequests
-	if !denied || asksIfLoggedIn(c) {
+	if !denied || (asksIfLoggedIn(c) && c.GetString(claimedKey) == "") {
 		return
 	}
 

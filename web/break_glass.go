@@ -70,12 +70,7 @@ var breakGlassRoutes = map[string]bool{"POST /controls": true, "DELETE /controls
 // auditBreakGlass records a use of the break-glass token. A failure is only logged, because a full disk must not block
 // the action.
 func (s *server) auditBreakGlass(c *gin.Context, text string) {
-	err := s.cfg.Local.Note(auditlog.LocalEntry{At: s.cfg.Now().UTC(), Kind: auditlog.LocalBreakGlass, Actor: c.GetString(actorKey),
-		Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: text})
-	s.cfg.Log.Warn("break-glass", "actor", c.GetString(actorKey), "call", routeOf(c), "text", text, "peer", c.Request.RemoteAddr)
-	if err != nil {
-		s.cfg.Log.Error("cannot record a break-glass action", "error", err)
-	}
+	s.auditLocally(c, auditlog.LocalBreakGlass, text)
 }
 
 // localDrainID derives the ID of a break-glass drain from its request, so that a retry creates no second one. It

@@ -29,13 +29,8 @@ func (s *server) auditBackup(c *gin.Context, b change.Backup) error {
 	note.Override = nil
 	note.Reason = b.Describe(note.Reason)
 
-	if _, err := s.propose(c, note); err == nil {
-		return nil
-	}
-
-	act := auditlog.LocalEntry{At: s.cfg.Now().UTC(), Kind: auditlog.LocalBackup, Actor: note.Actor, Call: c.Request.Method + " " + c.Request.URL.Path, Peer: c.Request.RemoteAddr, Text: note.Reason}
-	if err := s.cfg.Local.Note(act); err != nil { // a backup may be all that can be saved from a failing disk
-		s.cfg.Log.Error("a backup is in no audit log", "actor", note.Actor, "peer", act.Peer, "error", err)
+	if _, err := s.propose(c, note); err != nil {
+		s.auditLocally(c, auditlog.LocalBackup, note.Reason)
 	}
 	return nil
 }

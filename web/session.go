@@ -130,8 +130,11 @@ func (s *server) callerFromCookie(c *gin.Context) (who caller, found bool, refus
 	}
 
 	id := sessionID(k.Value)
-	if who, _, refusal = s.sessionCaller(id); refusal == nil {
+	who, session, refusal := s.sessionCaller(id)
+	if refusal == nil {
 		s.touchSession(id)
+	} else {
+		c.Set(claimedKey, session.Actor())
 	}
 	return who, true, refusal
 }

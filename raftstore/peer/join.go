@@ -13,6 +13,7 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"net/netip"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -188,7 +189,11 @@ func runJoinClient(conn *tls.Conn, addr string, key []byte, request JoinRequest)
 func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.ConnectionState, log *slog.Logger) {
 	from := remoteIP(conn)
 	fn, keys := j.handler()
-	if fn == nil || !j.allowed(from) {
+	if fn == nil {
+		return
+	}
+	if !j.allowed(from) {
+		logRefusal(log, from, "rate-limited", "too many failed joins from this address")
 		return
 	}
 
@@ -210,8 +215,7 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 	key := matchKey(keys(), theirs, exporter)
 	if key == nil {
 		j.recordFailure(from)
-		log.Warn("a join was refused", "event", "refusal", "from", from, "peer", conn.RemoteAddr().String(),
-			"kind", "unauthenticated", "detail", "unknown or expired join token")
+		logRefusal(log, from, "unauthenticated", "unknown or expired join token")
 		return
 	}
 	if !j.acquire() {
@@ -242,6 +246,11 @@ func (j *joinServer) serve(ctx context.Context, conn *tls.Conn, state tls.Connec
 		reply, err = fn(ctx, request)
 	}
 	writeJoinReply(conn, reply, err)
+}
+
+// logRefusal logs a join that was refused.
+func logRefusal(log *slog.Logger, from netip.Addr, kind, detail string) {
+	log.Warn("a join was refused", "event", "refusal", "from", from, "kind", kind, "detail", detail)
 }
 
 // matchKey returns the key that a joiner's proof was made with, or nil. Its timing does not depend on which key

@@ -70,7 +70,7 @@ func (n *Node) registerPeerHandlers() {
 
 // registerDNSHandlers gives the DNS server its handlers for updates, NOTIFY and transfers.
 func (n *Node) registerDNSHandlers() {
-	updates := update.New(n, n.log, n.registry)
+	updates := update.New(n, n.activity.Logger(), n.registry)
 	n.dns.Handle(dnsserver.Handlers{
 		Keys:     n.tsigKey,
 		Notify:   n.incoming.HandleNotify,

@@ -23,7 +23,7 @@ func readLog(repo fs.FS) ([]entry, error) {
 	var list []logEvent
 	for _, file := range p.files {
 		for _, item := range listedEvents("log", file.Doc) {
-			field := item.Severity // in its place
+			field := item.Severity // the word after an item's comma
 			if last := len(list) - 1; last >= 0 && list[last].Name == item.Name {
 				list[last].Fields = append(list[last].Fields, logField{field, item.Text})
 			} else {

@@ -88,7 +88,7 @@ func describeAccess(s *policy.State, edit auditlog.Edit, after json.RawMessage) 
 	case edit.Object == impact.OIDCObject:
 		return ssoChanged, "the settings of single sign-on changed"
 	case kind == "secret" && edit.Before != nil && oidc != nil && oidc.ClientSecret != nil && oidc.ClientSecret.Secret == id:
-		return ssoChanged, "the client secret of single sign-on was stored anew"
+		return ssoChanged, "the client secret of single sign-on was set again"
 	}
 	return "", ""
 }

@@ -25,7 +25,7 @@ import (
 const (
 	// answerTimeout leaves time to send the answer within two seconds, after which many clients give up.
 	answerTimeout = 1900 * time.Millisecond
-	// logsPerMinute bounds the log lines about requests that never reach the audit log.
+	// logsPerMinute bounds the log lines about updates that fail. The logger's handler must bound the refusals.
 	logsPerMinute = 10
 )
 
@@ -78,9 +78,7 @@ func New(cluster Cluster, log *slog.Logger, reg prometheus.Registerer) *Server {
 func (s *Server) RecordBadSignature(client netip.Addr, err error) {
 	code, _ := errors.AsType[tsig.Error](err)
 	s.rejected.WithLabelValues(dns.RcodeToString[int(code)]).Inc()
-	if s.allow("", logsPerMinute, time.Now()) {
-		s.log.Warn("rejected a signed DNS request", "client", client, "error", err)
-	}
+	s.log.Warn("rejected a signed DNS request", "event", "refusal", "from", client, "kind", "unauthenticated", "detail", err.Error())
 }
 
 // Handle is the dnsserver.Handler for updates.
@@ -96,7 +94,12 @@ func (s *Server) Handle(ctx context.Context, r *dnsserver.Request) {
 		return
 	}
 
-	if answer.Index == 0 && r.Key != "" && s.allow("", logsPerMinute, time.Now()) {
+	switch {
+	case answer.Index != 0, r.Key == "": // it is in the audit log, or anybody could have sent it
+	case answer.Rcode == dns.RcodeRefused:
+		s.log.Warn("a dynamic update was refused", "event", "refusal", "actor", "tsig/"+r.Key.String(), "from", r.Client,
+			"kind", "forbidden", "detail", answer.Reason)
+	case s.allow("", logsPerMinute, time.Now()):
 		s.log.Warn("a dynamic update failed", "client", r.Client, "key", r.Key, "zone", r.Name, "error", answer.Reason)
 	}
 	_ = r.Fail(answer.Rcode, answer.Reason)

@@ -69,6 +69,8 @@ func (a *Audit) follow(ctx context.Context, stop <-chan struct{}) {
 
 // catchUp logs the entries of s that follow the cursor.
 func (a *Audit) catchUp(ctx context.Context, s *policy.State) error {
+	a.Redactor.secrets() // learn them before a later entry deletes them
+
 	head := s.AuditHead
 	if head == nil || head.Hash == a.cursor.Hash || a.cursor.isAfter(s) {
 		return nil

@@ -57,6 +57,7 @@ func entryFields(r auditlog.Record, prev string, past accounts) []slog.Attr {
 		slog.Any("changed", changed),
 		slog.Uint64("edits", uint64(len(e.Edits)+e.Omitted)),
 		slog.Uint64("revision", e.Revision),
+		slog.Uint64("missed", uint64(e.Missed)),
 		slog.Time("at", time.Unix(0, e.Clock).UTC()),
 		slog.String("hash", r.Hash),
 		slog.String("prev", prev),

@@ -14,7 +14,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 )
 
-// Limits on the lines of one event in each period.
+// Limits on the lines of one class in each period.
 const (
 	period         = 10 * time.Second
 	maxLines       = 200
@@ -23,7 +23,7 @@ const (
 )
 
 // sourceKeys holds the keys of the fields that make up a line's source.
-var sourceKeys = map[string]bool{"endpoint": true, "actor": true, "claimed": true, "from": true}
+var sourceKeys = map[string]bool{"endpoint": true, "actor": true, "from": true}
 
 // A Filter passes lines on to a log. It removes secrets from them, and summarizes floods of those that have an event.
 type Filter struct {
@@ -31,10 +31,16 @@ type Filter struct {
 	Redactor *Redactor
 
 	mu      sync.Mutex
-	tallies map[string]*tally // of this period, by event
+	tallies map[class]*tally // of this period
 }
 
-// A tally counts the lines of one event, in all and by source.
+// A class is a kind of line with limits of its own, so that anonymous floods cannot hide what known actors do.
+type class struct {
+	event, message string
+	hasActor       bool
+}
+
+// A tally counts the lines of one class, in all and by source.
 type tally struct {
 	logged, omitted     int
 	loggedBy, omittedBy map[string]int
@@ -50,18 +56,18 @@ func (f *Filter) Run(ctx context.Context) error {
 }
 
 // admit counts a line, and reports whether it is within the limits.
-func (f *Filter) admit(event, source string) bool {
+func (f *Filter) admit(c class, source string) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
 	if f.tallies == nil {
-		f.tallies = map[string]*tally{}
+		f.tallies = map[class]*tally{}
 	}
 
-	t := f.tallies[event]
+	t := f.tallies[c]
 	if t == nil {
 		t = &tally{loggedBy: map[string]int{}, omittedBy: map[string]int{}}
-		f.tallies[event] = t
+		f.tallies[c] = t
 	}
 
 	if t.logged < maxLines && t.loggedBy[source] < maxSourceLines {
@@ -84,7 +90,7 @@ func (f *Filter) summarize() {
 	f.tallies = nil
 	f.mu.Unlock()
 
-	for event, t := range tallies {
+	for c, t := range tallies {
 		if t.omitted == 0 {
 			continue
 		}
@@ -97,7 +103,7 @@ func (f *Filter) summarize() {
 		}
 
 		f.Log.LogAttrs(context.Background(), slog.LevelWarn, "similar lines were left out", f.Redactor.fields([]slog.Attr{
-			slog.String("event", "summary"), slog.String("of", event), slog.Int("count", t.omitted), slog.Any("sources", sources),
+			slog.String("event", "summary"), slog.String("of", c.event), slog.Int("count", t.omitted), slog.Any("sources", sources),
 		})...)
 	}
 }
@@ -110,25 +116,26 @@ type handler struct {
 
 // Handle and the methods below implement slog.Handler.
 func (h handler) Handle(ctx context.Context, r slog.Record) error {
-	var event string
+	c := class{message: r.Message}
 	var source []string
 	attrs := slices.Collect(r.Attrs)
 	for _, a := range attrs {
 		if a.Key == "event" {
-			event = a.Value.String()
+			c.event = a.Value.String()
 		} else if sourceKeys[a.Key] && a.Value.String() != "" {
 			source = append(source, a.Value.String())
+			c.hasActor = c.hasActor || a.Key == "actor"
 		}
 	}
 
 	switch {
-	case event == "":
+	case c.event == "":
 		for i, a := range attrs {
 			if freeText[a.Key] {
 				attrs[i].Value = slog.StringValue(h.filter.Redactor.text(a.Value.String()))
 			}
 		}
-	case h.filter.admit(event, strings.Join(source, " ")):
+	case c.event == "local-audit", h.filter.admit(c, strings.Join(source, " ")):
 		attrs = h.filter.Redactor.fields(attrs)
 	default:
 		return nil

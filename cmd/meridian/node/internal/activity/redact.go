@@ -22,16 +22,17 @@ const (
 
 const (
 	redacted  = "(secret)"
-	minSecret = 8 // bytes; a shorter value would match ordinary words
+	minSecret = 8   // bytes; a shorter value would match ordinary words
+	maxFormer = 100 // deleted secrets that stay hidden, and likewise tokens
 )
 
 var (
 	// freeText holds the keys of the fields in which users can write anything.
 	freeText = map[string]bool{"reason": true, "text": true, "path": true}
 
-	ownToken   = regexp.MustCompile(`(?:mer|mers|merjoin|merlocal|mbg)_[\w-]{40,}`)
+	ownToken   = regexp.MustCompile(`\b(?:mer|mers|merjoin|merlocal|mbg)_[\w-]{40,}`)
 	labelled   = regexp.MustCompile(`(?i)((?:password|passphrase|secret|token|key)=|(?:password|passphrase): *|bearer )(?:"[^"]*"|\S+)`)
-	link       = regexp.MustCompile(`(\w+://)(?:[^\s/]*@)?([^\s/?#]*)([^\s?#]*)\S*`)
+	link       = regexp.MustCompile(`(\w+://)(?:[^\s/]*@)?([^\s/?#]*)([^\s?#]*)(\S*)`)
 	randomPart = regexp.MustCompile(`[\w-]*\w{20}[\w-]*`)
 	word       = regexp.MustCompile(`[^\s"'(),;]*[^\s"'(),;.:]`)
 )
@@ -49,8 +50,8 @@ type Redactor struct {
 
 // knownSecrets holds what the cluster knows to be secret.
 type knownSecrets struct {
-	values []string        // longest first, because one may contain another
-	tokens map[string]bool // by hash
+	values []string // the current ones first, and of those the longest, because one may contain another
+	tokens []string // their hashes
 }
 
 // fields returns the fields of an event without the empty ones, and with bounded, printable text that has no secrets.
@@ -95,7 +96,7 @@ func (r *Redactor) text(text string) string {
 	}
 
 	text = word.ReplaceAllStringFunc(text, func(w string) string {
-		if sum := sha256.Sum256([]byte(w)); known.tokens[string(sum[:])] { // MERIDIAN_TOKEN can have any form
+		if sum := sha256.Sum256([]byte(w)); slices.Contains(known.tokens, string(sum[:])) { // MERIDIAN_TOKEN can have any form
 			return redacted
 		}
 		return w
@@ -103,7 +104,7 @@ func (r *Redactor) text(text string) string {
 	return clip(labelled.ReplaceAllString(withoutCredentials(text), "${1}"+redacted), maxText)
 }
 
-// secrets returns the current secrets, receivers' URLs and tokens.
+// secrets returns the secrets, receivers' URLs and tokens, with the last ones that it has seen deleted.
 func (r *Redactor) secrets() knownSecrets {
 	s := r.State()
 	sums := [3]uint64{s.Secrets.Sum(), s.Receivers.Sum(), s.Tokens.Sum()}
@@ -130,19 +131,35 @@ func (r *Redactor) secrets() knownSecrets {
 	values = slices.DeleteFunc(values, func(v string) bool { return len(v) < minSecret })
 	slices.SortFunc(values, func(a, b string) int { return cmp.Compare(len(b), len(a)) })
 
-	r.known = knownSecrets{values, map[string]bool{}}
+	var tokens []string
 	for _, token := range s.Tokens.All {
-		r.known.tokens[string(token.Hash)] = true
+		tokens = append(tokens, string(token.Hash))
 	}
+
+	r.known = knownSecrets{withFormer(values, r.known.values), withFormer(tokens, r.known.tokens)}
 	return r.known
 }
 
+// withFormer appends to current the first maxFormer elements of old that it lacks.
+func withFormer(current, old []string) []string {
+	limit := len(current) + maxFormer
+	for _, v := range old {
+		if len(current) < limit && !slices.Contains(current, v) {
+			current = append(current, v)
+		}
+	}
+	return current
+}
+
 // withoutCredentials removes Meridian's tokens, and from URLs the user, the query and the parts of the path that look
-// random. A link to a ticket stays useful.
+// random.
 func withoutCredentials(text string) string {
 	return link.ReplaceAllStringFunc(ownToken.ReplaceAllString(text, redacted), func(url string) string {
 		parts := link.FindStringSubmatch(url)
-		return parts[1] + parts[2] + randomPart.ReplaceAllString(parts[3], redacted)
+		if parts[4] != "" {
+			parts[4] = parts[4][:1] + redacted
+		}
+		return parts[1] + parts[2] + randomPart.ReplaceAllString(parts[3], redacted) + parts[4]
 	})
 }
 

@@ -42,7 +42,7 @@ type Config struct {
 	// `quorum` refer to it.
 	Region string `json:"region,omitempty"`
 	// LogFormat is `text`, or `json` for a [log](/docs/operate/monitoring#ship-the-log) with one JSON object on each line.
-	// Default `text`.
+	// Without it, the log is text.
 	LogFormat string `json:"logFormat,omitempty"`
 	// DataDir is the [data directory](/docs/reference/formats#the-data-directory). Required.
 	DataDir string  `json:"dataDir"`
@@ -212,10 +212,6 @@ func withoutPasswords(data []byte) []byte {
 func (c *Config) setDefaults() {
 	if c.Role == "" {
 		c.Role = RoleNode
-	}
-
-	if c.LogFormat == "" {
-		c.LogFormat = "text"
 	}
 
 	if c.Role != RoleAgent {
