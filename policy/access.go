@@ -25,10 +25,14 @@ type Token struct {
 	Role      string `json:"role"`
 	Scopes    Scopes `json:"scopes,omitempty"`    // limits the objects that it may change; empty for no limit
 	CreatedAt int64  `json:"createdAt,omitempty"` // state clock
-	CreatedBy string `json:"createdBy,omitempty"` // ID of the token that created it
+	CreatedBy string `json:"createdBy,omitempty"` // the actor that created it
 	ExpiresAt int64  `json:"expiresAt,omitempty"` // state clock; 0 for never
 	// UsedAt is roughly when a [Token.LongLived] token was last used, on the state clock. From feature.Nodes.
 	UsedAt int64 `json:"usedAt,omitempty"`
+	// Origin and Person identify the user or OIDC identity that created it, also through other tokens. They are empty if
+	// that is not known. From feature.Leavers.
+	Origin string `json:"origin,omitempty"`
+	Person Person `json:"person,omitempty"`
 }
 
 // LongLived reports whether the token expires, but so long after its creation that people forget when.
@@ -61,6 +65,7 @@ type User struct {
 	CreatedAt  int64  `json:"createdAt,omitempty"`
 	CreatedBy  string `json:"createdBy,omitempty"`
 	PasswordAt int64  `json:"passwordAt,omitempty"` // when the password was last set
+	Origin     string `json:"origin,omitempty"`     // as in Token
 }
 
 // Limits on users and sessions.
@@ -74,7 +79,7 @@ const (
 	SessionLife     = units.Duration(12 * time.Hour)
 )
 
-// Session is a browser login. Only a hash of its 256 random bits is stored.
+// Session is a login of a browser or a command line. Only a hash of its 256 random bits is stored.
 type Session struct {
 	ID    string `json:"id"` // the hash, in hex
 	User  string `json:"user,omitempty"`

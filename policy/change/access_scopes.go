@@ -92,6 +92,7 @@ var scopeRules = map[string]scopeRule{
 	"entries.record": unscopedOnly, "bypass.dismiss": unscopedOnly, "schedules.resume": unscopedOnly,
 	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
 	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
+	"session.copy": unscopedOnly, "access.end": unscopedOnly,
 	"user.put": unscopedOnly, "user.update": unscopedOnly, "user.delete": unscopedOnly, "session.put": unscopedOnly, "session.touch": unscopedOnly, "session.delete": unscopedOnly,
 	"oidc.put": unscopedOnly, "notified.put": unscopedOnly, "failing.put": unscopedOnly, "switch.put": unscopedOnly, "switch.delete": unscopedOnly,
 	"drill.start": unscopedOnly, "drill.step": unscopedOnly, "drill.result": unscopedOnly, "drill.approve": unscopedOnly, "drill.abort": unscopedOnly,

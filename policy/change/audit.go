@@ -19,7 +19,7 @@ import (
 // programs, and the chunks of a staged write, which is audited on commit.
 var unaudited = map[string]bool{
 	"verdicts.record": true, "primaries.step": true, "switchover.failed": true, "latency.put": true, "load.put": true, "measured.expire": true, "signal.put": true, "zone.fetch": true, "serials.raise": true,
-	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
+	"cookies.roll": true, "stage.chunk": true, "session.put": true, "session.copy": true, "session.touch": true, "session.delete": true, // anyone can create many, and they change no answers
 	"notified.put": true, "drill.schedule": true, "report.put": true, "resolutions.record": true, "shedding.step": true, "beacons.record": true, "weights.record": true,
 	"logs.remember": true, "drill.detect": true, "token.touch": true, "failing.put": true, "entries.record": true, "promotions.adopt": true,
 	"member.key": true, "rekey.reseal": true,

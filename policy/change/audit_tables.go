@@ -64,6 +64,7 @@ var nonConfigTables = []auditTable{
 	signingTable,
 	treeTable("token/", func(s *policy.State) *cowtree.Tree[policy.Token] { return s.Tokens }, func(t policy.Token) any {
 		t.Hash, t.UsedAt = nil, 0
+		t.Person = ""
 		return t
 	}),
 	tsigTable,

@@ -175,6 +175,8 @@ func sampleChanges(t testingT) []Change {
 		with(&PutSession{policy.Session{ID: "5e55", User: "anna", Token: "0a1b2c3d", Subject: "anna@example.com", Role: policy.RoleEditor, Scopes: policy.Scopes{"zone/*"}}}),
 		with(&TouchSessions{[]string{"5e55", "5e56"}}),
 		with(&DeleteSession{"5e55"}),
+		with(&CopySession{"5e55", "5e56"}),
+		with(&EndAccess{"user/anna", true, true}),
 		with(&PutOIDC{&policy.OIDC{Issuer: "https://id.example.com", ClientID: "meridian", ClientSecret: &secrets.Ref{Secret: "oidc"}, RedirectURL: "https://gtm.example.com/api/v1/auth/oidc/callback",
 			Scopes: []string{"openid"}, GroupsClaim: "roles", Domains: []string{"example.com"}, Roles: []policy.OIDCRole{{Group: "dns", Role: policy.RoleEditor, Limits: policy.Scopes{"zone/*"}}, {Email: "a@example.com", Role: policy.RoleAdmin}}}}),
 		with(&PutNotified{map[string]uint64{"ops": 17, "b": 3}}),

@@ -70,6 +70,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	if granted := needsGrants(b); granted != "" {
 		what, level = granted, feature.Grants
 	}
+	if _, ok := bodyValue(b).(EndAccess); ok {
+		what = "ending a person's sessions or tokens by name"
+	}
 	if m, ok := bodyValue(b).(PutMember); ok && m.Witness {
 		what = "a witness"
 	}

@@ -22,6 +22,34 @@ func (b PutSession) apply(tx *txn) error {
 	s := b.Session
 	s.Person = tx.change.Person
 	s.CreatedAt, s.SeenAt = tx.Clock, tx.Clock
+	return tx.addSession(s)
+}
+
+// CopySession gives the person of one session another, for the command line. The copy keeps the time of the login, so it
+// prolongs nobody's access.
+type CopySession struct {
+	From string `json:"from"`
+	ID   string `json:"id"`
+}
+
+func (CopySession) level() int { return feature.Leavers }
+
+func (b CopySession) apply(tx *txn) error {
+	if err := CheckFeatureLevel(tx.State, b); err != nil {
+		return err
+	}
+
+	s, ok := tx.Sessions.Get(b.From)
+	if !ok || s.ExpiresAt(tx.Clock) <= tx.Clock {
+		return apierr.Errorf(apierr.Conflict, "the session that approved the code has ended; run meridian login again")
+	}
+
+	s.ID, s.SeenAt = b.ID, tx.Clock
+	return tx.addSession(s)
+}
+
+// addSession stores a new session, and deletes those that have expired or must make room.
+func (tx *txn) addSession(s policy.Session) error {
 	if len(s.ID) != 64 || tx.Sessions.Has(s.ID) {
 		return apierr.Errorf(apierr.Invalid, "cannot create the login session, because its ID is already in use or is not a hash of 32 bytes in hex; log in again")
 	}

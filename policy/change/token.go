@@ -64,6 +64,15 @@ func (b PutToken) apply(tx *txn) error {
 		t.ExpiresAt = tx.Clock + int64(b.ExpiresIn)
 	}
 
+	if tx.Feature >= feature.Leavers && t.CreatedBy != "" {
+		if !tx.MayOverride(t.CreatedBy) { // the request was under way when its caller's access ended
+			return apierr.Errorf(apierr.Conflict, "cannot create the token, because %s is no longer an admin; log in again, or use another token", t.CreatedBy)
+		}
+
+		origin := originOf(tx.State, policy.Login{Actor: t.CreatedBy, Person: tx.change.Person})
+		t.Origin, t.Person = origin.Actor, origin.Person
+	}
+
 	tx.bumpRevision()
 	tx.Tokens.Set(t.ID, t)
 	tx.setJoinKey(t.ID, b.JoinKey)
@@ -80,10 +89,19 @@ func (tx *txn) pruneTokens() {
 	}
 
 	for _, id := range gone {
-		tx.Tokens.Delete(id)
-		tx.setJoinKey(id, nil)
+		tx.deleteToken(id)
 	}
 }
+
+// deleteToken deletes a token and its join key.
+func (tx *txn) deleteToken(id string) {
+	tx.passOnOrigin(id)
+	tx.Tokens.Delete(id)
+	tx.setJoinKey(id, nil)
+}
+
+// isLastingAdmin reports whether a token is an admin's and never expires. The cluster always keeps one.
+func isLastingAdmin(t policy.Token) bool { return t.Role == policy.RoleAdmin && t.ExpiresAt == 0 }
 
 // evictExpiredTokens deletes expired tokens, the earliest first, until at most limit tokens remain.
 func (tx *txn) evictExpiredTokens(limit int) {
@@ -101,8 +119,7 @@ func (tx *txn) evictExpiredTokens(limit int) {
 
 	slices.SortStableFunc(expired, func(a, b policy.Token) int { return cmp.Compare(a.ExpiresAt, b.ExpiresAt) })
 	for _, t := range expired[:min(excess, len(expired))] {
-		tx.Tokens.Delete(t.ID)
-		tx.setJoinKey(t.ID, nil)
+		tx.deleteToken(t.ID)
 	}
 }
 
@@ -159,7 +176,7 @@ func (b DeleteToken) apply(tx *txn) error {
 
 	left := false
 	for id, t := range tx.Tokens.All {
-		left = left || (id != b.ID && t.Role == policy.RoleAdmin && t.ExpiresAt == 0)
+		left = left || (id != b.ID && isLastingAdmin(t))
 	}
 
 	if !left {
@@ -167,8 +184,7 @@ func (b DeleteToken) apply(tx *txn) error {
 	}
 
 	tx.bumpRevision()
-	tx.Tokens.Delete(b.ID)
-	tx.setJoinKey(b.ID, nil)
+	tx.deleteToken(b.ID)
 	tx.endSessions(func(s policy.Session) bool { return s.Token == b.ID })
 	return nil
 }

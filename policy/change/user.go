@@ -3,6 +3,7 @@ package change
 import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 // PutUser creates a user. The node that received the password has hashed and sealed it.
@@ -34,6 +35,10 @@ func (b PutUser) apply(tx *txn) error {
 	u.CreatedAt = tx.Clock
 	u.PasswordAt = tx.Clock
 	u.CreatedBy = tx.change.Actor
+	if tx.Feature >= feature.Leavers {
+		u.Origin = originOf(tx.State, tx.change.login()).Actor
+	}
+
 	tx.bumpRevision()
 	tx.Users.Set(u.Name, u)
 	return nil

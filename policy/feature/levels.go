@@ -120,7 +120,7 @@ const (
 
 	AccessEvents = 17 // receivers can subscribe to changes of access
 
-	Leavers = 17 // tokens record who created them, and a person's access can be ended
+	Leavers = 17 // tokens record the person behind them, the CLI can get a session, and a person's access can be ended
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.
