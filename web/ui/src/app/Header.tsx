@@ -88,7 +88,7 @@ function UserMenu({ help }: { help: () => void }) {
     { heading: <><div className="wholeword"><Actor id={session?.actor} name={session?.actorName} /></div><div>{session?.role}{session?.scopes?.length ? `, ${session.scopes.join(', ')}` : ''}</div></> }, 'line',
     { heading: 'Theme' }, ...schemes.map(([key, label, Icon]) => ({ label, left: <Icon size={15} />, do: () => setColorScheme(key), on: colorScheme === key, stay: true })), 'line',
     { heading: 'Time zone' }, ...(['utc', 'local'] as const).map((z) => ({ label: z === 'utc' ? 'UTC' : 'Local time', do: () => setZone(z), on: zone === z, stay: true })), 'line',
-    { label: 'Keyboard shortcuts', left: <IconHelp size={15} />, do: help }, { label: 'API reference', href: '/api/v1/docs' }, { label: 'Log out', left: <IconLogOut size={15} />, do: () => void leave() },
+    { label: 'Keyboard shortcuts', left: <IconHelp size={15} />, do: help }, { label: 'API reference', href: '/api/v1/docs' }, { label: 'Log in the command line', href: '/cli' }, { label: 'Log out', left: <IconLogOut size={15} />, do: () => void leave() },
   ]
   return <MenuButton items={items} width={220}><button type="button" className="iconbutton" aria-label="Account and settings"><IconUser size={20} /></button></MenuButton>
 }

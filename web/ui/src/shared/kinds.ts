@@ -74,6 +74,7 @@ const phrases: Record<string, string> = {
   'user.put': 'created user %',
   'user.update': 'updated user %',
   'user.delete': 'deleted user %',
+  'access.end': 'ended the access of %',
   'token.put': 'created token %',
   'token.delete': 'revoked token %',
   'secret.put': 'set secret %',

@@ -36,6 +36,7 @@ export const pageManuals: readonly (readonly [RegExp, string])[] = [
   [/^\/cluster/, 'operate/nodes'],
   [/^\/notifications/, 'operate/notifications'],
   [/^\/access/, 'operate/access'],
+  [/^\/cli$/, 'operate/access#log-in-from-the-command-line'],
 ]
 
 /** The address of the manual's page for a topic. */

@@ -35,7 +35,7 @@ export default function Users() {
   return (
     <Loaded of={users}>
       {({ body }) => body.items.length === 0
-        ? <EmptyState title="No users yet" command="meridian user add anna --role operator" action={<Make />}>Users log in with a password. Scripts and the CLI use tokens instead. With single sign-on, you do not need to create users.</EmptyState>
+        ? <EmptyState title="No users yet" command="meridian user add anna --role operator" action={<Make />}>Users log in with a password. Scripts use tokens instead. With single sign-on, you do not need to create users.</EmptyState>
         : <DataTable label="Users" rows={body.items} columns={columns} id={(u) => u.name} sortBy={{ key: 'name' }} tools={<><Make /><CopyAs curl={{ path: '/users' }} cli="user list" json={body} /></>}
             filter={{ value: q ?? '', set: (v) => void navigate({ search: (old) => ({ ...old, q: v || undefined }), replace: true }), placeholder: 'User' }} />}
     </Loaded>
@@ -88,6 +88,7 @@ function Remove({ user }: { user: User }) {
   return (
     <ConfirmAction label="Remove" title={`Remove the user ${user.name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/users/${encodeURIComponent(user.name)}`, reason: why }, cli: `user remove ${shell(user.name)}${because(why)}` })} needs="admin" button={small} reason="optional" run={(reason) => remove.mutateAsync(reason)}>
       <Text size="sm">{user.name} ({user.role}) will no longer be able to log in. {user.sessions === 0 ? 'No sessions are open' : `${user.sessions} open session${user.sessions === 1 ? ' ends' : 's end'} on every node`}. Their actions stay in the audit log.</Text>
+      <Text size="sm">Tokens that they created stay valid. To list and revoke those too, run <code>meridian user remove {user.name} --revoke-tokens</code>.</Text>
     </ConfirmAction>
   )
 }

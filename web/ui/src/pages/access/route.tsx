@@ -22,4 +22,6 @@ const index = createRoute({
 
 const notifications = createRoute({ getParentRoute: () => appRoute, path: '/notifications', component: lazyRouteComponent(() => import('./Notifications')) })
 
-export const routes = [index, notifications] as const
+const commandLine = createRoute({ getParentRoute: () => appRoute, path: '/cli', component: lazyRouteComponent(() => import('./CommandLine')) })
+
+export const routes = [index, notifications, commandLine] as const
