@@ -37,6 +37,7 @@ var publicPaths = map[string]bool{
 // publicRoutes lists the API routes for logging in, which need no token.
 var publicRoutes = map[string]bool{
 	"GET /auth/methods": true, "POST /session": true, "POST /session/token": true, "GET /auth/oidc/login": true, "GET /auth/oidc/callback": true,
+	"POST /auth/cli": true, "POST /auth/cli/collect": true,
 }
 
 // tokenHint is the advice in the response to a request without a valid token.
@@ -80,6 +81,8 @@ func (s *server) authenticate(c *gin.Context) {
 	switch {
 	case s.isLocalAdmin(c, presented):
 		s.authorize(c, s.localAdmin(c))
+	case !ok && strings.HasPrefix(presented, cliSecretPrefix):
+		s.authenticateCLI(c, presented)
 	case !ok:
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "unknown token: %s", tokenHint))
 	case token.Expired(s.stateClock()):
@@ -159,13 +162,19 @@ func (s *server) denyAccess(c *gin.Context, refusal *apierr.Error) {
 	s.writeError(c, refusal)
 }
 
-// limitWrites is middleware that limits each token's rate of writes (S-22).
+// limitWrites is middleware that limits each token's rate of writes (S-22). Logins count by address, so that a flood of
+// them locks out nobody else.
 func (s *server) limitWrites(c *gin.Context) {
 	switch c.Request.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return
 	}
-	if !s.writes.Allow(c.GetString(actorKey)) {
+
+	limit, key := s.writes, c.GetString(actorKey)
+	if key == "" {
+		limit, key = s.logins.requests, origin.LimitKey(c.Request)
+	}
+	if !limit.Allow(key) {
 		s.writeError(c, apierr.Errorf(apierr.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/internal/limits"
+	"github.com/meridian-gtm/meridian/web/internal/logincodes"
 	"github.com/meridian-gtm/meridian/web/internal/origin"
 	"github.com/meridian-gtm/meridian/web/internal/passwords"
 )
@@ -34,6 +35,10 @@ type loginState struct {
 	attempts *prometheus.CounterVec
 	replay   *replayGuard // OIDC state values that have been used
 	oidc     oidcCache
+
+	requests    *limits.Rate // writes without credentials, by client address
+	codes       logincodes.Table
+	codeGuesses *limits.Rate // by actor
 }
 
 func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginState {
@@ -43,11 +48,13 @@ func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginSt
 		account: limits.NewRate(accountPerSecond, accountBurst, now),
 		replay:  &replayGuard{},
 		attempts: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "meridian_api_logins_total", Help: "Attempts to log in. The method is `password`, `token` or `oidc`, and the outcome is `ok`, `refused`, `limited` or `failed`.",
+			Name: "meridian_api_logins_total", Help: "Attempts to log in. The method is `password`, `token`, `oidc` or `cli`, and the outcome is `ok`, `refused`, `limited` or `failed`.",
 		}, []string{"method", "outcome"}),
+		requests:    limits.NewRate(writesPerSecond, writesBurst, now),
+		codeGuesses: limits.NewRate(guessesPerSecond, guessesBurst, now),
 	}
 
-	for _, method := range []string{"password", "token", "oidc"} { // export every series from the start
+	for _, method := range []string{"password", "token", "oidc", "cli"} { // export every series from the start
 		for _, outcome := range []string{"ok", "refused", "limited", "failed"} {
 			l.attempts.WithLabelValues(method, outcome)
 		}

@@ -3466,6 +3466,36 @@ paths:
       responses:
         '201': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
+  /access/holdings:
+    get:
+      operationId: getHoldings
+      tags: [access]
+      summary: List what a person could keep after leaving
+      description: Also works for a user who has been deleted. Expired tokens and disabled users are left out.
+      parameters:
+        - {name: actor, in: query, required: true, description: '`user/NAME`, `oidc/EMAIL` or `oidc/sub/SUBJECT`.', schema: {type: string}, example: user/anna}
+      responses:
+        '200':
+          description: The person's sessions, tokens and users.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Holdings'}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /access/end:
+    post:
+      operationId: endAccess
+      tags: [access]
+      summary: End a person's access
+      description: |
+        Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+        Fails with `not-found` if the person has no user, session or token.
+      parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/AccessEnd'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+
   /users/{name}:
     parameters: [{name: name, in: path, required: true, description: The user's name., schema: {type: string}, example: anna}]
     patch:
@@ -3528,6 +3558,70 @@ paths:
       responses:
         '200': {$ref: '#/components/responses/Written'}
         default: {$ref: '#/components/responses/Refused'}
+  /auth/cli:
+    post:
+      operationId: beginCLILogin
+      tags: [access]
+      security: []
+      summary: Begin the log-in of a command line
+      description: |
+        Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
+        The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+      responses:
+        '201':
+          description: The code and the secret.
+          content: {application/json: {schema: {$ref: '#/components/schemas/CLILogin'}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /auth/cli/inspect:
+    post:
+      operationId: inspectCLILogin
+      tags: [access]
+      summary: Show who asked for a code
+      description: |
+        Works on any node. Needs the cookie of a log-in with a password or OIDC.
+        After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/CLICode'}}}
+      responses:
+        '200':
+          description: The log-in that waits for approval.
+          content: {application/json: {schema: {$ref: '#/components/schemas/CLIRequest'}}}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /auth/cli/approve:
+    post:
+      operationId: approveCLILogin
+      tags: [access]
+      summary: Approve the log-in of a command line
+      description: |
+        Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+        It has the same conditions as showing who asked.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/CLICode'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
+
+  /auth/cli/collect:
+    post:
+      operationId: collectCLILogin
+      tags: [access]
+      security: []
+      summary: Collect the session of a command line
+      description: Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/CLISecret'}}}
+      responses:
+        '200':
+          description: The session.
+          content: {application/json: {schema: {$ref: '#/components/schemas/Session'}}}
+        '204': {description: There is no session with this secret yet.}
+        default: {$ref: '#/components/responses/Refused'}
+
   /session/token:
     post:
       operationId: beginTokenSession
@@ -3636,7 +3730,7 @@ paths:
 
 components:
   securitySchemes:
-    token: {type: http, scheme: bearer, description: An API token.}
+    token: {type: http, scheme: bearer, description: 'An API token, or the secret of a session from `meridian login`.'}
     session: {type: apiKey, in: cookie, name: __Host-meridian, description: A session cookie. Cross-site requests cannot use it.}
   headers:
     ETag: {description: 'The revision, in quotes. Send it back in If-Match.', schema: {type: string}, example: '"17"'}
@@ -7633,6 +7727,71 @@ components:
         user: {type: string, description: The user's name., examples: [anna]}
         password: {type: string, description: The password., examples: [correct horse battery]}
       examples: [{"user": "anna", "password": "correct horse battery"}]
+    CLILogin:
+      description: The beginning of a command line's log-in.
+      type: object
+      required: [code, secret, expiresInSeconds]
+      properties:
+        code: {type: string, description: The code to show to the person.}
+        secret: {type: string, description: 'Collects the session, and is then its credential. Show it to nobody.'}
+        expiresInSeconds: {type: integer, description: How long the code is valid.}
+        url: {type: string, description: 'The page for the code, on the site of the OIDC redirect URL. Absent without OIDC.'}
+      examples: [{"code": "BCDF-GHJK", "secret": "mers_K3J...", "expiresInSeconds": 300, "url": "https://gtm.example.com/cli"}]
+
+    CLICode:
+      description: A code that a person has typed.
+      type: object
+      additionalProperties: false
+      required: [code]
+      properties:
+        code: {type: string, description: 'The code. Case, spaces and dashes do not matter.'}
+      examples: [{"code": "BCDF-GHJK"}]
+
+    CLISecret:
+      description: A request for a command line's session.
+      type: object
+      additionalProperties: false
+      required: [secret]
+      properties:
+        secret: {type: string, description: The secret that came with the code.}
+      examples: [{"secret": "mers_K3J..."}]
+
+    CLIRequest:
+      description: A command line's log-in that waits for approval.
+      type: object
+      required: [address, node, requestedAt, browserAddress]
+      properties:
+        address: {type: string, description: "The address that asked for the code, as the node saw it. Empty for the node's Unix socket."}
+        node: {type: string, description: The node that issued the code.}
+        requestedAt: {type: string, format: date-time, description: When it did so.}
+        browserAddress: {type: string, description: "The caller's own address, for comparison."}
+      examples: [{"address": "192.0.2.7", "node": "ns1", "requestedAt": "2026-01-02T03:04:05Z", "browserAddress": "192.0.2.7"}]
+
+    Holdings:
+      description: The ways into the cluster that a person has or may have.
+      type: object
+      required: [sessions, tokens, untraced, users]
+      properties:
+        sessions: {type: integer, description: The number of the person's open sessions.}
+        tokens: {type: array, description: 'The tokens that the person created, also through other tokens.', items: {$ref: '#/components/schemas/Token'}}
+        untraced:
+          type: array
+          description: The tokens that cannot be traced to any person. They go back to root on a node, to the bootstrap token, or to a token that was revoked below feature level 17.
+          items: {$ref: '#/components/schemas/Token'}
+        users: {type: array, description: 'The users that the person created, and whose passwords the person may know.', items: {type: string}}
+      examples: [{"sessions": 1, "tokens": [{"id": "0a1b2c3d", "name": "ci", "role": "editor", "expired": false}], "untraced": [], "users": []}]
+
+    AccessEnd:
+      description: A request to end a person's access.
+      type: object
+      additionalProperties: false
+      required: [actor]
+      properties:
+        actor: {type: string, description: '`user/NAME`, `oidc/EMAIL` or `oidc/sub/SUBJECT`.'}
+        remove: {type: boolean, description: Delete the user instead of disabling it.}
+        revokeTokens: {type: boolean, description: 'Also revoke the tokens that the person created, directly or through other tokens.'}
+      examples: [{"actor": "user/anna", "revokeTokens": true}]
+
     LogInToken:
       description: 'A log-in with a token.'
       type: object

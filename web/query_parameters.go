@@ -125,6 +125,7 @@ var queryParameters = map[string][]string{
 	"DELETE /load/peaks":        {"target", "above"},
 
 	"GET /auth/oidc/callback": {"code", "state", "error", "error_description"},
+	"GET /access/holdings":    {"actor"},
 
 	"GET /zones/:zone/rrsets": {"name", "type", "after", "limit"},
 	"GET /latency":            {"subject", "after", "limit"},

@@ -19,7 +19,8 @@ type caller struct {
 	name       string        // the name used in messages, such as "token ci"
 	from       string        // for root on a node: the node and the claimed user, in place of an address
 	role       string
-	session    string        // session ID, or empty for a bearer token
+	session    string        // session ID, or empty for an API token
+	cli        bool          // the session is from meridian login
 	breakGlass bool          // uses the break-glass token: may read everything, and drain on this node only
 	scopes     policy.Scopes // objects that may be changed; empty for no limit
 }

@@ -28,6 +28,7 @@ type rig struct {
 	transport *http.Transport
 	unchecked bool   // skip validation against openapi.yaml
 	cookie    string // session cookie to send instead of the admin token
+	code      string // replaces $CODE in the body of an example
 }
 
 func newRig(t *testing.T) *rig {

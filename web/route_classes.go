@@ -53,6 +53,7 @@ var declaredRoutes = map[*routeClass][]string{
 		"GET /", "HEAD /", "GET /assets/*file", "HEAD /assets/*file",
 		"GET /session", "POST /session", "DELETE /session", "POST /session/token", "PUT /session/password",
 		"GET /auth/methods", "GET /auth/oidc/login", "GET /auth/oidc/callback",
+		"POST /auth/cli", "POST /auth/cli/inspect", "POST /auth/cli/approve", "POST /auth/cli/collect",
 	},
 
 	readClass: {"POST /suggestions/service", "POST /suggestions/edit", "POST /suggestions/zone", "POST /backup"},

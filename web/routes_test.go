@@ -279,6 +279,12 @@ var examples = map[string]example{
 	"beginSession":      {path: "/session", body: `{"user":"anna","password":"correct horse battery"}`, before: createAnna, status: 201},
 	"endSession":        {path: "/session", before: logInAsAnna},
 	"beginTokenSession": {path: "/session/token", body: `{"token":"` + webtest.Token + `"}`, status: 201},
+	"beginCLILogin":     {path: "/auth/cli", status: 201},
+	"inspectCLILogin":   {path: "/auth/cli/inspect", body: `{"code":"$CODE"}`, before: requestCode},
+	"approveCLILogin":   {path: "/auth/cli/approve", body: `{"code":"$CODE"}`, before: requestCode},
+	"collectCLILogin":   {path: "/auth/cli/collect", body: `{"secret":"mers_x"}`, status: 204},
+	"getHoldings":       {path: "/access/holdings?actor=user/anna", before: createAnna},
+	"endAccess":         {path: "/access/end", body: `{"actor":"user/anna","remove":true,"revokeTokens":true}`, before: createAnna},
 	"setOwnPassword":    {path: "/session/password", body: `{"old":"correct horse battery","new":"another password"}`, before: logInAsAnna},
 	"getOIDC":           {path: "/access/oidc", before: putOIDC},
 	"putOIDC":           {path: "/access/oidc", body: oidcSettings("https://id.example.com"), before: sendStep("PUT", "/secrets/oidc", `{"value":"s3cret"}`)},
@@ -345,6 +351,12 @@ func createAnna(r *rig) { r.send("POST", "/users", annaUser).wantStatus(201) }
 func logInAsAnna(r *rig) {
 	createAnna(r)
 	r.cookie, _, _ = strings.Cut(r.send("POST", "/session", `{"user":"anna","password":"correct horse battery"}`).wantStatus(201).header.Get("Set-Cookie"), ";")
+}
+
+// requestCode begins a command line's login, for anna to approve.
+func requestCode(r *rig) {
+	logInAsAnna(r)
+	r.code = decode[struct{ Code string }](r.call("POST", "/auth/cli", "").wantStatus(201)).Code
 }
 
 // oidcSettings returns a body for PUT /access/oidc.
@@ -416,7 +428,7 @@ func (ex example) call(r *rig, method string, headers ...string) response {
 	if ex.body != "" {
 		headers = append([]string{"Content-Type", ex.media}, headers...)
 	}
-	return r.call(method, ex.path, ex.body, headers...)
+	return r.call(method, ex.path, strings.ReplaceAll(ex.body, "$CODE", r.code), headers...)
 }
 
 // unsupportedMethod returns a method that openapi.yaml does not define for path.

@@ -3,6 +3,7 @@ package web
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"log/slog"
 	"net"
 	"net/http"
@@ -46,6 +47,10 @@ type Config struct {
 	ProviderProxy func(*http.Request) (*url.URL, error)
 
 	LocalToken string // makes its holder an admin, but only on a Unix socket; may be empty
+
+	// CallLoginCodes sends call, as JSON, to [Handler.ServeLoginCodes] on the other nodes. It returns their replies, and the
+	// names of those that gave none. It may be nil.
+	CallLoginCodes func(ctx context.Context, call any) (replies []json.RawMessage, silent []string)
 
 	Manual http.Handler // serves /docs and the paths below it; may be nil
 
@@ -96,7 +101,8 @@ var _ routes.ServerInterface = (*server)(nil)
 // Handler serves the API, the UI and the health and metrics endpoints.
 type Handler struct {
 	http.Handler
-	log *slog.Logger
+	log    *slog.Logger
+	server *server
 }
 
 // New returns the Handler for a node.
@@ -108,8 +114,9 @@ func New(cfg Config) *Handler {
 		cfg.SigningTime = cfg.Now
 	}
 
-	h := withCompression(escapeEndpointSlashes(newServer(cfg).newRouter()))
-	return &Handler{origin.WithTrustedProxies(cfg.Proxies, h), cfg.Log}
+	s := newServer(cfg)
+	h := withCompression(escapeEndpointSlashes(s.newRouter()))
+	return &Handler{origin.WithTrustedProxies(cfg.Proxies, h), cfg.Log, s}
 }
 
 func newServer(cfg Config) *server {

@@ -600,6 +600,20 @@ const (
 	Finished Until = "finished"
 )
 
+// AccessEnd A request to end a person's access.
+//
+// Examples: {"actor":"user/anna","revokeTokens":true}
+type AccessEnd struct {
+	// Actor `user/NAME`, `oidc/EMAIL` or `oidc/sub/SUBJECT`.
+	Actor string `json:"actor"`
+
+	// Remove Delete the user instead of disabling it.
+	Remove bool `json:"remove,omitempty,omitzero"`
+
+	// RevokeTokens Also revoke the tokens that the person created, directly or through other tokens.
+	RevokeTokens bool `json:"revokeTokens,omitempty,omitzero"`
+}
+
 // AddressHealth The health of one of an endpoint's addresses.
 //
 // Examples: {"address":"2001:db8::10","cause":"connection refused","status":"down"}
@@ -1114,6 +1128,56 @@ type Branch struct {
 // `primary` sends writers to the primary, healthy or not, until another is promoted. A Galera member takes over without a promotion.
 // `replica` sends readers to the replicas.
 type BranchRole string
+
+// CLICode A code that a person has typed.
+//
+// Examples: {"code":"BCDF-GHJK"}
+type CLICode struct {
+	// Code The code. Case, spaces and dashes do not matter.
+	Code string `json:"code"`
+}
+
+// CLILogin The beginning of a command line's log-in.
+//
+// Examples: {"code":"BCDF-GHJK","expiresInSeconds":300,"secret":"mers_K3J...","url":"https://gtm.example.com/cli"}
+type CLILogin struct {
+	// Code The code to show to the person.
+	Code string `json:"code"`
+
+	// ExpiresInSeconds How long the code is valid.
+	ExpiresInSeconds int `json:"expiresInSeconds"`
+
+	// Secret Collects the session, and is then its credential. Show it to nobody.
+	Secret string `json:"secret"`
+
+	// Url The page for the code, on the site of the OIDC redirect URL. Absent without OIDC.
+	Url string `json:"url,omitempty,omitzero"`
+}
+
+// CLIRequest A command line's log-in that waits for approval.
+//
+// Examples: {"address":"192.0.2.7","browserAddress":"192.0.2.7","node":"ns1","requestedAt":"2026-01-02T03:04:05Z"}
+type CLIRequest struct {
+	// Address The address that asked for the code, as the node saw it. Empty for the node's Unix socket.
+	Address string `json:"address"`
+
+	// BrowserAddress The caller's own address, for comparison.
+	BrowserAddress string `json:"browserAddress"`
+
+	// Node The node that issued the code.
+	Node string `json:"node"`
+
+	// RequestedAt When it did so.
+	RequestedAt time.Time `json:"requestedAt"`
+}
+
+// CLISecret A request for a command line's session.
+//
+// Examples: {"secret":"mers_K3J..."}
+type CLISecret struct {
+	// Secret The secret that came with the code.
+	Secret string `json:"secret"`
+}
 
 // Canary A trial of a draft on some nodes.
 //
@@ -4737,6 +4801,23 @@ type HiddenRRset struct {
 
 	// Type The record type.
 	Type string `json:"type"`
+}
+
+// Holdings The ways into the cluster that a person has or may have.
+//
+// Examples: {"sessions":1,"tokens":[{"expired":false,"id":"0a1b2c3d","name":"ci","role":"editor"}],"untraced":[],"users":[]}
+type Holdings struct {
+	// Sessions The number of the person's open sessions.
+	Sessions int `json:"sessions"`
+
+	// Tokens The tokens that the person created, also through other tokens.
+	Tokens []Token `json:"tokens"`
+
+	// Untraced The tokens that cannot be traced to any person. They go back to root on a node, to the bootstrap token, or to a token that was revoked below feature level 17.
+	Untraced []Token `json:"untraced"`
+
+	// Users The users that the person created, and whose passwords the person may know.
+	Users []string `json:"users"`
 }
 
 // ICMPCheck An ICMP echo request (ping) that must get a reply.
@@ -10987,6 +11068,23 @@ type Refused = Problem
 // Examples: {"index":42,"nodes":[{"id":"6f1c","node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}],"revision":17,"unpublished":[],"warnings":[]}
 type Written = WriteResult
 
+// EndAccessParams defines parameters for EndAccess.
+type EndAccessParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
+// GetHoldingsParams defines parameters for GetHoldings.
+type GetHoldingsParams struct {
+	// Actor `user/NAME`, `oidc/EMAIL` or `oidc/sub/SUBJECT`.
+	Actor string `form:"actor" json:"actor"`
+}
+
 // DeleteOIDCParams defines parameters for DeleteOIDC.
 type DeleteOIDCParams struct {
 	// IfMatch The revision that the change is based on. It is checked atomically with the write.
@@ -12947,8 +13045,20 @@ type PutRRsetParams struct {
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
 }
 
+// EndAccessJSONRequestBody defines body for EndAccess for application/json ContentType.
+type EndAccessJSONRequestBody = AccessEnd
+
 // PutOIDCJSONRequestBody defines body for PutOIDC for application/json ContentType.
 type PutOIDCJSONRequestBody = OIDC
+
+// ApproveCLILoginJSONRequestBody defines body for ApproveCLILogin for application/json ContentType.
+type ApproveCLILoginJSONRequestBody = CLICode
+
+// CollectCLILoginJSONRequestBody defines body for CollectCLILogin for application/json ContentType.
+type CollectCLILoginJSONRequestBody = CLISecret
+
+// InspectCLILoginJSONRequestBody defines body for InspectCLILogin for application/json ContentType.
+type InspectCLILoginJSONRequestBody = CLICode
 
 // PostBeaconJSONRequestBody defines body for PostBeacon for application/json ContentType.
 type PostBeaconJSONRequestBody = Beacon
@@ -13201,6 +13311,33 @@ func WithRequestEditorFn(fn RequestEditorFn) ClientOption {
 // The interface specification for the client above.
 type ClientInterface interface {
 
+	// EndAccessWithBody End a person's access
+	//
+	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+	// Fails with `not-found` if the person has no user, session or token.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /access/end (the `EndAccess` operationId).
+	EndAccessWithBody(ctx context.Context, params *EndAccessParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// EndAccess End a person's access
+	//
+	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+	// Fails with `not-found` if the person has no user, session or token.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /access/end (the `EndAccess` operationId).
+	EndAccess(ctx context.Context, params *EndAccessParams, body EndAccessJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetHoldings List what a person could keep after leaving
+	//
+	// Also works for a user who has been deleted. Expired tokens and disabled users are left out.
+	//
+	// Corresponds with GET /access/holdings (the `GetHoldings` operationId).
+	GetHoldings(ctx context.Context, params *GetHoldingsParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// DeleteOIDC Disable OIDC log-in
 	//
 	// Existing OIDC sessions end.
@@ -13269,6 +13406,72 @@ type ClientInterface interface {
 	//
 	// Corresponds with GET /audit/node (the `ListNodeAudit` operationId).
 	ListNodeAudit(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// BeginCLILogin Begin the log-in of a command line
+	//
+	// Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
+	// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+	//
+	// Corresponds with POST /auth/cli (the `BeginCLILogin` operationId).
+	BeginCLILogin(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ApproveCLILoginWithBody Approve the log-in of a command line
+	//
+	// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+	// It has the same conditions as showing who asked.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+	ApproveCLILoginWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// ApproveCLILogin Approve the log-in of a command line
+	//
+	// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+	// It has the same conditions as showing who asked.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+	ApproveCLILogin(ctx context.Context, body ApproveCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CollectCLILoginWithBody Collect the session of a command line
+	//
+	// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+	CollectCLILoginWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CollectCLILogin Collect the session of a command line
+	//
+	// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+	CollectCLILogin(ctx context.Context, body CollectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// InspectCLILoginWithBody Show who asked for a code
+	//
+	// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+	// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+	InspectCLILoginWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// InspectCLILogin Show who asked for a code
+	//
+	// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+	// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+	InspectCLILogin(ctx context.Context, body InspectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// GetLoginMethods List the available log-in methods
 	//
@@ -15734,6 +15937,63 @@ type ClientInterface interface {
 	GetSignedZone(ctx context.Context, zone ZonePath, reqEditors ...RequestEditorFn) (*http.Response, error)
 }
 
+// EndAccessWithBody End a person's access
+//
+// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+// Fails with `not-found` if the person has no user, session or token.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /access/end (the `EndAccess` operationId).
+func (c *Client) EndAccessWithBody(ctx context.Context, params *EndAccessParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEndAccessRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// EndAccess End a person's access
+//
+// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+// Fails with `not-found` if the person has no user, session or token.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /access/end (the `EndAccess` operationId).
+func (c *Client) EndAccess(ctx context.Context, params *EndAccessParams, body EndAccessJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewEndAccessRequest(c.Server, params, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetHoldings List what a person could keep after leaving
+//
+// Also works for a user who has been deleted. Expired tokens and disabled users are left out.
+//
+// Corresponds with GET /access/holdings (the `GetHoldings` operationId).
+func (c *Client) GetHoldings(ctx context.Context, params *GetHoldingsParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetHoldingsRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // DeleteOIDC Disable OIDC log-in
 //
 // Existing OIDC sessions end.
@@ -15863,6 +16123,142 @@ func (c *Client) ListAudit(ctx context.Context, params *ListAuditParams, reqEdit
 // Corresponds with GET /audit/node (the `ListNodeAudit` operationId).
 func (c *Client) ListNodeAudit(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewListNodeAuditRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// BeginCLILogin Begin the log-in of a command line
+//
+// Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
+// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+//
+// Corresponds with POST /auth/cli (the `BeginCLILogin` operationId).
+func (c *Client) BeginCLILogin(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewBeginCLILoginRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ApproveCLILoginWithBody Approve the log-in of a command line
+//
+// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+// It has the same conditions as showing who asked.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+func (c *Client) ApproveCLILoginWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewApproveCLILoginRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// ApproveCLILogin Approve the log-in of a command line
+//
+// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+// It has the same conditions as showing who asked.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+func (c *Client) ApproveCLILogin(ctx context.Context, body ApproveCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewApproveCLILoginRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CollectCLILoginWithBody Collect the session of a command line
+//
+// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+func (c *Client) CollectCLILoginWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCollectCLILoginRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CollectCLILogin Collect the session of a command line
+//
+// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+func (c *Client) CollectCLILogin(ctx context.Context, body CollectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCollectCLILoginRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// InspectCLILoginWithBody Show who asked for a code
+//
+// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+func (c *Client) InspectCLILoginWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewInspectCLILoginRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// InspectCLILogin Show who asked for a code
+//
+// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+func (c *Client) InspectCLILogin(ctx context.Context, body InspectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewInspectCLILoginRequest(c.Server, body)
 	if err != nil {
 		return nil, err
 	}
@@ -21076,6 +21472,118 @@ func (c *Client) GetSignedZone(ctx context.Context, zone ZonePath, reqEditors ..
 	return c.Client.Do(req)
 }
 
+// NewEndAccessRequest calls the generic EndAccess builder with application/json body
+func NewEndAccessRequest(server string, params *EndAccessParams, body EndAccessJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewEndAccessRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewEndAccessRequestWithBody constructs an http.Request for the EndAccess method, with any body, and a specified content type
+func NewEndAccessRequestWithBody(server string, params *EndAccessParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/access/end")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewGetHoldingsRequest constructs an http.Request for the GetHoldings method
+func NewGetHoldingsRequest(server string, params *GetHoldingsParams) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/access/holdings")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	if params != nil {
+		// queryValues collects non-styled parameters (passthrough, JSON)
+		// that are safe to round-trip through url.Values.Encode().
+		queryValues := queryURL.Query()
+		// rawQueryFragments collects pre-encoded query fragments from
+		// styled parameters, preserving literal commas as delimiters
+		// per the OpenAPI spec (e.g. "color=blue,black,brown").
+		var rawQueryFragments []string
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "actor", params.Actor, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "string", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if encoded := queryValues.Encode(); encoded != "" {
+			rawQueryFragments = append(rawQueryFragments, encoded)
+		}
+		queryURL.RawQuery = strings.Join(rawQueryFragments, "&")
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
 // NewDeleteOIDCRequest constructs an http.Request for the DeleteOIDC method
 func NewDeleteOIDCRequest(server string, params *DeleteOIDCParams) (*http.Request, error) {
 	var err error
@@ -21459,6 +21967,153 @@ func NewListNodeAuditRequest(server string) (*http.Request, error) {
 	if err != nil {
 		return nil, err
 	}
+
+	return req, nil
+}
+
+// NewBeginCLILoginRequest constructs an http.Request for the BeginCLILogin method
+func NewBeginCLILoginRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/auth/cli")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewApproveCLILoginRequest calls the generic ApproveCLILogin builder with application/json body
+func NewApproveCLILoginRequest(server string, body ApproveCLILoginJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewApproveCLILoginRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewApproveCLILoginRequestWithBody constructs an http.Request for the ApproveCLILogin method, with any body, and a specified content type
+func NewApproveCLILoginRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/auth/cli/approve")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewCollectCLILoginRequest calls the generic CollectCLILogin builder with application/json body
+func NewCollectCLILoginRequest(server string, body CollectCLILoginJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCollectCLILoginRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewCollectCLILoginRequestWithBody constructs an http.Request for the CollectCLILogin method, with any body, and a specified content type
+func NewCollectCLILoginRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/auth/cli/collect")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewInspectCLILoginRequest calls the generic InspectCLILogin builder with application/json body
+func NewInspectCLILoginRequest(server string, body InspectCLILoginJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewInspectCLILoginRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewInspectCLILoginRequestWithBody constructs an http.Request for the InspectCLILogin method, with any body, and a specified content type
+func NewInspectCLILoginRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/auth/cli/inspect")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	return req, nil
 }

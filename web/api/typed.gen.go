@@ -1144,6 +1144,35 @@ func WithBaseURL(baseURL string) ClientOption {
 // ClientWithResponsesInterface is the interface specification for the client with responses above.
 type ClientWithResponsesInterface interface {
 
+	// EndAccessWithBodyWithResponse End a person's access
+	//
+	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+	// Fails with `not-found` if the person has no user, session or token.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /access/end (the `EndAccess` operationId).
+	EndAccessWithBodyWithResponse(ctx context.Context, params *EndAccessParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*EndAccessResponse, error)
+
+	// EndAccessWithResponse End a person's access
+	//
+	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+	// Fails with `not-found` if the person has no user, session or token.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /access/end (the `EndAccess` operationId).
+	EndAccessWithResponse(ctx context.Context, params *EndAccessParams, body EndAccessJSONRequestBody, reqEditors ...RequestEditorFn) (*EndAccessResponse, error)
+
+	// GetHoldingsWithResponse List what a person could keep after leaving
+	//
+	// Also works for a user who has been deleted. Expired tokens and disabled users are left out.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /access/holdings (the `GetHoldings` operationId).
+	GetHoldingsWithResponse(ctx context.Context, params *GetHoldingsParams, reqEditors ...RequestEditorFn) (*GetHoldingsResponse, error)
+
 	// DeleteOIDCWithResponse Disable OIDC log-in
 	//
 	// Existing OIDC sessions end.
@@ -1222,6 +1251,74 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with GET /audit/node (the `ListNodeAudit` operationId).
 	ListNodeAuditWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*ListNodeAuditResponse, error)
+
+	// BeginCLILoginWithResponse Begin the log-in of a command line
+	//
+	// Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
+	// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli (the `BeginCLILogin` operationId).
+	BeginCLILoginWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*BeginCLILoginResponse, error)
+
+	// ApproveCLILoginWithBodyWithResponse Approve the log-in of a command line
+	//
+	// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+	// It has the same conditions as showing who asked.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+	ApproveCLILoginWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ApproveCLILoginResponse, error)
+
+	// ApproveCLILoginWithResponse Approve the log-in of a command line
+	//
+	// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+	// It has the same conditions as showing who asked.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+	ApproveCLILoginWithResponse(ctx context.Context, body ApproveCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*ApproveCLILoginResponse, error)
+
+	// CollectCLILoginWithBodyWithResponse Collect the session of a command line
+	//
+	// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+	CollectCLILoginWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CollectCLILoginResponse, error)
+
+	// CollectCLILoginWithResponse Collect the session of a command line
+	//
+	// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+	CollectCLILoginWithResponse(ctx context.Context, body CollectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*CollectCLILoginResponse, error)
+
+	// InspectCLILoginWithBodyWithResponse Show who asked for a code
+	//
+	// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+	// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+	InspectCLILoginWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*InspectCLILoginResponse, error)
+
+	// InspectCLILoginWithResponse Show who asked for a code
+	//
+	// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+	// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+	InspectCLILoginWithResponse(ctx context.Context, body InspectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*InspectCLILoginResponse, error)
 
 	// GetLoginMethodsWithResponse List the available log-in methods
 	//
@@ -3997,6 +4094,110 @@ type ClientWithResponsesInterface interface {
 	GetSignedZoneWithResponse(ctx context.Context, zone ZonePath, reqEditors ...RequestEditorFn) (*GetSignedZoneResponse, error)
 }
 
+// EndAccessResponse200Headers the declared response headers of an HTTP 200 response for EndAccess
+type EndAccessResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type EndAccessResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *EndAccessResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r EndAccessResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r EndAccessResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r EndAccessResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r EndAccessResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r EndAccessResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r EndAccessResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetHoldingsResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Holdings
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetHoldingsResponse) GetJSON200() *Holdings {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetHoldingsResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetHoldingsResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetHoldingsResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetHoldingsResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetHoldingsResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // DeleteOIDCResponse200Headers the declared response headers of an HTTP 200 response for DeleteOIDC
 type DeleteOIDCResponse200Headers struct {
 	ETag   string
@@ -4317,6 +4518,206 @@ func (r ListNodeAuditResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r ListNodeAuditResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type BeginCLILoginResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON201 the response for an HTTP 201 `application/json` response
+	JSON201 *CLILogin
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON201 returns the response for an HTTP 201 `application/json` response
+func (r BeginCLILoginResponse) GetJSON201() *CLILogin {
+	return r.JSON201
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r BeginCLILoginResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r BeginCLILoginResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r BeginCLILoginResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r BeginCLILoginResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r BeginCLILoginResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// ApproveCLILoginResponse200Headers the declared response headers of an HTTP 200 response for ApproveCLILogin
+type ApproveCLILoginResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type ApproveCLILoginResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *ApproveCLILoginResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r ApproveCLILoginResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r ApproveCLILoginResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r ApproveCLILoginResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r ApproveCLILoginResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r ApproveCLILoginResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r ApproveCLILoginResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type CollectCLILoginResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Session
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r CollectCLILoginResponse) GetJSON200() *Session {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CollectCLILoginResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CollectCLILoginResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CollectCLILoginResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CollectCLILoginResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CollectCLILoginResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type InspectCLILoginResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *CLIRequest
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r InspectCLILoginResponse) GetJSON200() *CLIRequest {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r InspectCLILoginResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r InspectCLILoginResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r InspectCLILoginResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r InspectCLILoginResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r InspectCLILoginResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16181,6 +16582,53 @@ func (r GetSignedZoneResponse) ContentType() string {
 	return ""
 }
 
+// EndAccessWithBodyWithResponse End a person's access
+//
+// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+// Fails with `not-found` if the person has no user, session or token.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /access/end (the `EndAccess` operationId).
+func (c *ClientWithResponses) EndAccessWithBodyWithResponse(ctx context.Context, params *EndAccessParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*EndAccessResponse, error) {
+	rsp, err := c.EndAccessWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEndAccessResponse(rsp)
+}
+
+// EndAccessWithResponse End a person's access
+//
+// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
+// Fails with `not-found` if the person has no user, session or token.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /access/end (the `EndAccess` operationId).
+func (c *ClientWithResponses) EndAccessWithResponse(ctx context.Context, params *EndAccessParams, body EndAccessJSONRequestBody, reqEditors ...RequestEditorFn) (*EndAccessResponse, error) {
+	rsp, err := c.EndAccess(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseEndAccessResponse(rsp)
+}
+
+// GetHoldingsWithResponse List what a person could keep after leaving
+//
+// Also works for a user who has been deleted. Expired tokens and disabled users are left out.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /access/holdings (the `GetHoldings` operationId).
+func (c *ClientWithResponses) GetHoldingsWithResponse(ctx context.Context, params *GetHoldingsParams, reqEditors ...RequestEditorFn) (*GetHoldingsResponse, error) {
+	rsp, err := c.GetHoldings(ctx, params, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetHoldingsResponse(rsp)
+}
+
 // DeleteOIDCWithResponse Disable OIDC log-in
 //
 // Existing OIDC sessions end.
@@ -16300,6 +16748,116 @@ func (c *ClientWithResponses) ListNodeAuditWithResponse(ctx context.Context, req
 		return nil, err
 	}
 	return ParseListNodeAuditResponse(rsp)
+}
+
+// BeginCLILoginWithResponse Begin the log-in of a command line
+//
+// Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
+// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli (the `BeginCLILogin` operationId).
+func (c *ClientWithResponses) BeginCLILoginWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*BeginCLILoginResponse, error) {
+	rsp, err := c.BeginCLILogin(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseBeginCLILoginResponse(rsp)
+}
+
+// ApproveCLILoginWithBodyWithResponse Approve the log-in of a command line
+//
+// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+// It has the same conditions as showing who asked.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+func (c *ClientWithResponses) ApproveCLILoginWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*ApproveCLILoginResponse, error) {
+	rsp, err := c.ApproveCLILoginWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseApproveCLILoginResponse(rsp)
+}
+
+// ApproveCLILoginWithResponse Approve the log-in of a command line
+//
+// Gives whoever asked for the code a session of the caller, with the same `expiresAt` as the caller's.
+// It has the same conditions as showing who asked.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli/approve (the `ApproveCLILogin` operationId).
+func (c *ClientWithResponses) ApproveCLILoginWithResponse(ctx context.Context, body ApproveCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*ApproveCLILoginResponse, error) {
+	rsp, err := c.ApproveCLILogin(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseApproveCLILoginResponse(rsp)
+}
+
+// CollectCLILoginWithBodyWithResponse Collect the session of a command line
+//
+// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+func (c *ClientWithResponses) CollectCLILoginWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CollectCLILoginResponse, error) {
+	rsp, err := c.CollectCLILoginWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCollectCLILoginResponse(rsp)
+}
+
+// CollectCLILoginWithResponse Collect the session of a command line
+//
+// Ask any node once a second until the code expires. After the approval, send the secret like an API token.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli/collect (the `CollectCLILogin` operationId).
+func (c *ClientWithResponses) CollectCLILoginWithResponse(ctx context.Context, body CollectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*CollectCLILoginResponse, error) {
+	rsp, err := c.CollectCLILogin(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCollectCLILoginResponse(rsp)
+}
+
+// InspectCLILoginWithBodyWithResponse Show who asked for a code
+//
+// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+func (c *ClientWithResponses) InspectCLILoginWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*InspectCLILoginResponse, error) {
+	rsp, err := c.InspectCLILoginWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseInspectCLILoginResponse(rsp)
+}
+
+// InspectCLILoginWithResponse Show who asked for a code
+//
+// Works on any node. Needs the cookie of a log-in with a password or OIDC.
+// After 5 wrong codes, a person gets one attempt per minute (`rate-limited`).
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /auth/cli/inspect (the `InspectCLILogin` operationId).
+func (c *ClientWithResponses) InspectCLILoginWithResponse(ctx context.Context, body InspectCLILoginJSONRequestBody, reqEditors ...RequestEditorFn) (*InspectCLILoginResponse, error) {
+	rsp, err := c.InspectCLILogin(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseInspectCLILoginResponse(rsp)
 }
 
 // GetLoginMethodsWithResponse List the available log-in methods
@@ -20719,6 +21277,92 @@ func (c *ClientWithResponses) GetSignedZoneWithResponse(ctx context.Context, zon
 	return ParseGetSignedZoneResponse(rsp)
 }
 
+// ParseEndAccessResponse parses an HTTP response from a EndAccessWithResponse call
+func ParseEndAccessResponse(rsp *http.Response) (*EndAccessResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &EndAccessResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers EndAccessResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetHoldingsResponse parses an HTTP response from a GetHoldingsWithResponse call
+func ParseGetHoldingsResponse(rsp *http.Response) (*GetHoldingsResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetHoldingsResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Holdings
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
 // ParseDeleteOIDCResponse parses an HTTP response from a DeleteOIDCWithResponse call
 func ParseDeleteOIDCResponse(rsp *http.Response) (*DeleteOIDCResponse, error) {
 	bodyBytes, err := io.ReadAll(rsp.Body)
@@ -20986,6 +21630,161 @@ func ParseListNodeAuditResponse(rsp *http.Response) (*ListNodeAuditResponse, err
 	switch {
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
 		var dest NodeAudit
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseBeginCLILoginResponse parses an HTTP response from a BeginCLILoginWithResponse call
+func ParseBeginCLILoginResponse(rsp *http.Response) (*BeginCLILoginResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &BeginCLILoginResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 201:
+		var dest CLILogin
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseApproveCLILoginResponse parses an HTTP response from a ApproveCLILoginWithResponse call
+func ParseApproveCLILoginResponse(rsp *http.Response) (*ApproveCLILoginResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &ApproveCLILoginResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers ApproveCLILoginResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseCollectCLILoginResponse parses an HTTP response from a CollectCLILoginWithResponse call
+func ParseCollectCLILoginResponse(rsp *http.Response) (*CollectCLILoginResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CollectCLILoginResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Session
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case rsp.StatusCode == 204:
+		break // No content-type
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseInspectCLILoginResponse parses an HTTP response from a InspectCLILoginWithResponse call
+func ParseInspectCLILoginResponse(rsp *http.Response) (*InspectCLILoginResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &InspectCLILoginResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest CLIRequest
 		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
 			return nil, err
 		}

@@ -14,6 +14,12 @@ import (
 
 // ServerInterface represents all server handlers.
 type ServerInterface interface {
+	// EndAccess End a person's access
+	// (POST /access/end)
+	EndAccess(c *gin.Context, params EndAccessParams)
+	// GetHoldings List what a person could keep after leaving
+	// (GET /access/holdings)
+	GetHoldings(c *gin.Context, params GetHoldingsParams)
 	// DeleteOIDC Disable OIDC log-in
 	// (DELETE /access/oidc)
 	DeleteOIDC(c *gin.Context, params DeleteOIDCParams)
@@ -32,6 +38,18 @@ type ServerInterface interface {
 	// ListNodeAudit Read this node's local audit log
 	// (GET /audit/node)
 	ListNodeAudit(c *gin.Context)
+	// BeginCLILogin Begin the log-in of a command line
+	// (POST /auth/cli)
+	BeginCLILogin(c *gin.Context)
+	// ApproveCLILogin Approve the log-in of a command line
+	// (POST /auth/cli/approve)
+	ApproveCLILogin(c *gin.Context)
+	// CollectCLILogin Collect the session of a command line
+	// (POST /auth/cli/collect)
+	CollectCLILogin(c *gin.Context)
+	// InspectCLILogin Show who asked for a code
+	// (POST /auth/cli/inspect)
+	InspectCLILogin(c *gin.Context)
 	// GetLoginMethods List the available log-in methods
 	// (GET /auth/methods)
 	GetLoginMethods(c *gin.Context)
@@ -526,6 +544,73 @@ type ServerInterfaceWrapper struct {
 
 type MiddlewareFunc func(c *gin.Context)
 
+// EndAccess operation middleware
+func (siw *ServerInterfaceWrapper) EndAccess(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params EndAccessParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.EndAccess(c, params)
+}
+
+// GetHoldings operation middleware
+func (siw *ServerInterfaceWrapper) GetHoldings(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params GetHoldingsParams
+
+	// ------------- Required query parameter "actor" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, true, "actor", c.Request.URL.Query(), &params.Actor, runtime.BindQueryParameterOptions{Type: "string", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter actor: %w", err), http.StatusBadRequest)
+		return
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetHoldings(c, params)
+}
+
 // DeleteOIDC operation middleware
 func (siw *ServerInterfaceWrapper) DeleteOIDC(c *gin.Context) {
 
@@ -818,6 +903,58 @@ func (siw *ServerInterfaceWrapper) ListNodeAudit(c *gin.Context) {
 	}
 
 	siw.Handler.ListNodeAudit(c)
+}
+
+// BeginCLILogin operation middleware
+func (siw *ServerInterfaceWrapper) BeginCLILogin(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.BeginCLILogin(c)
+}
+
+// ApproveCLILogin operation middleware
+func (siw *ServerInterfaceWrapper) ApproveCLILogin(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.ApproveCLILogin(c)
+}
+
+// CollectCLILogin operation middleware
+func (siw *ServerInterfaceWrapper) CollectCLILogin(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.CollectCLILogin(c)
+}
+
+// InspectCLILogin operation middleware
+func (siw *ServerInterfaceWrapper) InspectCLILogin(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.InspectCLILogin(c)
 }
 
 // GetLoginMethods operation middleware
@@ -7188,12 +7325,18 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 		ErrorHandler:       errorHandler,
 	}
 
+	router.POST(options.BaseURL+"/access/end", wrapper.EndAccess)
+	router.GET(options.BaseURL+"/access/holdings", wrapper.GetHoldings)
 	router.DELETE(options.BaseURL+"/access/oidc", wrapper.DeleteOIDC)
 	router.GET(options.BaseURL+"/access/oidc", wrapper.GetOIDC)
 	router.PUT(options.BaseURL+"/access/oidc", wrapper.PutOIDC)
 	router.GET(options.BaseURL+"/answers", wrapper.GetAnswers)
 	router.GET(options.BaseURL+"/audit", wrapper.ListAudit)
 	router.GET(options.BaseURL+"/audit/node", wrapper.ListNodeAudit)
+	router.POST(options.BaseURL+"/auth/cli", wrapper.BeginCLILogin)
+	router.POST(options.BaseURL+"/auth/cli/approve", wrapper.ApproveCLILogin)
+	router.POST(options.BaseURL+"/auth/cli/collect", wrapper.CollectCLILogin)
+	router.POST(options.BaseURL+"/auth/cli/inspect", wrapper.InspectCLILogin)
 	router.GET(options.BaseURL+"/auth/methods", wrapper.GetLoginMethods)
 	router.GET(options.BaseURL+"/auth/oidc/callback", wrapper.EndOIDC)
 	router.GET(options.BaseURL+"/auth/oidc/login", wrapper.BeginOIDC)

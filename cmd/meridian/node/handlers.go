@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/island"
@@ -88,10 +89,27 @@ func (n *Node) newAPIServer() *http.Server {
 		SigningTime: n.dns.SigningTime, Memory: n.opts.Memory, Validated: &n.validated, Manual: n.opts.Manual,
 		Yield: n.yield, Behind: n.freshness.Behind, Incidents: n.incidents, Tracer: &n.incidents.Tracer,
 		LocalToken: n.localToken, ClockAhead: n.members.ClockAhead, ProviderProxy: n.cfg.Proxy.For,
-		Fits: n.admission.Check,
+		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes,
 	})
+	n.port.Handle(loginCodesCall, handler.ServeLoginCodes)
 
 	server := web.NewServer(handler)
 	web.LimitConns(server, web.ConnLimit(), n.registry)
 	return server
+}
+
+// loginCodesCall is the call in which nodes look for a code of meridian login.
+const loginCodesCall = "login-codes"
+
+// callLoginCodes implements [web.Config.CallLoginCodes].
+func (n *Node) callLoginCodes(ctx context.Context, call any) (replies []json.RawMessage, silent []string) {
+	others := find.Nodes(n.State(), n.peers.Self())
+	for _, r := range rpc.Broadcast[json.RawMessage](ctx, n.peers, others, rpc.SilentAfter, loginCodesCall, call, nil) {
+		if r.Err != nil {
+			silent = append(silent, r.Node)
+		} else {
+			replies = append(replies, r.Value)
+		}
+	}
+	return replies, silent
 }

@@ -1,0 +1,169 @@
+package web
+
+import (
+	"context"
+	"crypto/rand"
+	"net/http"
+	"net/url"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
+)
+
+// cliSecretPrefix begins the secret of a command line's session.
+const cliSecretPrefix = "mers_"
+
+// cliSessionID returns the ID of the session with a command line's secret. No cookie can hold a zero byte, so that secret
+// never passes for a browser's.
+func cliSessionID(secret string) string { return sessionID("\x00" + secret) }
+
+// authenticateCLI identifies the caller by the secret of a command line's session.
+func (s *server) authenticateCLI(c *gin.Context, secret string) {
+	who, _, refusal := s.sessionCaller(cliSessionID(secret))
+	if refusal != nil {
+		s.denyAccess(c, apierr.Errorf(unauthenticated, "your session has ended; run meridian login, or meridian logout to stop using it. On a node, sudo meridian needs no session"))
+		return
+	}
+
+	who.cli = true
+	s.touchSession(who.session)
+	s.authorize(c, who)
+}
+
+// BeginCLILogin issues a code for a person to approve, and the secret that then becomes a session. It neither writes to
+// Raft nor calls another node, because anybody may ask.
+func (s *server) BeginCLILogin(c *gin.Context) {
+	state := s.cfg.Node.State()
+	if state.Tokens.Len() == 0 {
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has not joined its cluster yet; retry later or use another node"))
+		return
+	}
+	if state.Feature < feature.Leavers {
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "meridian login needs feature level %d; use a token until every node is upgraded and an admin has run meridian cluster upgrade", feature.Leavers))
+		return
+	}
+
+	secret := cliSecretPrefix + rand.Text() + rand.Text()
+	request := logincodes.Request{Session: cliSessionID(secret), Address: origin.Address(c.Request), Node: s.cfg.Local.Node()}
+	code, ok := s.logins.codes.Add(request, s.cfg.Now())
+	if !ok {
+		s.refuseCode(c, apierr.Errorf(apierr.TooMany, "too many log-ins from this address are waiting for approval; retry in %.0f minutes", logincodes.Life.Minutes()))
+		return
+	}
+
+	login := api.CLILogin{Code: code, Secret: secret, ExpiresInSeconds: int(logincodes.Life / time.Second)}
+	if cfg := state.Cluster.OIDC; cfg != nil { // single sign-on works only on the site to which the provider returns
+		if u, err := url.Parse(cfg.RedirectURL); err == nil {
+			login.Url = u.Scheme + "://" + u.Host + "/cli"
+		}
+	}
+	s.writeJSON(c, http.StatusCreated, login)
+}
+
+// refuseCode logs a refusal and responds with it.
+func (s *server) refuseCode(c *gin.Context, refusal *apierr.Error) {
+	s.refusals.record(c.Request, c.GetString(actorKey), refusal)
+	s.writeError(c, refusal)
+}
+
+// readCode returns the code in the request's body, and the login that waits for it. If there is none, or the caller may
+// not approve it, it responds with the error and returns nil.
+func (s *server) readCode(c *gin.Context) (string, *logincodes.Request) {
+	var in api.CLICode
+	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
+		s.writeError(c, err)
+		return "", nil
+	}
+
+	code, ok := logincodes.Parse(in.Code)
+	if !ok {
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "a code has eight consonants, as in BCDF-GHJK; type the one that meridian login shows"))
+		return "", nil
+	}
+
+	who := callerOf(c)
+	session, ok := s.cfg.Node.State().Sessions.Get(who.session)
+	if !ok || session.Token != "" || who.cli {
+		s.refuseCode(c, apierr.Errorf(forbidden, "only a person in the web UI can approve a code; log in there with a password or single sign-on, and not with a token"))
+		return "", nil
+	}
+
+	if !s.logins.codeGuesses.Allow(who.actor) {
+		s.refuseCode(c, apierr.Errorf(apierr.TooMany, "too many wrong codes; wait a minute"))
+		return "", nil
+	}
+
+	request, refusal := s.callCodeHolder(c.Request.Context(), codeCall{Code: code})
+	if refusal != nil {
+		s.refuseCode(c, refusal)
+		return "", nil
+	}
+
+	s.logins.codeGuesses.Refund(who.actor)
+	return code, request
+}
+
+// InspectCLILogin responds with where and when a code was requested.
+func (s *server) InspectCLILogin(c *gin.Context) {
+	if _, r := s.readCode(c); r != nil {
+		s.writeJSON(c, http.StatusOK, api.CLIRequest{
+			Address: r.Address, Node: r.Node, RequestedAt: s.stateTime().Add(-r.Age).UTC(), BrowserAddress: origin.Address(c.Request),
+		})
+	}
+}
+
+// ApproveCLILogin gives the command line that waits for a code a session of the caller.
+func (s *server) ApproveCLILogin(c *gin.Context) {
+	defer s.logins.countOutcome(c, "cli")
+
+	code, request := s.readCode(c)
+	if request == nil {
+		return
+	}
+
+	// The request ID makes the code work once, even if approvals race or its node is not told. If there is no leader, the
+	// code stays valid.
+	who := callerOf(c)
+	out, ok := s.proposeOrAbort(c, change.Change{
+		Request: "login/" + request.Session, Actor: who.actor, Person: who.person,
+		Body: change.CopySession{From: who.session, ID: request.Session},
+	})
+	if !ok {
+		return
+	}
+
+	ctx := context.WithoutCancel(c.Request.Context())
+	_, _ = s.callCodeHolder(ctx, codeCall{Code: code, Used: true}) // otherwise it expires
+	written := s.awaitPublication(c, out)
+
+	if session, _ := s.cfg.Node.State().Sessions.Get(request.Session); out.Replayed && session.Actor() != who.actor {
+		s.refuseCode(c, apierr.Errorf(forbidden, "this code has been used; run meridian login again"))
+		return
+	}
+	s.writeJSON(c, http.StatusOK, written)
+}
+
+// CollectCLILogin responds with the session that a secret has become, or with 204 if there is none.
+func (s *server) CollectCLILogin(c *gin.Context) {
+	var in api.CLISecret
+	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	id := cliSessionID(in.Secret)
+	if _, _, refusal := s.sessionCaller(id); refusal != nil {
+		c.Status(http.StatusNoContent)
+		return
+	}
+
+	s.cfg.Node.Settle(c.Request.Context(), s.cfg.Node.State().Index) // the next command may reach another node
+	s.writeSession(c, http.StatusOK, id)
+}

@@ -1,0 +1,142 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// A cliLab has a command line at one node, and anna's browser at another.
+type cliLab struct {
+	node      *webtest.Node
+	site      *server // the browser's node
+	cli, anna *browser
+	now       time.Time // at the command line's node
+	lossy     bool      // that node is not told of used codes
+}
+
+func newCLILab(t *testing.T) *cliLab {
+	l := &cliLab{site: newServerWithUser(t), now: webtest.Start}
+	l.node = l.site.cfg.Node.(*webtest.Node)
+
+	issuer := New(Config{Node: l.node, Log: l.site.cfg.Log, Now: func() time.Time { return l.now }})
+	l.site.cfg.CallLoginCodes = func(ctx context.Context, call any) ([]json.RawMessage, []string) {
+		if l.lossy && call.(codeCall).Used {
+			return nil, []string{"ns2"}
+		}
+		reply, _ := issuer.ServeLoginCodes(ctx, "", compactJSON(call))
+		return []json.RawMessage{reply}, nil
+	}
+
+	l.cli = newBrowser(t, issuer.server)
+	l.cli.peer = "192.0.2.7:4711"
+	l.anna = newBrowser(t, l.site)
+	l.anna.logIn("anna", annaPassword)
+	return l
+}
+
+// begin returns the body that approves a new login, and the login's secret.
+func (l *cliLab) begin() (code, secret string) {
+	var login api.CLILogin
+	if err := json.Unmarshal(l.cli.expect(201, "POST", "/auth/cli", "").Body.Bytes(), &login); err != nil {
+		l.cli.t.Fatal(err)
+	}
+	return `{"code":"` + login.Code + `"}`, login.Secret
+}
+
+func TestCLILogin(t *testing.T) {
+	l := newCLILab(t)
+	applied := l.node.Applied()
+	code, secret := l.begin()
+	collect, bearer := `{"secret":"`+secret+`"}`, []string{"Authorization", "Bearer " + secret}
+
+	l.cli.expect(204, "POST", "/auth/cli/collect", collect)
+	l.cli.expect(401, "GET", "/regions", "", bearer...)
+	if got := l.anna.expect(200, "POST", "/auth/cli/inspect", code).Body.String(); !strings.Contains(got, "192.0.2.7") {
+		t.Errorf("the request is %s, want the address 192.0.2.7", got)
+	}
+	if n := l.node.Applied() - applied; n != 0 {
+		t.Errorf("%d writes before the approval, want 0", n)
+	}
+
+	l.node.FailWrites(apierr.Errorf(apierr.Unavailable, "no leader"))
+	l.anna.expect(503, "POST", "/auth/cli/approve", code)
+	l.node.FailWrites(nil)
+	l.anna.expect(200, "POST", "/auth/cli/approve", code)
+	l.anna.expect(403, "POST", "/auth/cli/approve", code)
+
+	l.cli.expect(204, "POST", "/auth/cli/collect", strings.Replace(code, "code", "secret", 1))
+	l.cli.expect(200, "POST", "/auth/cli/collect", collect)
+	l.cli.expect(200, "GET", "/regions", "", bearer...)
+	l.cli.expect(403, "GET", "/tokens", "", bearer...)
+	l.cli.expect(403, "DELETE", "/zones/example.org", "", bearer...)
+
+	l.now = l.now.Add(2 * time.Duration(policy.SessionIdle))
+	l.cli.expect(401, "GET", "/regions", "", bearer...)
+}
+
+func TestCLICodeWorksOnceIfItsNodeIsNotTold(t *testing.T) {
+	l := newCLILab(t)
+	l.lossy = true
+	code, secret := l.begin()
+
+	l.anna.expect(200, "POST", "/auth/cli/approve", code)
+	l.cli.expect(200, "DELETE", "/session", "", "Authorization", "Bearer "+secret)
+	l.anna.expect(403, "POST", "/auth/cli/approve", code)
+	l.cli.expect(401, "GET", "/session", "", "Authorization", "Bearer "+secret)
+}
+
+func TestCLICodeNeedsAPersonsBrowser(t *testing.T) {
+	l := newCLILab(t)
+	first, secret := l.begin()
+	l.anna.expect(200, "POST", "/auth/cli/approve", first)
+	code, _ := l.begin()
+
+	for _, path := range []string{"/auth/cli/inspect", "/auth/cli/approve"} {
+		b := newBrowser(t, l.site)
+		b.expect(401, "POST", path, code)
+		b.expect(403, "POST", path, code, "Authorization", "Bearer "+webtest.Token)
+		b.expect(403, "POST", path, code, "Authorization", "Bearer "+secret)
+
+		b.cookies["meridian"] = &http.Cookie{Name: "meridian", Value: secret}
+		b.expect(401, "POST", path, code)
+
+		b.expect(201, "POST", "/session/token", `{"token":"`+webtest.Token+`"}`)
+		b.expect(403, "POST", path, code)
+
+		l.anna.expect(403, "POST", path, code, "Sec-Fetch-Site", "cross-site")
+		l.anna.expect(200, "POST", path, code)
+	}
+}
+
+func TestCLICodeLimits(t *testing.T) {
+	l := newCLILab(t)
+	expired, _ := l.begin()
+	l.now = l.now.Add(logincodes.Life)
+	for range guessesBurst {
+		l.anna.expect(403, "POST", "/auth/cli/approve", expired)
+	}
+
+	code, _ := l.begin()
+	l.anna.expect(429, "POST", "/auth/cli/inspect", code)
+
+	for range writesBurst {
+		l.cli.do("POST", "/auth/cli", "")
+	}
+	l.cli.expect(429, "POST", "/auth/cli", "")
+	l.cli.peer = "192.0.2.8:4711"
+	l.begin()
+
+	l.node.SetFeature(feature.Leavers - 1)
+	l.cli.expect(409, "POST", "/auth/cli", "")
+}

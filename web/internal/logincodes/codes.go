@@ -1,0 +1,161 @@
+// Package logincodes keeps the short codes of command lines that wait for somebody to approve their login. A code is only
+// in the memory of the node that issued it.
+package logincodes
+
+import (
+	"crypto/rand"
+	"net/netip"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+	"unicode"
+)
+
+// Life is how long a code is valid.
+const Life = 5 * time.Minute
+
+const (
+	alphabet      = "BCDFGHJKLMNPQRSTVWXZ" // spells no words (RFC 8628, section 6.1)
+	length        = 8
+	maxCodes      = 1024
+	maxPerAddress = 20
+)
+
+// A Request is a login that waits for approval.
+type Request struct {
+	Session string        `json:"session"` // the ID that its session will have
+	Address string        `json:"address"` // of the command line; empty on a Unix socket
+	Node    string        `json:"node"`    // that issued the code
+	Age     time.Duration `json:"age"`     // set by Find
+}
+
+type entry struct {
+	Request
+	code          string
+	issued        time.Time
+	host, network netip.Prefix
+}
+
+// A Table holds a bounded number of requests. The zero value is empty.
+type Table struct {
+	mu      sync.Mutex
+	entries []entry // the oldest first
+}
+
+// Add stores a request and returns its code. It fails if the request's address has too many. A full table makes room at
+// the cost of the network with the most requests, so that a flood displaces only itself.
+func (t *Table) Add(r Request, now time.Time) (code string, ok bool) {
+	added := entry{Request: r, issued: now, host: prefix(r.Address, 32, 64), network: prefix(r.Address, 24, 32)}
+
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	for len(t.entries) > 0 && now.Sub(t.entries[0].issued) >= Life {
+		t.entries = t.entries[1:]
+	}
+
+	own := 0
+	for i := range t.entries {
+		if t.entries[i].host == added.host {
+			own++
+		}
+	}
+	if own >= maxPerAddress {
+		return "", false
+	}
+
+	if len(t.entries) >= maxCodes {
+		t.evict()
+	}
+	for added.code == "" || t.index(added.code) >= 0 {
+		added.code = newCode()
+	}
+
+	t.entries = append(t.entries, added)
+	return added.code, true
+}
+
+// evict removes the oldest request of the busiest address in the busiest network.
+func (t *Table) evict() {
+	networks, hosts := map[netip.Prefix]int{}, map[netip.Prefix]int{}
+	for _, e := range t.entries {
+		networks[e.network]++
+		hosts[e.host]++
+	}
+
+	worst, highest := 0, 0
+	for i, e := range t.entries {
+		if rank := networks[e.network]*maxCodes + hosts[e.host]; rank > highest {
+			worst, highest = i, rank
+		}
+	}
+	t.entries = slices.Delete(t.entries, worst, worst+1)
+}
+
+// Find returns the request with a code, or nil if there is none or it has expired.
+func (t *Table) Find(code string, now time.Time) *Request {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	i := t.index(code)
+	if i < 0 || now.Sub(t.entries[i].issued) >= Life {
+		return nil
+	}
+
+	r := t.entries[i].Request
+	r.Age = now.Sub(t.entries[i].issued)
+	return &r
+}
+
+// Remove forgets a code.
+func (t *Table) Remove(code string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+
+	if i := t.index(code); i >= 0 {
+		t.entries = slices.Delete(t.entries, i, i+1)
+	}
+}
+
+func (t *Table) index(code string) int {
+	return slices.IndexFunc(t.entries, func(e entry) bool { return e.code == code })
+}
+
+// prefix returns the network of an address with the length for its family, or the zero value for no address.
+func prefix(address string, bits4, bits6 int) netip.Prefix {
+	a, _ := netip.ParseAddr(address)
+	if a.Is4() {
+		return netip.PrefixFrom(a, bits4).Masked()
+	}
+	return netip.PrefixFrom(a, bits6).Masked()
+}
+
+func newCode() string {
+	var letters string
+	for len(letters) < length {
+		for _, r := range rand.Text() {
+			if strings.ContainsRune(alphabet, r) {
+				letters += string(r)
+			}
+		}
+	}
+	return format(letters)
+}
+
+func format(letters string) string { return letters[:length/2] + "-" + letters[length/2:length] }
+
+// Parse returns a typed code as Add writes it, and whether it can be one. It ignores case, spaces and dashes.
+func Parse(typed string) (code string, ok bool) {
+	letters := strings.Map(func(r rune) rune {
+		if unicode.IsSpace(r) || unicode.Is(unicode.Dash, r) {
+			return -1
+		}
+		return unicode.ToUpper(r)
+	}, typed)
+
+	if len(letters) != length || strings.Trim(letters, alphabet) != "" {
+		return "", false
+	}
+	return format(letters), true
+}

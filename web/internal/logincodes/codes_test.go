@@ -1,0 +1,44 @@
+package logincodes
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+func TestFloodDisplacesOnlyItself(t *testing.T) {
+	for name, address := range map[string]func(int) string{
+		"one address":     func(int) string { return "192.0.2.9" },
+		"the same /24":    func(i int) string { return fmt.Sprint("192.0.2.", 10+i%200) },
+		"a /64 each time": func(i int) string { return fmt.Sprintf("2001:db8:%x::1", i) },
+	} {
+		var table Table
+		var now time.Time
+		before, _ := table.Add(Request{Address: "192.0.2.1"}, now)
+		for i := range maxCodes + 20 {
+			table.Add(Request{Address: address(i)}, now)
+		}
+		after, _ := table.Add(Request{Address: "192.0.2.2"}, now)
+
+		if table.Find(before, now) == nil || table.Find(after, now) == nil {
+			t.Errorf("%s: the code of another address is lost", name)
+		}
+		if n := len(table.entries); n > maxCodes {
+			t.Errorf("%s: %d codes, want at most %d", name, n, maxCodes)
+		}
+		if _, ok := table.Add(Request{Address: address(0)}, now.Add(Life)); !ok || len(table.entries) != 1 {
+			t.Errorf("%s: after the expiry, Add = %v with %d codes, want true with 1", name, ok, len(table.entries))
+		}
+	}
+}
+
+func TestParse(t *testing.T) {
+	for typed, want := range map[string]string{
+		"bcdfghjk": "BCDF-GHJK", " BCDF – GHJK\n": "BCDF-GHJK",
+		"": "", "BCDF-GHJ": "", "BCDF-GHJKL": "", "BCAF-GHJK": "", "BCD\xffJK": "",
+	} {
+		if got, ok := Parse(typed); got != want || ok != (want != "") {
+			t.Errorf("Parse(%q) = %q, %v, want %q", typed, got, ok, want)
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package web
+
+import (
+	"context"
+	"encoding/json"
+	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/web/internal/logincodes"
+)
+
+// A codeCall asks another node for the request that a login code stands for, or tells it that the code is used.
+type codeCall struct {
+	Code string `json:"code"`
+	Used bool   `json:"used,omitempty"`
+}
+
+// ServeLoginCodes answers a call that another node has made through [Config.CallLoginCodes].
+func (h *Handler) ServeLoginCodes(_ context.Context, _ string, body []byte) ([]byte, error) {
+	var call codeCall
+	if err := json.Unmarshal(body, &call); err != nil {
+		return nil, apierr.Errorf(apierr.Invalid, "cannot read the request: %v", err)
+	}
+	return json.Marshal(h.server.answerCodeCall(call))
+}
+
+// answerCodeCall returns this node's request with the call's code, or nil.
+func (s *server) answerCodeCall(call codeCall) *logincodes.Request {
+	r := s.logins.codes.Find(call.Code, s.cfg.Now())
+	if call.Used {
+		s.logins.codes.Remove(call.Code)
+	}
+	return r
+}
+
+// callCodeHolder makes a call to whichever node issued its code, and returns the code's request. The browser and the
+// command line need not reach the same node.
+func (s *server) callCodeHolder(ctx context.Context, call codeCall) (*logincodes.Request, *apierr.Error) {
+	if r := s.answerCodeCall(call); r != nil {
+		return r, nil
+	}
+
+	var replies []json.RawMessage
+	var silent []string
+	if s.cfg.CallLoginCodes != nil {
+		replies, silent = s.cfg.CallLoginCodes(ctx, call)
+	}
+
+	for _, reply := range replies {
+		var r *logincodes.Request
+		if json.Unmarshal(reply, &r) == nil && r != nil {
+			return r, nil
+		}
+	}
+
+	if len(silent) > 0 {
+		return nil, apierr.Errorf(forbidden, "this code is wrong, used or expired, or it is from a node that cannot be reached (%s); check it, or run meridian login again with another node's --addr", strings.Join(silent, ", "))
+	}
+	return nil, apierr.Errorf(forbidden, "this code is wrong, used or expired; check it, or run meridian login again")
+}
