@@ -38,7 +38,7 @@ var rootGroups = []cli.HelpGroup{
 	{Title: "DNS", Names: "zone tsig geo"},
 	{Title: "History", Names: "history diff undo rollback audit"},
 	{Title: "Run the cluster", Names: "cluster backup schedule-backups restore recover debug serve"},
-	{Title: "Access", Names: "token user oidc secret context"},
+	{Title: "Access", Names: "login logout token user oidc secret context"},
 	{Title: "Send data in", Names: "observe load latency signal source externaldns"},
 }
 

@@ -116,6 +116,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		"zone key roll example.com", "zone key add-foreign example.com -", "zone key remove-foreign example.com -",
 		"zone transfer enable example.net --follow-health", "zone transfer disable example.net",
 		"tsig create other", "tsig set ipam --grant acme:example.com", "tsig roll ipam", "tsig retire rolling", "tsig delete ipam",
+		"oidc end-access anna@example.com", "user remove anna --revoke-tokens", "user set anna --disable --revoke-tokens",
 		"source forget load/region/us-east", "load retract region/us-east --above 5000",
 		"zone nameservers example.com --add gtm3=ns3", "cluster confirm-stopped ns3",
 		"zone create gtm.example.org", "service create a.example.com --check tcp://:1 --server fra=192.0.2.1",

@@ -11,6 +11,8 @@ import (
 // Commands returns the package's top-level commands.
 func Commands(g *cli.GlobalFlags) []*cobra.Command {
 	return []*cobra.Command{
+		loginCommand(g),
+		logoutCommand(g),
 		tokenCommand(g),
 		userCommand(g),
 		oidcCommand(g),

@@ -26,7 +26,7 @@ configuration document.`,
 		RunE: func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 
-	c.AddCommand(oidcShowCommand(g), oidcSetCommand(g), oidcDeleteCommand(g))
+	c.AddCommand(oidcShowCommand(g), oidcSetCommand(g), oidcDeleteCommand(g), oidcEndAccessCommand(g))
 	return c
 }
 

@@ -118,17 +118,19 @@ func userListCommand(g *cli.GlobalFlags) *cobra.Command {
 func userSetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var role string
 	var disable, enable bool
-	var dryRun *cli.DryRunner
+	var flags leaverFlags
 	c := &cobra.Command{
 		Use:   "set NAME --role ROLE | --disable | --enable",
 		Short: "Change a user's role, or disable or enable the user",
 		Long: `Change a user's role while keeping their scopes, or disable or enable the user. Disabling
-ends their sessions and blocks login until you enable them again.`,
+ends their sessions and blocks login until you enable them again.` + leaverHelp,
 		Example:           "  meridian user set anna --role operator\n  meridian user set anna --disable --reason \"on leave\"",
 		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
 		ValidArgsFunction: cli.CompleteArgs(g, userNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			switch {
+			case flags.revoke && (!disable || role != ""):
+				return errors.New("--revoke-tokens needs --disable, and cannot be combined with --role")
 			case role == "" && !disable && !enable:
 				return errors.New("nothing to change: pass --role ROLE, --disable or --enable")
 			case role != "" && !slices.Contains(userRoles, role):
@@ -163,19 +165,24 @@ ends their sessions and blocks login until you enable them again.`,
 				undoArgs = append(undoArgs, undoFlag)
 			}
 
-			var impact []string
 			if disable {
 				done = append(done, "is disabled and logged out")
-				impact = append(impact, userLogoutImpact(old.Name, "loses access"))
 			} else if enable {
 				done = append(done, "can log in")
 			}
 
 			call := func() (*http.Response, error) { return conn.UpdateUser(cmd.Context(), old.Name, nil, to) }
-			if done, err := dryRun.Preview(cmd, g, conn, call, impact...); done {
+			summary := "User " + old.Name + " " + strings.Join(done, ", and ") + "."
+			undo := func(out io.Writer) { cli.PrintUndo(out, undoArgs...) }
+			if disable {
+				impact := userLogoutImpact(old.Name, "loses access")
+				return flags.run(cmd, g, conn, departure{actor: "user/" + old.Name, plain: call, impact: impact, done: summary, undo: undo})
+			}
+
+			if done, err := flags.dryRun.Preview(cmd, g, conn, call); done {
 				return err
 			}
-			return cli.SendWrite(cmd, g, call, "User "+old.Name+" "+strings.Join(done, ", and ")+".", func(out io.Writer) { cli.PrintUndo(out, undoArgs...) })
+			return cli.SendWrite(cmd, g, call, summary, undo)
 		},
 	}
 
@@ -184,8 +191,7 @@ ends their sessions and blocks login until you enable them again.`,
 	c.Flags().BoolVar(&enable, "enable", false, "allow login again")
 	c.MarkFlagsMutuallyExclusive("disable", "enable")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(userRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddReasonFlag(c, g)
+	flags.add(c, g)
 	return c
 }
 
@@ -246,11 +252,11 @@ func userLogoutImpact(name, what string) string {
 }
 
 func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
-	var dryRun *cli.DryRunner
-	var yes bool
+	var flags leaverFlags
 	c := &cobra.Command{
 		Use:               "remove NAME",
 		Short:             "Remove a user and end their sessions",
+		Long:              "Remove a user and end their sessions. --revoke-tokens also works after the removal." + leaverHelp,
 		Example:           "  meridian user remove anna",
 		Args:              cli.ExactlyOneArg("NAME", "from meridian user list"),
 		ValidArgsFunction: cli.CompleteArgs(g, userNames),
@@ -260,24 +266,19 @@ func userRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 				return err
 			}
 
-			call := func() (*http.Response, error) { return conn.DeleteUser(cmd.Context(), args[0], nil) }
-			impact := userLogoutImpact(args[0], "loses access")
-			if done, err := dryRun.Preview(cmd, g, conn, call, impact); done {
-				return err
-			}
-			if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
-				return err
-			}
-
-			return cli.SendWrite(cmd, g, call, "Removed user "+args[0]+".", func(out io.Writer) {
-				cli.PrintNoUndo(out,
-					"create the user again with meridian user add "+cli.ShellQuote(args[0])+" --role ROLE")
+			return flags.run(cmd, g, conn, departure{
+				actor:  "user/" + args[0],
+				remove: true,
+				plain:  func() (*http.Response, error) { return conn.DeleteUser(cmd.Context(), args[0], nil) },
+				impact: userLogoutImpact(args[0], "loses access"),
+				done:   "Removed user " + args[0] + ".",
+				undo: func(out io.Writer) {
+					cli.PrintNoUndo(out, "create the user again with meridian user add "+cli.ShellQuote(args[0])+" --role ROLE")
+				},
 			})
 		},
 	}
 
-	dryRun = cli.AddDryRunFlag(c)
-	cli.AddYesFlag(c, &yes)
-	cli.AddReasonFlag(c, g)
+	flags.add(c, g)
 	return c
 }

@@ -45,6 +45,9 @@ func (c *Connection) Do(req *http.Request) (*http.Response, error) { return c.tr
 // Addresses returns the addresses of the API, which the caller must not modify.
 func (c *Connection) Addresses() []*url.URL { return c.transport.bases }
 
+// LastAddress returns the address that served the last request.
+func (c *Connection) LastAddress() *url.URL { return c.transport.bases[c.transport.last.Load()] }
+
 // IsLocal reports whether the connection uses the socket and the local token of a node on this machine.
 func (c *Connection) IsLocal() bool { return c.transport.local }
 
@@ -64,16 +67,22 @@ func (g *GlobalFlags) Connect() (*Connection, error) {
 	if strings.ContainsFunc(g.Reason, unicode.IsControl) {
 		return nil, errors.New("--reason must be a single line")
 	}
+	if s.token == "" {
+		return nil, errors.New("no API token: run meridian login, set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
+			"\nOn a node, sudo meridian needs no token, unless you give it a network address. meridian demo prints its token at startup")
+	}
 
+	g.conn, err = g.newConnection(s)
+	return g.conn, err
+}
+
+// newConnection returns a Connection with the given settings. Without a token, it sends no credentials.
+func (g *GlobalFlags) newConnection(s connectionSettings) (_ *Connection, err error) {
 	transport := &failoverTransport{token: s.token, dryRun: g.DryRun, reason: g.Reason, override: strings.Join(g.Override, ","), headerTimeout: HeaderTimeout, textOutput: g.Output == "table"}
 	transport.local = s.local
 	transport.requestID = g.requestID
 	transport.notices = g.notices
 	transport.warnings = g.warnings
-	if transport.token == "" {
-		return nil, errors.New("no API token: set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
-			"\nOn a node, sudo meridian needs no token, unless you give it a network address. meridian demo prints its token at startup")
-	}
 	if strings.ContainsFunc(transport.token, unicode.IsControl) {
 		return nil, errors.New("the API token contains a line break or another control character; check MERIDIAN_TOKEN, --token or the context")
 	}
@@ -96,8 +105,7 @@ func (g *GlobalFlags) Connect() (*Connection, error) {
 	}
 
 	c, err := api.NewClient("http://node/api/v1", api.WithHTTPClient(transport)) // the transport substitutes the real address
-	g.conn = &Connection{c, transport}
-	return g.conn, err
+	return &Connection{c, transport}, err
 }
 
 // ValidateOutputFormat returns an error unless -o is table, json or yaml.

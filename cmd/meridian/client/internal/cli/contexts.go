@@ -101,6 +101,9 @@ func CheckTokenFileMode(file string) error {
 	return nil
 }
 
+// hasToken reports whether the context has a source for a token.
+func (v SavedContext) hasToken() bool { return v.Token != "" || v.TokenFile != "" || v.TokenEnv != "" }
+
 // readToken returns the context's token from its variable, its file or the context itself. file is the path of the
 // contexts file.
 func (v SavedContext) readToken(file string) (string, error) {

@@ -197,7 +197,9 @@ func (f *failoverTransport) makeClients() {
 
 // setHeaders adds the headers that all attempts at req share.
 func (f *failoverTransport) setHeaders(req *http.Request) {
-	req.Header.Set("Authorization", "Bearer "+f.token)
+	if f.token != "" {
+		req.Header.Set("Authorization", "Bearer "+f.token)
+	}
 	req.Header.Set("User-Agent", "meridian")
 	if f.local {
 		localadmin.ClaimUser(req.Header)

@@ -16,6 +16,10 @@ type connectionSettings struct {
 	addr, token, ca string
 	tokenHint       string // why the context's token was not used, for errors
 	local           bool   // token is the local token of the node at addr
+
+	context      string       // the name of the context that addr belongs to, if any
+	saved        SavedContext // that context
+	contextsFile string
 }
 
 // useLocalNode makes the caller an admin if it can read a node's data directory. addr is the address that was asked
@@ -36,10 +40,10 @@ func (s *connectionSettings) useLocalNode(addr string) {
 	}
 }
 
-// resolveSettings takes each setting from its flag, the environment, the context or the default, in that order. A
-// context named by --context outranks the environment. A context's token is used only for its own addresses.
-// Without any source of a token, it tries the local node.
-func (g *GlobalFlags) resolveSettings() (s connectionSettings, err error) {
+// selectCluster takes each setting from its flag, the environment, the context or the default, in that order. A
+// context named by --context outranks the environment. A context is used only for its own addresses, and its token is
+// not read. Without any source of a token, it tries the local node.
+func (g *GlobalFlags) selectCluster() (s connectionSettings, err error) {
 	p, file, err := ReadContexts()
 	if file == "" && g.context == "" && os.Getenv("MERIDIAN_CONTEXT") == "" { // work without a home directory, as in an emergency shell
 		err = nil
@@ -67,20 +71,38 @@ func (g *GlobalFlags) resolveSettings() (s connectionSettings, err error) {
 	s.ca = cmp.Or(g.CA, env("MERIDIAN_CA"))
 	if name != "" && !v.hasAddresses(s.addr) {
 		s.tokenHint = fmt.Sprintf(" Context %s only sends its token to %s", name, v.Addr)
-		v = SavedContext{}
+		name, v = "", SavedContext{}
 	}
-	if cmp.Or(s.token, v.Token, v.TokenFile, v.TokenEnv) == "" && !g.BreakGlass {
+	if s.token == "" && !v.hasToken() && !g.BreakGlass {
 		s.useLocalNode(addr)
 	}
 
 	s.ca = cmp.Or(s.ca, v.CA)
-	if s.token == "" {
-		if s.token, err = v.readToken(file); err != nil {
-			return s, fmt.Errorf("cannot use the token of context %s: %w", name, err)
-		}
-		if s.token == "" && v.TokenEnv != "" {
-			s.tokenHint = fmt.Sprintf(" Context %s reads its token from %s, which is empty", name, v.TokenEnv)
-		}
+	s.context = name
+	s.saved = v
+	s.contextsFile = file
+	return s, nil
+}
+
+// resolveSettings is like selectCluster, but if that finds no token, it takes the saved session, or else the context's
+// token.
+func (g *GlobalFlags) resolveSettings() (connectionSettings, error) {
+	s, err := g.selectCluster()
+	if err != nil || s.token != "" {
+		return s, err
+	}
+
+	session, err := findSession(s)
+	if err != nil || session.Secret != "" {
+		s.token, s.ca = session.Secret, cmp.Or(s.ca, session.CA)
+		return s, err
+	}
+
+	if s.token, err = s.saved.readToken(s.contextsFile); err != nil {
+		return s, fmt.Errorf("cannot use the token of context %s: %w", s.context, err)
+	}
+	if s.token == "" && s.saved.TokenEnv != "" {
+		s.tokenHint = fmt.Sprintf(" Context %s reads its token from %s, which is empty", s.context, s.saved.TokenEnv)
 	}
 	return s, nil
 }

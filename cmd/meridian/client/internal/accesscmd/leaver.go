@@ -1,0 +1,184 @@
+package accesscmd
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// leaverHelp ends the help of the commands that take away a person's access.
+const leaverHelp = `
+
+The tokens that the person created, also through other tokens, are listed. They stay valid
+unless you pass --revoke-tokens, because pipelines may use them. --dry-run lists them first.`
+
+// leaverFlags are the flags of those commands.
+type leaverFlags struct {
+	revoke, yes bool
+	dryRun      *cli.DryRunner
+}
+
+func (f *leaverFlags) add(c *cobra.Command, g *cli.GlobalFlags) {
+	c.Flags().BoolVar(&f.revoke, "revoke-tokens", false, "also revoke the tokens that the person created")
+	f.dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &f.yes)
+	cli.AddReasonFlag(c, g)
+}
+
+// A departure is a write that takes away a person's access.
+type departure struct {
+	actor  string
+	remove bool                           // deletes the user
+	plain  func() (*http.Response, error) // makes the write without revoking tokens, also in older clusters; may be nil
+	impact string
+	done   string
+	undo   func(io.Writer)
+}
+
+// run previews, confirms and sends a departure, and reports what the person leaves behind.
+func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d departure) error {
+	call, isPlain := d.plain, d.plain != nil && !f.revoke
+	if !isPlain {
+		call = func() (*http.Response, error) {
+			return conn.EndAccess(cmd.Context(), nil, api.AccessEnd{Actor: d.actor, Remove: d.remove, RevokeTokens: f.revoke})
+		}
+	}
+
+	held, _, err := cli.Decode[*api.Holdings](cli.ReadResponse(conn.GetHoldings(cmd.Context(), &api.GetHoldingsParams{Actor: d.actor})))
+	refusal, refused := errors.AsType[*cli.APIError](err)
+	tooOld := refused && refusal.Code == message.NoRoute
+	if err != nil && !(tooOld && isPlain) {
+		return err
+	}
+
+	doubts := describeDoubts(held)
+	impact := append([]string{d.impact}, f.describeTokens(held)...)
+	if done, err := f.dryRun.Preview(cmd, g, conn, call, append(impact, doubts...)...); done {
+		return err
+	}
+
+	if d.remove || f.revoke {
+		if err := cli.Confirm(cmd, f.yes, "This is permanent: "+strings.Join(impact, ";\n  ")+"."); err != nil {
+			return err
+		}
+	}
+
+	result, _, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
+	if err != nil {
+		if d.plain == nil && cli.IsErrorKind(err, "not-found") { // the person may still hold these
+			cli.PrintWarnings(cmd.ErrOrStderr(), doubts)
+		}
+		return err
+	}
+
+	out := cmd.OutOrStdout()
+	result.Warnings = append(result.Warnings, doubts...)
+	report := struct {
+		api.WriteResult
+		Holdings      *api.Holdings `json:"holdings,omitempty"`
+		TokensRevoked bool          `json:"tokensRevoked"`
+	}{result, held, f.revoke}
+	if done, err := g.PrintStructuredValue(out, report); done || err != nil {
+		return err
+	}
+
+	fmt.Fprintln(out, d.done)
+	f.printTokens(out, held)
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, result.Warnings)
+	d.undo(out)
+	return nil
+}
+
+// describeTokens says what will become of each token that the person created. held may be nil.
+func (f *leaverFlags) describeTokens(held *api.Holdings) (lines []string) {
+	if held == nil {
+		return nil
+	}
+
+	fate := "stays valid without --revoke-tokens"
+	if f.revoke {
+		fate = "stops working"
+	}
+
+	for _, t := range held.Tokens {
+		lines = append(lines, fmt.Sprintf("their token %s (%s, %s) %s", t.Id, t.Name, t.Role, fate))
+	}
+	return lines
+}
+
+// printTokens prints the tokens that the person created, and what has become of them. held may be nil.
+func (f *leaverFlags) printTokens(out io.Writer, held *api.Holdings) {
+	switch {
+	case held == nil || len(held.Tokens) == 0:
+		return
+	case f.revoke:
+		fmt.Fprintln(out, "Permanently revoked the tokens that they created:")
+	default:
+		fmt.Fprintln(out, "They created these tokens, which stay valid. To revoke them, repeat the command with --revoke-tokens.")
+	}
+
+	var rows [][]string
+	for _, t := range held.Tokens {
+		rows = append(rows, []string{t.Id, t.Name, string(t.Role), cmp.Or(t.CreatedByName, t.CreatedBy), cli.FormatTimeOrDash(t.ExpiresAt)})
+	}
+	cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "BY", "EXPIRES"}, rows)
+}
+
+// describeDoubts says what else the person may hold. held is nil if the node cannot tell.
+func describeDoubts(held *api.Holdings) (lines []string) {
+	if held == nil {
+		return []string{"the node is too old to tell which tokens they created, and those stay valid; check meridian token list"}
+	}
+
+	var names []string
+	for _, t := range held.Untraced {
+		names = append(names, t.Name)
+	}
+
+	if len(names) > 0 {
+		lines = append(lines, "it is not known which person created these tokens, which stay valid: "+strings.Join(names, ", "))
+	}
+	if len(held.Users) > 0 {
+		lines = append(lines, "they created these users, and may know their passwords and tokens: "+strings.Join(held.Users, ", "))
+	}
+	return lines
+}
+
+func oidcEndAccessCommand(g *cli.GlobalFlags) *cobra.Command {
+	var flags leaverFlags
+	c := &cobra.Command{
+		Use:   "end-access NAME",
+		Short: "End the sessions of somebody who uses single sign-on",
+		Long: `End a person's sessions on every node, in browsers and command lines. First disable the
+person at your provider, or they can log in again. NAME is their email address, or
+sub/SUBJECT. The command fails if it finds neither a session nor a token.` + leaverHelp,
+		Example: "  meridian oidc end-access anna@example.com --revoke-tokens",
+		Args:    cli.ExactlyOneArg("NAME", "such as anna@example.com"),
+		RunE: func(cmd *cobra.Command, args []string) error {
+			conn, err := g.Connect()
+			if err != nil {
+				return err
+			}
+
+			name := strings.TrimPrefix(args[0], "oidc/")
+			return flags.run(cmd, g, conn, departure{
+				actor:  "oidc/" + name,
+				impact: name + " is logged out everywhere",
+				done:   "Ended the sessions of " + name + ".",
+				undo:   func(out io.Writer) { cli.PrintNoUndo(out, "they can log in again, unless your provider refuses them") },
+			})
+		},
+	}
+
+	flags.add(c, g)
+	return c
+}
