@@ -175,6 +175,6 @@ func (s *server) limitWrites(c *gin.Context) {
 		limit, key = s.logins.requests, origin.LimitKey(c.Request)
 	}
 	if !limit.Allow(key) {
-		s.writeError(c, apierr.Errorf(apierr.TooMany, "rate limit exceeded: each token may send %d writes per second", writesPerSecond))
+		s.writeError(c, apierr.Errorf(apierr.TooMany, "rate limit exceeded: each caller may send %d writes per second", writesPerSecond))
 	}
 }

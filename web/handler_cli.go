@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/gin-gonic/gin"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -49,14 +51,14 @@ func (s *server) BeginCLILogin(c *gin.Context) {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "meridian login needs feature level %d; use a token until every node is upgraded and an admin has run meridian cluster upgrade", feature.Leavers))
 		return
 	}
-
-	secret := cliSecretPrefix + rand.Text() + rand.Text()
-	request := logincodes.Request{Session: cliSessionID(secret), Address: origin.Address(c.Request), Node: s.cfg.Local.Node()}
-	code, ok := s.logins.codes.Add(request, s.cfg.Now())
-	if !ok {
-		s.refuseCode(c, apierr.Errorf(apierr.TooMany, "too many log-ins from this address are waiting for approval; retry in %.0f minutes", logincodes.Life.Minutes()))
+	if !s.logins.newCodes.Allow(origin.LimitKey(c.Request)) {
+		s.refuseCode(c, apierr.Errorf(apierr.TooMany, "too many log-ins from this address; retry shortly"))
 		return
 	}
+
+	secret := cliSecretPrefix + rand.Text() + rand.Text()
+	request := logincodes.Request{Session: cliSessionID(secret), Address: shownAddress(c.Request), Node: s.cfg.Local.Node()}
+	code := s.logins.codes.Add(request, s.cfg.Now())
 
 	login := api.CLILogin{Code: code, Secret: secret, ExpiresInSeconds: int(logincodes.Life / time.Second)}
 	if cfg := state.Cluster.OIDC; cfg != nil { // single sign-on works only on the site to which the provider returns
@@ -65,6 +67,20 @@ func (s *server) BeginCLILogin(c *gin.Context) {
 		}
 	}
 	s.writeJSON(c, http.StatusCreated, login)
+}
+
+// shownAddress returns the client's address for a person to judge, or "" if a proxy on this machine hides it.
+func shownAddress(r *http.Request) string {
+	address := origin.Address(r)
+	if (address == "" || origin.IsLoopbackHost(address)) && !origin.IsLocal(r) {
+		return ""
+	}
+	return cmp.Or(address, policy.SocketName)
+}
+
+// errNotAPerson returns the error for a caller who may not approve codes.
+func errNotAPerson() *apierr.Error {
+	return apierr.Errorf(forbidden, "only a person in the web UI can approve a code; log in there with a password or single sign-on, and not with a token")
 }
 
 // refuseCode logs a refusal and responds with it.
@@ -91,7 +107,7 @@ func (s *server) readCode(c *gin.Context) (string, *logincodes.Request) {
 	who := callerOf(c)
 	session, ok := s.cfg.Node.State().Sessions.Get(who.session)
 	if !ok || session.Token != "" || who.cli {
-		s.refuseCode(c, apierr.Errorf(forbidden, "only a person in the web UI can approve a code; log in there with a password or single sign-on, and not with a token"))
+		s.refuseCode(c, errNotAPerson())
 		return "", nil
 	}
 
@@ -114,7 +130,7 @@ func (s *server) readCode(c *gin.Context) (string, *logincodes.Request) {
 func (s *server) InspectCLILogin(c *gin.Context) {
 	if _, r := s.readCode(c); r != nil {
 		s.writeJSON(c, http.StatusOK, api.CLIRequest{
-			Address: r.Address, Node: r.Node, RequestedAt: s.stateTime().Add(-r.Age).UTC(), BrowserAddress: origin.Address(c.Request),
+			Address: r.Address, Node: r.Node, RequestedAt: s.stateTime().Add(-r.Age).UTC(), BrowserAddress: shownAddress(c.Request),
 		})
 	}
 }
@@ -155,6 +171,10 @@ func (s *server) CollectCLILogin(c *gin.Context) {
 	var in api.CLISecret
 	if _, err := readJSON(c, maxSmallBody, &in); err != nil {
 		s.writeError(c, err)
+		return
+	}
+	if in.Secret == "" {
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "the secret is missing; send the one that came with the code"))
 		return
 	}
 

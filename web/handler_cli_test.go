@@ -3,7 +3,9 @@ package web
 import (
 	"context"
 	"encoding/json"
+	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 	"time"
@@ -139,4 +141,52 @@ func TestCLICodeLimits(t *testing.T) {
 
 	l.node.SetFeature(feature.Leavers - 1)
 	l.cli.expect(409, "POST", "/auth/cli", "")
+}
+
+func TestCLIAddressBehindALocalProxy(t *testing.T) {
+	r := httptest.NewRequest("POST", "/", nil)
+	r.RemoteAddr = "127.0.0.1:4711"
+	r.Header.Set("X-Forwarded-For", "192.0.2.7")
+	if got := shownAddress(r); got != "" {
+		t.Errorf("the address is %q, want it unknown", got)
+	}
+}
+
+func TestCLIIsNoSecondPerson(t *testing.T) {
+	l := newCLILab(t)
+	callAs(l.site, webtest.Token, "PATCH", "/users/anna", `{"role":"editor"}`)
+	code, secret := l.begin()
+	l.anna.expect(200, "POST", "/auth/cli/approve", code)
+	l.anna.expect(201, "POST", "/drafts", `{"title":"t","changes":[{"putObject":{"region":{"name":"sa"}}}]}`)
+
+	for id := range l.node.State().Drafts.All {
+		l.cli.expect(409, "POST", "/drafts/"+id+"/reviews", `{"verdict":"approve"}`, "Authorization", "Bearer "+secret)
+	}
+}
+
+// A lateBody calls a function before each read.
+type lateBody struct {
+	io.Reader
+	before func()
+}
+
+func (b lateBody) Read(p []byte) (int, error) {
+	b.before()
+	return b.Reader.Read(p)
+}
+
+func TestLeaverCannotFinishASlowRequest(t *testing.T) {
+	l := newCLILab(t)
+	callAs(l.site, webtest.Token, "PATCH", "/users/anna", `{"role":"admin"}`)
+	code, secret := l.begin()
+	l.anna.expect(200, "POST", "/auth/cli/approve", code)
+
+	r := httptest.NewRequest("PATCH", basePath+"/users/anna", lateBody{strings.NewReader(`{"disabled":false}`), func() {
+		l.cli.expect(200, "POST", "/access/end", `{"actor":"user/anna"}`, "Authorization", "Bearer "+webtest.Token)
+	}})
+	r.Header.Set("Authorization", "Bearer "+secret)
+	r.Header.Set("Content-Type", "application/json")
+	if w := serve(l.site, r); w.Code != http.StatusUnauthorized {
+		t.Errorf("status %d, want 401: %s", w.Code, w.Body)
+	}
 }

@@ -38,6 +38,7 @@ type loginState struct {
 
 	requests    *limits.Rate // writes without credentials, by client address
 	codes       logincodes.Table
+	newCodes    *limits.Rate // by client address
 	codeGuesses *limits.Rate // by actor
 }
 
@@ -51,6 +52,7 @@ func newLoginState(registry *prometheus.Registry, now func() time.Time) *loginSt
 			Name: "meridian_api_logins_total", Help: "Attempts to log in. The method is `password`, `token`, `oidc` or `cli`, and the outcome is `ok`, `refused`, `limited` or `failed`.",
 		}, []string{"method", "outcome"}),
 		requests:    limits.NewRate(writesPerSecond, writesBurst, now),
+		newCodes:    limits.NewRate(logincodes.PerSecond, logincodes.Burst, now),
 		codeGuesses: limits.NewRate(guessesPerSecond, guessesBurst, now),
 	}
 

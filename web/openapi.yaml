@@ -3487,7 +3487,6 @@ paths:
       summary: End a person's access
       description: |
         Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-        Fails with `not-found` if the person has no user, session or token.
       parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
       requestBody:
         required: true
@@ -3566,7 +3565,7 @@ paths:
       summary: Begin the log-in of a command line
       description: |
         Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
-        The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+        The code works once, for 5 minutes, and is lost if the node restarts. One address gets 3 codes a second.
       responses:
         '201':
           description: The code and the secret.
@@ -7761,7 +7760,7 @@ components:
       type: object
       required: [address, node, requestedAt, browserAddress]
       properties:
-        address: {type: string, description: "The address that asked for the code, as the node saw it. Empty for the node's Unix socket."}
+        address: {type: string, description: "The address that asked for the code, as the node saw it. It is `api.sock` for the node's socket, and empty if a local proxy hides it."}
         node: {type: string, description: The node that issued the code.}
         requestedAt: {type: string, format: date-time, description: When it did so.}
         browserAddress: {type: string, description: "The caller's own address, for comparison."}
@@ -7776,7 +7775,7 @@ components:
         tokens: {type: array, description: 'The tokens that the person created, also through other tokens.', items: {$ref: '#/components/schemas/Token'}}
         untraced:
           type: array
-          description: The tokens that cannot be traced to any person. They go back to root on a node, to the bootstrap token, or to a token that was revoked below feature level 17.
+          description: The tokens that cannot be traced to any person. They go back to root on a node, to the bootstrap token, to another user who is deleted or disabled, or to a token that was revoked below feature level 17.
           items: {$ref: '#/components/schemas/Token'}
         users: {type: array, description: 'The users that the person created, and whose passwords the person may know.', items: {type: string}}
       examples: [{"sessions": 1, "tokens": [{"id": "0a1b2c3d", "name": "ci", "role": "editor", "expired": false}], "untraced": [], "users": []}]

@@ -118,6 +118,10 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 		return policy.Outcome{}, err
 	}
 
+	if who := callerOf(c); who.actor != "" && !s.credentialValid(who) { // the body may have arrived slowly
+		return policy.Outcome{}, apierr.Errorf(unauthenticated, "your token or session ended during this request, so nothing was changed; log in again, or use another token")
+	}
+
 	if err := checkLocalAdmin(s.cfg.Node.State(), ch); err != nil {
 		return policy.Outcome{}, err
 	}

@@ -94,6 +94,8 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 	switch {
 	case ok && who.breakGlass && (c.Request.Method == http.MethodGet || breakGlassRoutes[call]):
 		return nil
+	case who.breakGlass && strings.HasPrefix(call, "POST /auth/cli/"):
+		return errNotAPerson()
 	case !ok:
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
 	case who.role == policy.RoleDrainStatus && required != policy.RoleDrainStatus:

@@ -52,7 +52,7 @@ func (tx *txn) passOnOrigin(id string) {
 type Holdings struct {
 	Sessions []policy.Session // including expired ones that are still stored
 	Tokens   []policy.Token   // created by the person, also through other tokens
-	Untraced []policy.Token   // created by an unknown person
+	Untraced []policy.Token   // created by an unknown person, or by another user who is deleted or disabled
 	Users    []string         // created by the person, who may know their passwords
 }
 
@@ -74,7 +74,7 @@ func HoldingsOf(s *policy.State, actor string, clock int64) (h Holdings, err err
 		case t.Expired(clock):
 		case matches(origin):
 			h.Tokens = append(h.Tokens, t)
-		case origin.Actor == "" && t.CreatedBy != "":
+		case (origin.Actor == "" && t.CreatedBy != "") || isFormerUser(s, origin.Actor):
 			h.Untraced = append(h.Untraced, t)
 		}
 	}
@@ -86,6 +86,14 @@ func HoldingsOf(s *policy.State, actor string, clock int64) (h Holdings, err err
 		}
 	}
 	return h, nil
+}
+
+// isFormerUser reports whether an actor is a deleted or disabled user. Any admin could have made that user just to create
+// a token.
+func isFormerUser(s *policy.State, actor string) bool {
+	name, isUser := strings.CutPrefix(actor, "user/")
+	u, exists := s.Users.Get(name)
+	return isUser && (!exists || u.Disabled)
 }
 
 // personMatcher returns a function that reports whether a login is the person named actor, under any of the names that
@@ -161,7 +169,7 @@ func (b EndAccess) apply(tx *txn) error {
 	case isUser:
 		return apierr.Errorf(apierr.NotFound, "there is no user %q", name)
 	default:
-		return apierr.Errorf(apierr.NotFound, "%s has no session and created no token that is still valid; if you expected some, look up the name with meridian audit", b.Actor)
+		return nil // the state does not list OIDC identities
 	}
 
 	tx.bumpRevision()
@@ -189,7 +197,7 @@ func (tx *txn) revokeAll(tokens []policy.Token) error {
 	}
 
 	if i := slices.IndexFunc(tokens, isLastingAdmin); i >= 0 {
-		return apierr.Errorf(apierr.Unsafe, "nothing was changed, because %s is the last admin token that never expires; first create another on a node, with sudo meridian token create NAME --role admin", tokens[i].Name)
+		return apierr.Errorf(apierr.Unsafe, "nothing was changed, because %s is the last admin token that never expires; first create another on a node, with sudo meridian token create NAME --role admin, or end the sessions now without --revoke-tokens", tokens[i].Name)
 	}
 	return nil
 }

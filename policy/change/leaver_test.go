@@ -52,6 +52,9 @@ func TestLeaverTokens(t *testing.T) {
 	cl = cl.withLevel(feature.Leavers)
 	chain("user/anna", "new1", "new2")
 	chain("user/bert", "berts")
+	cl.accept(adminUser("puppet"))
+	chain("user/puppet", "puppets")
+	cl.accept(DeleteUser{"puppet"})
 	chain(policy.LocalActor, "roots")
 	cl.acceptChange(Change{Actor: "new1", Body: adminUser("carl")})
 	cl.accept(PutSession{policy.Session{ID: strings.Repeat("1", 64), Token: "new2"}})
@@ -62,7 +65,7 @@ func TestLeaverTokens(t *testing.T) {
 	h, err := HoldingsOf(roundTrip(t, cl.s), "user/anna", cl.s.Clock)
 	mustEqual(t, "error", err, nil)
 	mustList(t, "tokens", idsOfTokens(h.Tokens), "new2", "old2", "old3")
-	mustList(t, "untraced tokens", idsOfTokens(h.Untraced), "orphan", "roots")
+	mustList(t, "untraced tokens", idsOfTokens(h.Untraced), "orphan", "puppets", "roots")
 	mustList(t, "users", h.Users, "carl")
 
 	cl.accept(end)

@@ -1158,7 +1158,7 @@ type CLILogin struct {
 //
 // Examples: {"address":"192.0.2.7","browserAddress":"192.0.2.7","node":"ns1","requestedAt":"2026-01-02T03:04:05Z"}
 type CLIRequest struct {
-	// Address The address that asked for the code, as the node saw it. Empty for the node's Unix socket.
+	// Address The address that asked for the code, as the node saw it. It is `api.sock` for the node's socket, and empty if a local proxy hides it.
 	Address string `json:"address"`
 
 	// BrowserAddress The caller's own address, for comparison.
@@ -4813,7 +4813,7 @@ type Holdings struct {
 	// Tokens The tokens that the person created, also through other tokens.
 	Tokens []Token `json:"tokens"`
 
-	// Untraced The tokens that cannot be traced to any person. They go back to root on a node, to the bootstrap token, or to a token that was revoked below feature level 17.
+	// Untraced The tokens that cannot be traced to any person. They go back to root on a node, to the bootstrap token, to another user who is deleted or disabled, or to a token that was revoked below feature level 17.
 	Untraced []Token `json:"untraced"`
 
 	// Users The users that the person created, and whose passwords the person may know.
@@ -13314,7 +13314,6 @@ type ClientInterface interface {
 	// EndAccessWithBody End a person's access
 	//
 	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-	// Fails with `not-found` if the person has no user, session or token.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -13324,7 +13323,6 @@ type ClientInterface interface {
 	// EndAccess End a person's access
 	//
 	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-	// Fails with `not-found` if the person has no user, session or token.
 	//
 	// Takes a body of the `application/json` content type.
 	//
@@ -13410,7 +13408,7 @@ type ClientInterface interface {
 	// BeginCLILogin Begin the log-in of a command line
 	//
 	// Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
-	// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+	// The code works once, for 5 minutes, and is lost if the node restarts. One address gets 3 codes a second.
 	//
 	// Corresponds with POST /auth/cli (the `BeginCLILogin` operationId).
 	BeginCLILogin(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -15940,7 +15938,6 @@ type ClientInterface interface {
 // EndAccessWithBody End a person's access
 //
 // Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-// Fails with `not-found` if the person has no user, session or token.
 //
 // Takes any type of body and a specified content type.
 //
@@ -15960,7 +15957,6 @@ func (c *Client) EndAccessWithBody(ctx context.Context, params *EndAccessParams,
 // EndAccess End a person's access
 //
 // Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-// Fails with `not-found` if the person has no user, session or token.
 //
 // Takes a body of the `application/json` content type.
 //
@@ -16136,7 +16132,7 @@ func (c *Client) ListNodeAudit(ctx context.Context, reqEditors ...RequestEditorF
 // BeginCLILogin Begin the log-in of a command line
 //
 // Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
-// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+// The code works once, for 5 minutes, and is lost if the node restarts. One address gets 3 codes a second.
 //
 // Corresponds with POST /auth/cli (the `BeginCLILogin` operationId).
 func (c *Client) BeginCLILogin(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {

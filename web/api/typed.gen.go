@@ -1147,7 +1147,6 @@ type ClientWithResponsesInterface interface {
 	// EndAccessWithBodyWithResponse End a person's access
 	//
 	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-	// Fails with `not-found` if the person has no user, session or token.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -1157,7 +1156,6 @@ type ClientWithResponsesInterface interface {
 	// EndAccessWithResponse End a person's access
 	//
 	// Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-	// Fails with `not-found` if the person has no user, session or token.
 	//
 	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -1255,7 +1253,7 @@ type ClientWithResponsesInterface interface {
 	// BeginCLILoginWithResponse Begin the log-in of a command line
 	//
 	// Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
-	// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+	// The code works once, for 5 minutes, and is lost if the node restarts. One address gets 3 codes a second.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -16585,7 +16583,6 @@ func (r GetSignedZoneResponse) ContentType() string {
 // EndAccessWithBodyWithResponse End a person's access
 //
 // Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-// Fails with `not-found` if the person has no user, session or token.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16601,7 +16598,6 @@ func (c *ClientWithResponses) EndAccessWithBodyWithResponse(ctx context.Context,
 // EndAccessWithResponse End a person's access
 //
 // Ends the person's sessions on every node, and disables their user. Somebody who uses OIDC can log in again unless the provider refuses.
-// Fails with `not-found` if the person has no user, session or token.
 //
 // Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
 //
@@ -16753,7 +16749,7 @@ func (c *ClientWithResponses) ListNodeAuditWithResponse(ctx context.Context, req
 // BeginCLILoginWithResponse Begin the log-in of a command line
 //
 // Returns a code for a person to type into the web UI's page `/cli`, and a secret with which to collect the session.
-// The code works once, for 5 minutes, and is lost if the node restarts. One address can have 20 codes waiting on a node.
+// The code works once, for 5 minutes, and is lost if the node restarts. One address gets 3 codes a second.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -82,5 +82,6 @@ func TestLoginAndLeave(t *testing.T) {
 
 	run("user remove anna -y -o json"+asAdmin, 0, `"revision".*"name": "ci".*"tokensRevoked": false`)
 	run("user remove anna -y --revoke-tokens"+asAdmin, 0, "revoked.* ci ")
+	run("oidc end-access typo@example.com"+asAdmin, 0, "nothing to end.*check the name")
 	run("token revoke ci -y"+asAdmin, 1, "no token")
 }

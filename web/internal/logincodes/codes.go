@@ -15,17 +15,23 @@ import (
 // Life is how long a code is valid.
 const Life = 5 * time.Minute
 
+// The rate at which one address may ask for codes. It cannot fill a table, so clients behind one proxy do not displace each
+// other.
 const (
-	alphabet      = "BCDFGHJKLMNPQRSTVWXZ" // spells no words (RFC 8628, section 6.1)
-	length        = 8
-	maxCodes      = 1024
-	maxPerAddress = 20
+	PerSecond = 3
+	Burst     = 20
+)
+
+const (
+	alphabet = "BCDFGHJKLMNPQRSTVWXZ" // spells no words (RFC 8628, section 6.1)
+	length   = 8
+	maxCodes = 1024
 )
 
 // A Request is a login that waits for approval.
 type Request struct {
 	Session string        `json:"session"` // the ID that its session will have
-	Address string        `json:"address"` // of the command line; empty on a Unix socket
+	Address string        `json:"address"` // of the command line, or the name of a socket; empty if unknown
 	Node    string        `json:"node"`    // that issued the code
 	Age     time.Duration `json:"age"`     // set by Find
 }
@@ -43,9 +49,9 @@ type Table struct {
 	entries []entry // the oldest first
 }
 
-// Add stores a request and returns its code. It fails if the request's address has too many. A full table makes room at
-// the cost of the network with the most requests, so that a flood displaces only itself.
-func (t *Table) Add(r Request, now time.Time) (code string, ok bool) {
+// Add stores a request and returns its code. A full table makes room at the cost of the network with the most requests,
+// so that a flood displaces only itself.
+func (t *Table) Add(r Request, now time.Time) string {
 	added := entry{Request: r, issued: now, host: prefix(r.Address, 32, 64), network: prefix(r.Address, 24, 32)}
 
 	t.mu.Lock()
@@ -53,16 +59,6 @@ func (t *Table) Add(r Request, now time.Time) (code string, ok bool) {
 
 	for len(t.entries) > 0 && now.Sub(t.entries[0].issued) >= Life {
 		t.entries = t.entries[1:]
-	}
-
-	own := 0
-	for i := range t.entries {
-		if t.entries[i].host == added.host {
-			own++
-		}
-	}
-	if own >= maxPerAddress {
-		return "", false
 	}
 
 	if len(t.entries) >= maxCodes {
@@ -73,7 +69,7 @@ func (t *Table) Add(r Request, now time.Time) (code string, ok bool) {
 	}
 
 	t.entries = append(t.entries, added)
-	return added.code, true
+	return added.code
 }
 
 // evict removes the oldest request of the busiest address in the busiest network.

@@ -14,11 +14,11 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 	} {
 		var table Table
 		var now time.Time
-		before, _ := table.Add(Request{Address: "192.0.2.1"}, now)
+		before := table.Add(Request{Address: "192.0.2.1"}, now)
 		for i := range maxCodes + 20 {
 			table.Add(Request{Address: address(i)}, now)
 		}
-		after, _ := table.Add(Request{Address: "192.0.2.2"}, now)
+		after := table.Add(Request{Address: "192.0.2.2"}, now)
 
 		if table.Find(before, now) == nil || table.Find(after, now) == nil {
 			t.Errorf("%s: the code of another address is lost", name)
@@ -26,8 +26,10 @@ func TestFloodDisplacesOnlyItself(t *testing.T) {
 		if n := len(table.entries); n > maxCodes {
 			t.Errorf("%s: %d codes, want at most %d", name, n, maxCodes)
 		}
-		if _, ok := table.Add(Request{Address: address(0)}, now.Add(Life)); !ok || len(table.entries) != 1 {
-			t.Errorf("%s: after the expiry, Add = %v with %d codes, want true with 1", name, ok, len(table.entries))
+
+		table.Add(Request{}, now.Add(Life))
+		if n := len(table.entries); n != 1 {
+			t.Errorf("%s: %d codes after the expiry, want 1", name, n)
 		}
 	}
 }

@@ -6,12 +6,12 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
-	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -46,23 +46,34 @@ type departure struct {
 
 // run previews, confirms and sends a departure, and reports what the person leaves behind.
 func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d departure) error {
-	call, isPlain := d.plain, d.plain != nil && !f.revoke
-	if !isPlain {
+	call := d.plain
+	if call == nil || f.revoke {
 		call = func() (*http.Response, error) {
 			return conn.EndAccess(cmd.Context(), nil, api.AccessEnd{Actor: d.actor, Remove: d.remove, RevokeTokens: f.revoke})
 		}
 	}
 
-	held, _, err := cli.Decode[*api.Holdings](cli.ReadResponse(conn.GetHoldings(cmd.Context(), &api.GetHoldingsParams{Actor: d.actor})))
-	refusal, refused := errors.AsType[*cli.APIError](err)
-	tooOld := refused && refusal.Code == message.NoRoute
-	if err != nil && !(tooOld && isPlain) {
+	var held *api.Holdings
+	refresh := func() error {
+		latest, _, err := cli.Decode[api.Holdings](cli.ReadResponse(conn.GetHoldings(cmd.Context(), &api.GetHoldingsParams{Actor: d.actor})))
+		if err == nil {
+			held = &latest
+		}
+		return err
+	}
+	if err := refresh(); err != nil && f.revoke { // otherwise, ending the access matters more than the list
 		return err
 	}
 
-	doubts := describeDoubts(held)
-	impact := append([]string{d.impact}, f.describeTokens(held)...)
-	if done, err := f.dryRun.Preview(cmd, g, conn, call, append(impact, doubts...)...); done {
+	var typo []string
+	if d.plain == nil && held != nil && held.Sessions == 0 && len(held.Tokens) == 0 {
+		d.done = "There was nothing to end."
+		typo = []string{d.actor + " has no session and no token; check the name with meridian audit"}
+	}
+
+	tokens := f.describeTokens(held)
+	impact := append([]string{d.impact}, tokens...)
+	if done, err := f.dryRun.Preview(cmd, g, conn, call, slices.Concat(impact, typo, describeDoubts(held))...); done {
 		return err
 	}
 
@@ -71,17 +82,20 @@ func (f *leaverFlags) run(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Conn
 			return err
 		}
 	}
+	if f.revoke && !f.yes && refresh() == nil && !slices.Equal(tokens, f.describeTokens(held)) {
+		return errors.New("their tokens have changed since that list, so nothing was done; repeat the command, or pass --yes")
+	}
 
 	result, _, err := cli.Decode[api.WriteResult](cli.ReadResponse(call()))
 	if err != nil {
-		if d.plain == nil && cli.IsErrorKind(err, "not-found") { // the person may still hold these
-			cli.PrintWarnings(cmd.ErrOrStderr(), doubts)
-		}
 		return err
+	}
+	if !f.revoke {
+		_ = refresh() // fails for admins who end their own access, and they get the earlier list
 	}
 
 	out := cmd.OutOrStdout()
-	result.Warnings = append(result.Warnings, doubts...)
+	result.Warnings = append(result.Warnings, append(typo, describeDoubts(held)...)...)
 	report := struct {
 		api.WriteResult
 		Holdings      *api.Holdings `json:"holdings,omitempty"`
@@ -136,7 +150,7 @@ func (f *leaverFlags) printTokens(out io.Writer, held *api.Holdings) {
 // describeDoubts says what else the person may hold. held is nil if the node cannot tell.
 func describeDoubts(held *api.Holdings) (lines []string) {
 	if held == nil {
-		return []string{"the node is too old to tell which tokens they created, and those stay valid; check meridian token list"}
+		return []string{"the node could not list the tokens that they created, which stay valid; check meridian token list"}
 	}
 
 	var names []string
@@ -145,7 +159,7 @@ func describeDoubts(held *api.Holdings) (lines []string) {
 	}
 
 	if len(names) > 0 {
-		lines = append(lines, "it is not known which person created these tokens, which stay valid: "+strings.Join(names, ", "))
+		lines = append(lines, "it is not known who holds these tokens, which stay valid: "+strings.Join(names, ", "))
 	}
 	if len(held.Users) > 0 {
 		lines = append(lines, "they created these users, and may know their passwords and tokens: "+strings.Join(held.Users, ", "))
@@ -160,7 +174,7 @@ func oidcEndAccessCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "End the sessions of somebody who uses single sign-on",
 		Long: `End a person's sessions on every node, in browsers and command lines. First disable the
 person at your provider, or they can log in again. NAME is their email address, or
-sub/SUBJECT. The command fails if it finds neither a session nor a token.` + leaverHelp,
+sub/SUBJECT. For an unknown name, the command only warns.` + leaverHelp,
 		Example: "  meridian oidc end-access anna@example.com --revoke-tokens",
 		Args:    cli.ExactlyOneArg("NAME", "such as anna@example.com"),
 		RunE: func(cmd *cobra.Command, args []string) error {

@@ -41,8 +41,9 @@ func userAddCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "add NAME --role ROLE",
 		Short: "Create a user",
-		Long: `Create a user who can log in to the web UI. The password needs at least 12 characters. On
-a terminal you get a hidden prompt; otherwise the first line of standard input is used.
+		Long: `Create a user who can log in to the web UI and the CLI. The password needs at least 12
+characters. On a terminal you get a hidden prompt; otherwise the first line of standard
+input is used.
 
 Users have the same roles and scopes as tokens, except the node role. See meridian token
 create --help.`,

@@ -25,7 +25,7 @@ type savedSession struct {
 // serves reports whether the session may be sent to all of the addresses in s. Two contexts can reach different clusters
 // at one address, through tunnels.
 func (v savedSession) serves(s connectionSettings) bool {
-	if v.Context != "" && s.context != "" && v.Context != s.context {
+	if s.context != "" && v.Context != s.context {
 		return false
 	}
 

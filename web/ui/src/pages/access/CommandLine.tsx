@@ -111,22 +111,27 @@ function Request({ request, session }: { request: Schemas['CLIRequest']; session
   return (
     <Stack gap="xs">
       <Text>
-        Requested from <b className="mono">{request.address || 'the node’s own machine'}</b>
+        Requested from <b className="mono">{request.address || 'an unknown address'}</b>
       </Text>
       <Text size="sm">
-        Node {request.node} saw the request <Time at={request.requestedAt} />.{' '}
-        {request.address === request.browserAddress ? (
-          'Your browser has the same address, as does anybody behind the same proxy.'
-        ) : (
-          <>
-            <b>Your browser has another address{request.browserAddress && `, ${request.browserAddress}`}.</b> Approve
-            only if you ran the command on that other machine, such as over SSH.
-          </>
-        )}
+        Node {request.node} saw the request <Time at={request.requestedAt} />. <Comparison request={request} />
       </Text>
       <Text size="sm">
         It will act as <span className="mono">{session.actor}</span>, with the role {session.role}.
       </Text>
     </Stack>
+  )
+}
+
+/** Compares the address that asked for a code with the browser's. */
+function Comparison({ request: { address, browserAddress } }: { request: Schemas['CLIRequest'] }) {
+  if (!address) return <b>It came through a proxy, so it may be from anybody.</b>
+  if (address === browserAddress) return 'Your browser has the same address, as does anybody behind the same proxy.'
+
+  return (
+    <>
+      <b>Your browser’s address is {browserAddress || 'unknown'}.</b> Approve only if you ran the command at {address},
+      such as over SSH.
+    </>
   )
 }
