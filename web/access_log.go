@@ -43,14 +43,15 @@ func (s *server) logSession(c *gin.Context, ch change.Change) {
 	}
 }
 
-// logLogin logs that the client has got a session.
-func (s *server) logLogin(c *gin.Context, session policy.Session) {
+// logLogin logs that the client has got a session, or given one to a command line. more holds further fields.
+func (s *server) logLogin(c *gin.Context, session policy.Session, more ...any) {
 	state := s.cfg.Node.State()
 	user, _ := state.Users.Get(session.User)
 	token, _ := state.Tokens.Get(session.Token)
 
 	role := cmp.Or(user.Role, token.Role, session.Role)
-	s.cfg.Log.Info("logged in", append(s.accessFields(c, "login", session.Actor()), "role", role)...)
+	fields := append(s.accessFields(c, "login", session.Actor()), "role", role)
+	s.cfg.Log.Info("logged in", append(fields, more...)...)
 }
 
 // auditLocally records an action that is not in the cluster's audit log, in this node's log and its own audit log.

@@ -28,8 +28,9 @@ func cliSessionID(secret string) string { return sessionID("\x00" + secret) }
 
 // authenticateCLI identifies the caller by the secret of a command line's session.
 func (s *server) authenticateCLI(c *gin.Context, secret string) {
-	who, _, refusal := s.sessionCaller(cliSessionID(secret))
+	who, session, refusal := s.sessionCaller(cliSessionID(secret))
 	if refusal != nil {
+		c.Set(claimedKey, session.Actor())
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "your session has ended; run meridian login, or meridian logout to stop using it. On a node, sudo meridian needs no session"))
 		return
 	}
@@ -147,6 +148,7 @@ func (s *server) ApproveCLILogin(c *gin.Context) {
 	// The request ID makes the code work once, even if approvals race or its node is not told. If there is no leader, the
 	// code stays valid.
 	who := callerOf(c)
+	own, _ := s.cfg.Node.State().Sessions.Get(who.session)
 	out, ok := s.proposeOrAbort(c, change.Change{
 		Request: "login/" + request.Session, Actor: who.actor, Person: who.person,
 		Body: change.CopySession{From: who.session, ID: request.Session},
@@ -163,6 +165,8 @@ func (s *server) ApproveCLILogin(c *gin.Context) {
 		s.refuseCode(c, apierr.Errorf(forbidden, "this code has been used; run meridian login again"))
 		return
 	}
+
+	s.logLogin(c, own, "cli", cmp.Or(request.Address, "unknown")) // now, because the secret works without being collected
 	s.writeJSON(c, http.StatusOK, written)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"io"
+	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"strings"
@@ -188,5 +189,24 @@ func TestLeaverCannotFinishASlowRequest(t *testing.T) {
 	r.Header.Set("Content-Type", "application/json")
 	if w := serve(l.site, r); w.Code != http.StatusUnauthorized {
 		t.Errorf("status %d, want 401: %s", w.Code, w.Body)
+	}
+}
+
+func TestCLILoginIsLogged(t *testing.T) {
+	l := newCLILab(t)
+	var log strings.Builder
+	l.site.cfg.Log = slog.New(slog.NewTextHandler(&log, nil))
+
+	code, secret := l.begin()
+	l.anna.expect(200, "POST", "/auth/cli/approve", code)
+	l.anna.expect(403, "POST", "/auth/cli/approve", code)
+	l.anna.expect(200, "DELETE", "/session", "", "Authorization", "Bearer "+secret)
+
+	for text, want := range map[string]int{
+		"event=login actor=user/anna": 1, "cli=192.0.2.7": 1, "event=refusal": 1, "event=logout actor=user/anna": 1, secret: 0,
+	} {
+		if got := strings.Count(log.String(), text); got != want {
+			t.Errorf("the log has %q %d times, want %d:\n%s", text, got, want, &log)
+		}
 	}
 }

@@ -38,6 +38,7 @@
 //   - login, method: The request's HTTP method.
 //   - login, path: The request's path, which shows the way of logging in.
 //   - login, role: The session's role. No other event with these fields has it.
+//   - login, cli: Only for `meridian login`: the address that asked for the code. `from` is then the approving browser's.
 //   - logout: Somebody has ended their session. The fields are those of `login`.
 //   - local-audit: Somebody has used break-glass access, or taken a backup that the cluster could not record. It has the
 //     fields of `login`, and these:
