@@ -101,7 +101,10 @@ func (s *Store) prepareTerm(inst *instance, lt *leaderTerm) {
 		}
 	}
 
-	for !s.holder.release() { // a leader must decide on the newest state
+	// A leader must decide on the newest state. If that is not usable here, making it so may take another leader.
+	for !s.holder.release() {
+		s.transferLeadership(inst)
+
 		select {
 		case <-time.After(100 * time.Millisecond):
 		case <-lt.ctx.Done():

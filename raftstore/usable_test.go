@@ -29,3 +29,19 @@ func TestUnusableStateIsHeld(t *testing.T) {
 		t.Error("the state was not published once it was usable")
 	}
 }
+
+func TestLeaderWithUnusableStateHandsOver(t *testing.T) {
+	c := newCluster(t, 2, func(i int, cfg *Config) {
+		cfg.Usable = func(_, next *policy.State) bool { return i == 0 || !next.Members.Has("a") }
+	})
+
+	first := c.leader()
+	first.write("a")
+
+	term := first.store.Status().Term
+	eventually(t, "the other node stands for election", func() bool {
+		first.store.transferLeadership(first.store.running.Load())
+		return first.store.Status().Term > term
+	})
+	first.write("b")
+}
