@@ -23,7 +23,7 @@ func (n *Node) connectKeys() {
 	n.trust.Removed = n.members.IsRemoved
 	n.trust.Refused = n.members.HandleRefusal
 	n.trust.Node = &trust.Node{
-		Address: n.port.Addr().String(), Progress: n.keyring.Progress,
+		Address: n.port.Addr().String(), State: n.appliedState, Progress: n.keyring.Progress,
 		UpToDate: func() bool {
 			return !n.members.CatchingUp() && n.leaders.Leaderless() == 0 && n.freshness.Lag().For == 0
 		},
@@ -36,8 +36,7 @@ func (n *Node) connectKeys() {
 		return addrs
 	}
 
-	n.trust.Load()
-	n.trust.Update(trust.RosterOf(n.journal.Initial))
+	n.trust.Load(n.journal.Initial)
 
 	n.port.Handle(rekey.CallKey, n.keyring.HandleKey)
 	n.port.HandleForAgents(trust.CallRoster, n.trust.HandleRoster)

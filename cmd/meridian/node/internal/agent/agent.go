@@ -124,7 +124,7 @@ func New(cfg nodeconfig.Config, opts Options) (_ *Agent, err error) {
 	}
 
 	a.trust.Port = a.port
-	a.trust.Load()
+	a.trust.Load(nil)
 
 	a.crashes = crashloop.New(cfg.DataDir, a.log)
 	if a.prober, a.references, err = vantage.NewProber(cfg, a.crashes, a.secret, a.steeredNames, nil, nil, a.log, a.registry); err != nil {

@@ -69,10 +69,8 @@ func (k *Keyring) Progress() (p trust.Progress) {
 // HandleKey serves [CallKey]. From the start of a rekey, the caller must have replaced its own key.
 func (k *Keyring) HandleKey(ctx context.Context, from string, authorityKey []byte) ([]byte, error) {
 	s := k.State()
-	k.Trust.Update(trust.RosterOf(s))
-
-	if r := k.Trust.Roster(); r != nil && r.Generation > 0 {
-		if e := r.Members[from]; e.Generation != r.Generation || !peer.CallerOf(ctx).Proves(e.Public) {
+	if r := s.Cluster.Rekey; r != nil {
+		if key := s.Cluster.MemberKeys[from]; key.Generation != r.Generation || !peer.CallerOf(ctx).Proves(key.Public) {
 			return nil, apierr.Errorf(apierr.Unavailable, "node %s gets the cluster's key once it has replaced its own", from)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/cadence"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -24,7 +25,8 @@ const (
 
 // Node is what a [Keeper] needs of a member that has a state.
 type Node struct {
-	Address  string          // at which the node can call itself
+	Address  string // at which the node can call itself
+	State    func() *policy.State
 	UpToDate func() bool     // reports whether its state follows a leader
 	Progress func() Progress // names the cluster keys that it has saved and that it seals with
 }
@@ -47,11 +49,14 @@ type Keeper struct {
 	polls poller
 }
 
-// Load reads the saved roster.
-func (k *Keeper) Load() {
+// Load starts with the newer of the saved roster and that of a state, which may be nil.
+func (k *Keeper) Load(s *policy.State) {
 	r := loadRoster(k.Dir)
 	k.roster.Store(r)
 	k.saved = r.digest()
+
+	k.Update(RosterOf(s))
+	_ = k.save() // Run tries again, and logs the error
 }
 
 // Roster returns the newest roster.
@@ -74,6 +79,14 @@ func (k *Keeper) Update(r *Roster) {
 	if was := k.Roster(); r != nil && (was == nil || !r.At.before(was.At)) {
 		k.replace(r)
 	}
+}
+
+// followState puts the roster of the node's state in force, whatever its version. One that was fetched may come from a
+// history that the cluster does not share, such as a recovery on a stolen disk.
+func (k *Keeper) followState() {
+	k.updating.Lock()
+	defer k.updating.Unlock()
+	k.replace(RosterOf(k.Node.State()))
 }
 
 // replace puts a roster in force. The caller must hold k.updating.

@@ -60,6 +60,7 @@ func (k *Keeper) IsRefused() bool { return k.polls.refused.Load() }
 func (k *Keeper) findSource(ctx context.Context) string {
 	p := &k.polls
 	if k.Node != nil && k.Node.UpToDate() {
+		k.followState()
 		p.noteAccepted()
 		return k.Node.Address
 	}

@@ -66,7 +66,7 @@ func TestOlderRosterIsIgnored(t *testing.T) {
 
 	k := Keeper{Dir: datadir.New(t.TempDir())}
 	nodetest.Must(t, saveRoster(k.Dir, RosterOf(later)))
-	k.Load()
+	k.Load(nil)
 	k.Update(RosterOf(keyedState()))
 	k.Update(nil)
 
@@ -85,5 +85,19 @@ func TestDamagedRosterIsIgnored(t *testing.T) {
 
 	if r := loadRoster(dir); r != nil {
 		t.Errorf("loaded a roster at %v, which no later one could replace", r.At)
+	}
+}
+
+func TestCommittedStateOutranksFetchedRoster(t *testing.T) {
+	forked := keyedState()
+	forked.Epoch++
+	forked.Cluster.CA = []byte("another")
+
+	k := Keeper{Node: &Node{State: keyedState, UpToDate: func() bool { return true }}}
+	k.roster.Store(RosterOf(forked))
+	k.findSource(t.Context())
+
+	if got, want := k.Roster().checksum(), RosterOf(keyedState()).checksum(); got != want {
+		t.Errorf("roster = %+v, want that of the state", k.Roster())
 	}
 }
