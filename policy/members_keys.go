@@ -58,6 +58,9 @@ type Rekey struct {
 // Running reports whether the rekey has steps left. A nil Rekey has none.
 func (r *Rekey) Running() bool { return r != nil && r.Step != RekeyDone }
 
+// Switched reports whether the rekey's authority and cluster key are in force.
+func (r *Rekey) Switched() bool { return r.Step != RekeyMembers && r.Step != RekeyDistribute }
+
 // Generation returns how many rekeys have been started.
 func (c Cluster) Generation() int {
 	if c.Rekey == nil {
@@ -77,10 +80,10 @@ func (s *State) RekeyPending() (pending []Member) {
 		key := s.Cluster.MemberKeys[id]
 		done := key.Generation == r.Generation
 
-		switch r.Step {
-		case RekeyDistribute:
+		switch {
+		case r.Step == RekeyDistribute:
 			done = done && (m.Agent || key.Holds == AuthorityID(r.CA))
-		case RekeySwitch, RekeyReseal, RekeyDone:
+		case r.Switched():
 			done = done && key.Uses == AuthorityID(s.Cluster.CA)
 		}
 

@@ -36,6 +36,7 @@ func (n *Node) connectKeys() {
 		return addrs
 	}
 
+	n.dir.BorrowOldKey(n.journal.Initial)
 	n.trust.Load(n.journal.Initial)
 
 	n.port.Handle(rekey.CallKey, n.keyring.HandleKey)

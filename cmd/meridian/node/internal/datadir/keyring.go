@@ -133,6 +133,18 @@ func (d *Dir) KeyFor(authorityKey []byte) []byte {
 	return nil
 }
 
+// BorrowOldKey lets Unseal use the key that a running rekey is replacing, which a node that joined meanwhile never had.
+// s may be nil.
+func (d *Dir) BorrowOldKey(s *policy.State) {
+	if s == nil || !s.Cluster.Rekey.Running() || !s.Cluster.Rekey.Switched() {
+		return
+	}
+
+	if old := d.OldKeys(s); len(old) > 0 {
+		d.rememberKey(old[len(old)-1])
+	}
+}
+
 // OldKeys returns the cluster keys that rekeys have replaced, oldest first. They open old backups.
 func (d *Dir) OldKeys(s *policy.State) (keys [][]byte) {
 	return d.UnsealKeys(s.Cluster.OldKeys)

@@ -123,3 +123,19 @@ func TestAgentCannotFillTheLog(t *testing.T) {
 		t.Errorf("got the change %+v and the error %v, want neither", b, err)
 	}
 }
+
+func TestJoiningBeforeTheReseal(t *testing.T) {
+	x := newRekeyTest(t)
+	x.advance(policy.RekeyDistribute, "m1", "m2", "m3")
+	x.advance(policy.RekeySwitch, "m1", "m2", "m3")
+
+	if behind := (Keyring{Dir: x.old}); behind.Usable(policy.NewState(), x.State()) {
+		t.Error("the state is usable without its key")
+	}
+
+	joined := Keyring{Dir: datadir.WithKey(x.Dir.KeyFor(x.State().Cluster.CAKey))}
+	usable := joined.Usable(policy.NewState(), x.State())
+	if _, err := joined.Dir.Unseal("db", x.sealOld("db")); !usable || err != nil {
+		t.Errorf("with only the new key: usable = %v, error = %v; want to open the values that are not resealed yet", usable, err)
+	}
+}

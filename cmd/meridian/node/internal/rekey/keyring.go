@@ -46,7 +46,11 @@ type Keyring struct {
 // DNSSEC keys and its probes' secrets until it has the new key.
 func (k *Keyring) Usable(current, next *policy.State) bool {
 	c := next.Cluster
-	if c.Rekey == nil || bytes.Equal(c.CA, current.Cluster.CA) || k.Dir.KeyFor(c.CAKey) != nil {
+	if c.Rekey == nil || bytes.Equal(c.CA, current.Cluster.CA) {
+		return true
+	}
+	if k.Dir.KeyFor(c.CAKey) != nil {
+		k.Dir.BorrowOldKey(next)
 		return true
 	}
 
@@ -146,6 +150,7 @@ func (k *Keyring) useKeyOf(ctx context.Context, s *policy.State) error {
 	}
 
 	k.Dir.SetKey(key)
+	k.Dir.BorrowOldKey(s)
 	k.Log.Warn("the cluster's key was damaged or missing; restored it from another node")
 	return nil
 }
