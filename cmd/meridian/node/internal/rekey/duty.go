@@ -15,8 +15,10 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
-// skipAfter is how long a member must be silent before a rekey goes on without it.
-const skipAfter = 10 * time.Second
+const (
+	skipAfter = 10 * time.Second // of silence, after which a rekey goes on without a member
+	patience  = 30 * time.Second // in each step, for members without a vote that report but fail to do their part
+)
 
 // sweepInterval is the time between the searches for values that still have an old key after a rekey. A request or a
 // certificate order that spans the whole rekey leaves such a value.
@@ -30,7 +32,9 @@ type Duty struct {
 	Dir     *datadir.Dir
 	Silence func(id string) time.Duration
 
-	swept time.Time
+	seen   *policy.Rekey
+	seenAt time.Time // when this leader first saw the current step
+	swept  time.Time
 }
 
 // Run takes the steps of each rekey until ctx is done.
@@ -46,6 +50,9 @@ func (d *Duty) Run(ctx context.Context) {
 func (d *Duty) step(ctx context.Context) error {
 	s := d.State()
 	r := s.Cluster.Rekey
+	if r != d.seen {
+		d.seen, d.seenAt = r, time.Now()
+	}
 
 	switch {
 	case r == nil:
@@ -54,7 +61,7 @@ func (d *Duty) step(ctx context.Context) error {
 		return d.sweep(ctx)
 	case r.Step == policy.RekeyDistribute && d.Dir.KeyFor(r.CAKey) == nil: // it may be lost with the last leader
 		return d.distribute(ctx, s)
-	case slices.ContainsFunc(s.RekeyPending(), func(m policy.Member) bool { return d.Silence(m.ID) < skipAfter }):
+	case slices.ContainsFunc(s.RekeyPending(), d.waitsFor):
 		return nil
 	case r.Step == policy.RekeyMembers:
 		return d.distribute(ctx, s)
@@ -68,6 +75,12 @@ func (d *Duty) step(ctx context.Context) error {
 		return err
 	}
 	return d.Commit(ctx, change.StepRekey{Generation: r.Generation, To: policy.RekeyDone})
+}
+
+// waitsFor reports whether a member that has not done its part holds up the step. The stolen keys stay in force
+// meanwhile, so only a running voter does that for long.
+func (d *Duty) waitsFor(m policy.Member) bool {
+	return d.Silence(m.ID) < skipAfter && (m.Voter || time.Since(d.seenAt) < patience)
 }
 
 // distribute makes the new authority and cluster key, and has the other nodes fetch that key.

@@ -139,3 +139,12 @@ func TestJoiningBeforeTheReseal(t *testing.T) {
 		t.Errorf("with only the new key: usable = %v, error = %v; want to open the values that are not resealed yet", usable, err)
 	}
 }
+
+func TestAgentCannotStallARekey(t *testing.T) {
+	x := newRekeyTest(t)
+	x.State().Members.Set("a1", policy.Member{ID: "a1", Node: "probe1", Agent: true})
+	x.advance(policy.RekeyMembers, "m1", "m2", "m3")
+
+	x.seenAt = x.seenAt.Add(-patience)
+	x.advance(policy.RekeyDistribute)
+}
