@@ -58,6 +58,7 @@ func (b RecoverCluster) apply(tx *txn) error {
 	}
 
 	tx.Members.Set(b.Member.ID, b.Member)
+	tx.dropFormerKeys(func(key policy.MemberKey) bool { return key.Generation < tx.Cluster.Generation() }) // no rekey would reach them
 	tx.retireAddresses(tx.base)
 	tx.Epoch++
 	tx.Revision += lostRevisions

@@ -101,14 +101,13 @@ func (tx *txn) putMemberKey(id string, key policy.MemberKey) error {
 // dropMemberKey deletes the key of a member that has left. A node keeps its key when it rejoins after a recovery, so the
 // key is deleted under such former IDs too.
 func (tx *txn) dropMemberKey(id string) {
-	dropped, ok := tx.Cluster.MemberKeys[id]
-	if !ok {
-		return
-	}
+	dropped := tx.Cluster.MemberKeys[id]
+	tx.dropFormerKeys(func(key policy.MemberKey) bool { return bytes.Equal(key.Public, dropped.Public) })
+}
 
+// dropFormerKeys deletes the keys of former members for which drop returns true.
+func (tx *txn) dropFormerKeys(drop func(policy.MemberKey) bool) {
 	keys := maps.Clone(tx.Cluster.MemberKeys)
-	maps.DeleteFunc(keys, func(other string, key policy.MemberKey) bool {
-		return !tx.Members.Has(other) && bytes.Equal(key.Public, dropped.Public)
-	})
+	maps.DeleteFunc(keys, func(id string, key policy.MemberKey) bool { return !tx.Members.Has(id) && drop(key) })
 	tx.Cluster.MemberKeys = keys
 }

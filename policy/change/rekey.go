@@ -1,7 +1,6 @@
 package change
 
 import (
-	"maps"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -71,9 +70,7 @@ func (tx *txn) removeLeftBehind() {
 		}
 	}
 
-	keys := maps.Clone(tx.Cluster.MemberKeys)
-	maps.DeleteFunc(keys, func(id string, _ policy.MemberKey) bool { return !tx.Members.Has(id) })
-	tx.Cluster.MemberKeys = keys
+	tx.dropFormerKeys(func(policy.MemberKey) bool { return true })
 }
 
 // StepRekey takes a rekey to its next step. The proposing leader supplies all random values.

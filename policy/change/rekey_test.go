@@ -78,3 +78,14 @@ func TestStartRekeyClosesTheWaysIn(t *testing.T) {
 	cl.reject(apierr.Invalid, "no longer admits", joining("m4", JoinProof{Public: []byte{2}, Token: "ci"}))
 	cl.reject(apierr.Conflict, "not the next one", StepRekey{Generation: 1, To: policy.RekeyDone})
 }
+
+func TestRecoveryKeepsNoKeyThatARekeyMissed(t *testing.T) {
+	cl := keyedCluster(t)
+	cl.accept(joining("m3", JoinProof{Public: []byte{3}, Token: "k"}))
+	cl.accept(StartRekey{Members: []string{"m1", "m2", "m3"}, Token: adminToken("new", "bootstrap")})
+	cl.accept(PutMemberKey{ID: "m3", Proven: []byte{3}, Public: []byte{4}})
+
+	cl.accept(RecoverCluster{Member: policy.Member{ID: "m4", Node: "ns1", Voter: true}, Public: []byte{1}, Former: "m1"})
+	mustList(t, "keys", slices.Sorted(maps.Keys(cl.s.Cluster.MemberKeys)), "m3", "m4")
+	mustEqual(t, "members that must still replace their key", len(cl.s.RekeyPending()), 1)
+}
