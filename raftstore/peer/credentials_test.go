@@ -99,17 +99,23 @@ func TestOpenConnectionsLoseTrust(t *testing.T) {
 	}
 }
 
-// A node that may not rejoin any more learns that it was removed, although its key is no longer recorded.
+// A removed node learns that, although its key is no longer recorded. One that a recovery left out is only refused, so
+// that it keeps serving.
 func TestRemovedKeyIsTold(t *testing.T) {
 	a := must(NewAuthority("c1"))
 	judge := startPort(t, newTestIdentity(t, a, "n1"), func(c *Config) {
 		c.Verify = func(Credentials) KeyVerdict { return KeyRefused }
-		c.Refuse = func(id string) bool { return id == "n2" }
-		c.Behind = c.Refuse
+		c.Refuse = func(string) bool { return true }
+		c.Behind = func(id string) bool { return id == "n3" }
 	})
 	judge.Handle(callRejoin, echo)
 
-	_, err := startPort(t, newTestIdentity(t, a, "n2")).Call(t.Context(), judge.Addr().String(), callRejoin, nil)
+	_, err := startPort(t, newTestIdentity(t, a, "n3")).Call(t.Context(), judge.Addr().String(), callRejoin, nil)
+	if err == nil || IsRemoved(err, "n3") {
+		t.Errorf("error = %v, want a failed handshake", err)
+	}
+
+	_, err = startPort(t, newTestIdentity(t, a, "n2")).Call(t.Context(), judge.Addr().String(), callRejoin, nil)
 	if !IsRemoved(err, "n2") {
 		t.Errorf("error = %v, want that n2 was removed", err)
 	}

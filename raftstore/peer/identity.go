@@ -107,7 +107,7 @@ func (p *Port) serverConfig(id *Identity) *tls.Config {
 			}
 
 			err = p.verify(from, "", x509.ExtKeyUsageClientAuth)
-			if errors.Is(err, errKeyRefused) && p.isRemoved(from.ID) {
+			if errors.Is(err, errKeyRefused) && p.isRemoved(from.ID) && !p.isLeftBehind(from.ID) {
 				return nil // it is told of its removal and nothing else, so that it stops serving
 			}
 			return err

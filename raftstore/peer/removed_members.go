@@ -15,6 +15,9 @@ import (
 // isRemoved reports whether a member was removed from the cluster.
 func (p *Port) isRemoved(id string) bool { return p.cfg.Refuse != nil && p.cfg.Refuse(id) }
 
+// isLeftBehind reports whether a removed member may rejoin, because the cluster was recovered without it.
+func (p *Port) isLeftBehind(id string) bool { return p.cfg.Behind != nil && p.cfg.Behind(id) }
+
 // RemovedCaller describes the last call that was made in the name of a removed member.
 type RemovedCaller struct {
 	ID   string

@@ -220,20 +220,18 @@ func (c *calls) serveHTTP(w http.ResponseWriter, r *http.Request) {
 // authorize reports whether the caller is still a member, and otherwise sends it the reason.
 func (c *calls) authorize(w http.ResponseWriter, r *http.Request, name string) bool {
 	p, from := c.port, CallerOf(r.Context())
-	refused := p.verdict(from) == KeyRefused
-	behind := !refused && p.cfg.Behind != nil && p.cfg.Behind(from.ID)
+	behind := p.isLeftBehind(from.ID)
 
 	switch {
-	case behind && name == callRejoin:
-		return true
-	case behind:
-		writeError(w, leftBehindError(from.ID))
-	case p.isRemoved(from.ID):
+	case p.isRemoved(from.ID) && !behind:
 		p.noteRemovedCaller(from.ID, r.RemoteAddr)
+		w.Header().Set("Connection", "close")
 		writeError(w, NotMemberError(from.ID))
-	case refused:
+	case p.verdict(from) == KeyRefused:
 		w.Header().Set("Connection", "close")
 		writeError(w, errKeyRefused)
+	case behind && name != callRejoin:
+		writeError(w, leftBehindError(from.ID))
 	default:
 		return true
 	}

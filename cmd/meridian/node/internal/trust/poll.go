@@ -85,7 +85,7 @@ func (k *Keeper) findSource(ctx context.Context) string {
 		}
 	}
 
-	if k.Roster() != nil && p.countRefusals(replies) {
+	if p.countRefusals(replies) {
 		k.Refused(ctx)
 	}
 	return p.source
