@@ -166,10 +166,7 @@ func TestUnknownLeaderIsLearned(t *testing.T) {
 	nodes, cfgs, stops := startThreeNodes(t)
 	stops[2]()
 
-	cfg := nodetest.NodeConfig(t, "ns4")
-	cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{cfgs[0].Cluster.Listen}
-	n4, _ := startNode(t, cfg)
-	nodetest.Eventually(t, "the new node votes", isVoter(nodes[0], "ns4"))
+	n4 := joinFourthNode(t, nodes[0])
 	nodetest.Eventually(t, "it leads", func() bool {
 		_, _, _ = nodes[0].members.StepDown(t.Context(), nodes[0].leaders.LeaderID(), n4.id.Get()) // repeated if it fails
 		return n4.leaders.LeaderID() == n4.id.Get()
@@ -177,4 +174,35 @@ func TestUnknownLeaderIsLearned(t *testing.T) {
 
 	n3, _ := restartNode(t, cfgs[2])
 	nodetest.Eventually(t, "the returning node follows it", isVoter(n3, "ns4"))
+}
+
+// A node that knows none of the running nodes forms a majority with one of them once it has that node's roster.
+func TestCopiedRosterRestoresTheMajority(t *testing.T) {
+	t.Parallel()
+	nodes, cfgs, stops := startThreeNodes(t)
+	stops[2]()
+
+	n4 := joinFourthNode(t, nodes[0])
+	replaced, _ := nodetest.MemberOf(nodes[0], "ns2")
+	_, err := nodes[0].members.ForceRemove(t.Context(), replaced, change.Change{Actor: "test"})
+	nodetest.Must(t, err)
+	stops[1]()
+	stops[0]()
+
+	roster, err := n4.dir.Read(datadir.RosterFile)
+	nodetest.Must(t, err)
+	nodetest.Must(t, nodes[2].dir.Write(datadir.RosterFile, roster))
+
+	n3, _ := restartNode(t, cfgs[2])
+	nodetest.Eventually(t, "the two elect a leader", isVoter(n3, "ns4"))
+}
+
+func joinFourthNode(t *testing.T, first *Node) *Node {
+	t.Helper()
+	cfg := nodetest.NodeConfig(t, "ns4")
+	cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{first.cfg.Cluster.Listen}
+
+	n, _ := startNode(t, cfg)
+	nodetest.Eventually(t, "the new node votes", isVoter(first, "ns4"))
+	return n
 }

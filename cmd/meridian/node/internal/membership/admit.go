@@ -95,7 +95,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 	if r.Feature < s.Feature {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "%s runs a version of Meridian that is too old to join: it supports feature level %d, but the cluster already uses the newer features of level %d; run the same version as the other nodes", r.NodeLabel, r.Feature, s.Feature)
 	}
-	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.ReportedRecently(was.ID)) {
+	if was, ok := s.Members.Get(r.NodeID); ok && (was.Agent != r.Agent || was.Node != r.NodeLabel || m.mayBeRunning(was.ID)) {
 		return peer.JoinReply{}, apierr.Errorf(apierr.Conflict, "another member has the id %s; start with an empty data directory", r.NodeID)
 	}
 

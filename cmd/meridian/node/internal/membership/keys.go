@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 	"crypto/hmac"
+	"crypto/sha256"
 	"crypto/x509"
-	"slices"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/policy"
@@ -48,20 +48,29 @@ func (m *Manager) joinProof(s *policy.State, r peer.JoinRequest, former peer.Cre
 	return proof, nil
 }
 
-// checkSuccession returns an error if this node has been through a rekey, and a node that admits it by its token does not
-// know the resulting key. The thief knows the old tokens, and could otherwise draw this node into a cluster of their own.
+// checkSuccession returns an error if this node knows of a rekey, and a node that admits it by its token knows nothing that
+// a thief would not: neither a token nor a key from after the rekey. The thief could otherwise draw this node into a cluster
+// of their own.
 func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
-	c := m.State().Cluster
-	own := m.Dir.KeyFor(c.CAKey)
-	if c.Rekey == nil || own == nil || c.ID != reply.ClusterID { // the caller refuses another cluster
+	s := m.State()
+	c := s.Cluster
+	if c.Rekey == nil || c.ID != reply.ClusterID { // the caller refuses another cluster
 		return nil
 	}
 
-	theirs := datadir.WithKey(reply.ClusterKey).UnsealKeys(reply.OldKeys)
-	if slices.ContainsFunc(append(theirs, reply.ClusterKey), func(key []byte) bool { return bytes.Equal(key, own) }) {
+	hash := sha256.Sum256([]byte(m.Token))
+	for id := range c.JoinKeys {
+		if t, _ := s.Tokens.Get(id); bytes.Equal(t.Hash, hash[:]) {
+			return nil
+		}
+	}
+
+	theirs := datadir.WithKey(reply.ClusterKey, datadir.WithKey(reply.ClusterKey).UnsealKeys(reply.OldKeys)...)
+	if c.Rekey.Switched() && theirs.KeyFor(c.CAKey) != nil {
 		return nil
 	}
-	return apierr.Errorf(apierr.Conflict, "the node at %s does not have the key from the last rekey; if it is the lost node, take it out of cluster.join", addr)
+	return apierr.Errorf(apierr.Conflict, "the node at %s cannot prove that it took part in the last rekey; start this node with the admin token "+
+		"that the rekey showed. If that fails too, the other node is the lost one, or its disk has gone back to a snapshot", addr)
 }
 
 // HandleRefusal joins again under the same ID if the node has a token. It is for a node that cannot authenticate with any
@@ -89,4 +98,5 @@ func (m *Manager) AddRefusalAlarm(a *policy.Alarms) {
 }
 
 const refusalAdvice = "this node and the nodes that it reaches do not accept each other's keys, so it receives no changes; " +
-	"if they have a leader, restart this node with a new token in MERIDIAN_TOKEN (meridian token create join --role node --expires-in 1h)"
+	"restart it with a new token in MERIDIAN_TOKEN (meridian token create join --role node --expires-in 1h). " +
+	"If the others have no leader, see /docs/operate/emergencies#when-nodes-refuse-each-others-keys"
