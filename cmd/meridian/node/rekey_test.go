@@ -121,6 +121,7 @@ func TestRekeyShutsOutAnOldDisk(t *testing.T) {
 	nodetest.Eventually(t, "the rekey is done", rekeyed(nodes[0], 1, 0))
 	stop()
 
+	expectRecoveryRefused(t, copied, "does not accept this node's key")
 	n3, stop := startNode(t, copied)
 	nodetest.Eventually(t, "it says that it is refused", func() bool {
 		return n3.trust.IsRefused() && strings.Contains(strings.Join(n3.Cluster(t.Context()).Critical, "\n"), "do not accept each other's keys")

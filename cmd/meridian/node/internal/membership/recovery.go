@@ -145,8 +145,8 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 
 		all.Go(func() {
 			var reply rpc.StatusReply
-			if rpc.CallJSON(ctx, r.port, addr, "status", struct{}{}, &reply) != nil {
-				if found, err := peer.DiscoverCluster(ctx, addr); err == nil && found.Cluster == s.Cluster.ID {
+			if err := rpc.CallJSON(ctx, r.port, addr, "status", struct{}{}, &reply); err != nil {
+				if refusesKey(ctx, addr, err) {
 					mu.Lock()
 					defer mu.Unlock()
 					r.refusing = addr
@@ -172,7 +172,7 @@ func (r *Recovery) queryPeers(ctx context.Context) {
 // checkNeeded returns an error if the cluster is still alive or already recovered, or if another node has newer data.
 func (r *Recovery) checkNeeded() error {
 	if r.refusing != "" {
-		return apierr.Errorf(apierr.Conflict, "a node of this cluster runs at %s, but the two do not accept each other's keys, so the cluster may still be alive. "+
+		return apierr.Errorf(apierr.Conflict, "a node of this cluster runs at %s, but does not accept this node's key, so the cluster may still be alive. "+
 			"If it is, replace this node. Otherwise stop or block the other one, and try again", r.refusing)
 	}
 

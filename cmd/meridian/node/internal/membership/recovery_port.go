@@ -2,6 +2,8 @@ package membership
 
 import (
 	"cmp"
+	"context"
+	"errors"
 	"fmt"
 	"net"
 
@@ -72,4 +74,15 @@ func (r *Recovery) issueIdentity() error {
 
 	r.identity.SetEndorsements(endorsements)
 	return nil
+}
+
+// refusesKey reports whether the error of a call means that a node of this cluster runs at addr, and hangs up on this one.
+// The TLS alert that says so can be lost in the reset that follows it.
+func refusesKey(ctx context.Context, addr string, err error) bool {
+	if !errors.As(err, new(*peer.CallError)) || peer.IsUnsent(err) { // it has answered, or has not proved itself
+		return false
+	}
+
+	_, err = peer.DiscoverCluster(ctx, addr)
+	return err == nil
 }
