@@ -67,8 +67,13 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 // repairIdentity restores the agent's key and certificate from their copy, if they are damaged or half replaced.
 func (a *Agent) repairIdentity() error {
 	stored, damage := a.dir.LoadIdentity("")
+	if stored != nil {
+		_ = a.dir.CopyIdentity(stored) // earlier releases made none, and the agent can run without it
+		return nil
+	}
+
 	copied := a.dir.CopiedIdentity()
-	if stored != nil || copied == nil {
+	if copied == nil {
 		return nil
 	}
 
