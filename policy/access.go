@@ -51,8 +51,10 @@ func (t Token) Forgotten(clock int64) bool {
 	return t.ExpiresAt != 0 && clock-t.ExpiresAt >= int64(expiredTokenRetention)
 }
 
-// AllowsJoin reports whether nodes and agents may join the cluster with the token.
-func (t Token) AllowsJoin() bool { return t.Role == RoleAdmin || t.Role == RoleNode }
+// AllowsJoin reports whether the token's role lets members join the cluster. RoleAgent admits only agents.
+func (t Token) AllowsJoin() bool {
+	return t.Role == RoleAdmin || t.Role == RoleNode || t.Role == RoleAgent
+}
 
 // User is an account that logs in with a password.
 type User struct {
@@ -114,7 +116,7 @@ func (s *State) CheckSession(x Session) error {
 			return apierr.Errorf(apierr.NotFound, "there is no user %q, or it is disabled", x.User)
 		}
 	case x.Token != "":
-		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleDrainStatus || t.Role == RoleObserver {
+		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleAgent || t.Role == RoleDrainStatus || t.Role == RoleObserver {
 			return apierr.Errorf(apierr.NotFound, "token %q does not exist, has expired or cannot be used to log in", x.Token)
 		}
 	case x.Subject != "":

@@ -22,13 +22,16 @@ const (
 	// RoleObserver lets a server send its request counts, and ask whether it is drained. With scopes, it may also report
 	// the loads within them. It needs feature.Evidence.
 	RoleObserver = "observer"
+
+	// RoleAgent lets agents join, and nothing else. It needs feature.AgentTokens.
+	RoleAgent = "agent"
 )
 
-// Roles lists the roles other than RoleDrainStatus and RoleObserver, the least privileged first.
+// Roles lists the roles other than RoleDrainStatus, RoleObserver and RoleAgent, the least privileged first.
 var Roles = []string{RoleNode, RoleViewer, RoleOperator, RoleEditor, RoleAdmin}
 
 // TokenRoles lists the roles that a token can have.
-var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus, RoleObserver)
+var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus, RoleObserver, RoleAgent)
 
 // RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself. Observers and
 // viewers have the permissions of RoleDrainStatus, and operators those of RoleObserver.
@@ -54,13 +57,18 @@ func CheckRole(role string) error {
 
 // CheckTokenRole returns an error unless a token can have the role at a feature level.
 func CheckTokenRole(level int, role string) error {
+	roles := TokenRoles
+	if level < feature.AgentTokens { // the audit log stores the list
+		roles = roles[:slices.Index(roles, RoleAgent)]
+	}
+
 	switch {
 	case level < feature.Tail:
 		return CheckRole(role)
 	case level < feature.Evidence && role == RoleObserver:
 		return apierr.Errorf(apierr.Invalid, "the role %s needs feature level %d; run meridian cluster upgrade", role, feature.Evidence)
-	case !slices.Contains(TokenRoles, role):
-		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(TokenRoles, ", "))
+	case !slices.Contains(roles, role):
+		return apierr.Errorf(apierr.Invalid, "%q is not a role; use one of %s", role, strings.Join(roles, ", "))
 	}
 	return nil
 }

@@ -180,6 +180,8 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "the token is unknown or has expired"))
 	case token.Role == policy.RoleNode:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining nodes; log in with another token", token.Name))
+	case token.Role == policy.RoleAgent:
+		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining agents; log in with another token", token.Name))
 	case token.Role == policy.RoleDrainStatus:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s can only ask whether an endpoint is drained (taken out of DNS answers), so it cannot be used to log in; log in with another token", token.Name))
 	case token.Role == policy.RoleObserver:

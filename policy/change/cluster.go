@@ -97,7 +97,7 @@ func (b PutMember) apply(tx *txn) error {
 	}
 
 	if b.Proof != nil && tx.Feature >= feature.MemberKeys {
-		if err := tx.admitKey(b.ID, *b.Proof); err != nil {
+		if err := tx.admitKey(b.Member, *b.Proof); err != nil {
 			return err
 		}
 	}

@@ -22,13 +22,20 @@ type JoinProof struct {
 }
 
 // admitKey records the key of a joining member.
-func (tx *txn) admitKey(id string, proof JoinProof) error {
+func (tx *txn) admitKey(m policy.Member, proof JoinProof) error {
+	if was, ok := tx.Members.Get(m.ID); ok && was.Agent != m.Agent {
+		return apierr.Errorf(apierr.Conflict, "a member with another role has the id %s; start with an empty data directory", m.ID)
+	}
+	if token, _ := tx.Tokens.Get(proof.Token); token.Role == policy.RoleAgent && !m.Agent {
+		return apierr.Errorf(apierr.Invalid, "the join token admits only agents; use a token with the role node")
+	}
+
 	key := policy.MemberKey{Public: proof.Public, Generation: tx.Cluster.Generation()}
 	if proof.Former == "" {
 		if tx.Cluster.JoinKeys[proof.Token] == nil {
 			return apierr.Errorf(apierr.Invalid, "the join token no longer admits members; create a new token and try again")
 		}
-		return tx.putMemberKey(id, key)
+		return tx.putMemberKey(m.ID, key)
 	}
 
 	former, err := tx.provenKey(proof.Former, proof.Proven)
@@ -37,7 +44,7 @@ func (tx *txn) admitKey(id string, proof JoinProof) error {
 	}
 
 	key.Generation = former.Generation
-	return tx.putMemberKey(id, key)
+	return tx.putMemberKey(m.ID, key)
 }
 
 // PutMemberKey records a member's first or next key, and its progress in a rekey.

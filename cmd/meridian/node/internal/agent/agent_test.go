@@ -24,6 +24,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/secrets"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 var loopbackOnly = []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}
@@ -89,12 +90,17 @@ pools:
 	if err != nil {
 		t.Fatal(err)
 	}
-	joiner := change.PutToken{Token: policy.Token{ID: "join", Name: "join", Hash: hash[:], Role: policy.RoleNode}, JoinKey: joinKey}
+	joiner := change.PutToken{Token: policy.Token{ID: "join", Name: "join", Hash: hash[:], Role: policy.RoleAgent}, JoinKey: joinKey}
 	for _, b := range []change.Body{joiner, change.PutSecret{Secret: secrets.Secret{Name: "pw", Sealed: sealed}}, change.PutConfig{Config: *doc}} {
 		if out, err := n.Propose(t.Context(), change.Change{Actor: "test", Body: b}); err != nil || out.Refused != nil {
 			t.Fatalf("proposing %T: error %v, refusal %v; want neither", b, err, out.Refused)
 		}
 	}
+	nodetest.Eventually(t, "the token is refused for a node", func() bool {
+		_, err := peer.Join(t.Context(), first.Cluster.Listen, joinToken, peer.JoinRequest{NodeID: "0123456789abcdef", NodeLabel: "ns2"})
+		return err != nil && strings.Contains(err.Error(), "has the role agent")
+	})
+
 	cfg := nodetest.AgentConfig(t, "probe1", first.Cluster.Listen)
 	cfg.Probing.Allow, cfg.Probing.Budget = loopbackOnly, 100
 	a, stop := startAgent(t, cfg, joinToken)

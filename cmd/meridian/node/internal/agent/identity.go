@@ -42,7 +42,7 @@ func (a *Agent) obtainIdentity(ctx context.Context) error {
 		return a.loadIdentity(string(id))
 	}
 	if a.opts.Token == "" {
-		return apierr.Errorf(apierr.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role node", a.cfg.Node)
+		return apierr.Errorf(apierr.Invalid, "joining needs a cluster token in MERIDIAN_TOKEN; an admin can create one with meridian token create %s --role agent --expires-in 1h", a.cfg.Node)
 	}
 
 	reserved, err := a.dir.ReserveID()

@@ -2,7 +2,6 @@ package membership
 
 import (
 	"context"
-	"crypto/hmac"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -33,31 +32,30 @@ func (m *Manager) joinKeys() [][]byte {
 
 // handleJoin serves the join request of a member that has proved it knows a token.
 func (m *Manager) handleJoin(ctx context.Context, r peer.JoinRequest) (peer.JoinReply, error) {
+	s := m.State()
+	token := m.tokenWithVerifier(s, r.Key)
+	if err := checkJoinToken(s, token, r); err != nil {
+		return peer.JoinReply{}, err
+	}
+
 	reply, err := m.admit(ctx, r, peer.Credentials{})
 	if err == nil {
-		m.noteTokenUse(ctx, r.Key)
+		m.noteTokenUse(ctx, token)
 	}
 	return reply, err
 }
 
-// noteTokenUse records the use of the token with a verifier, so that the status can warn of its expiry.
-func (m *Manager) noteTokenUse(ctx context.Context, verifier []byte) {
+// noteTokenUse records the use of a token, so that the status can warn of its expiry.
+func (m *Manager) noteTokenUse(ctx context.Context, token policy.Token) {
 	s, store := m.State(), m.store.Load()
-	if store == nil || s.Feature < feature.Nodes {
+	if store == nil || s.Feature < feature.Nodes || !token.UseIsNews(s.Clock) {
 		return
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, time.Second)
 	defer cancel()
 
-	for id, sealed := range s.Cluster.JoinKeys {
-		if t, _ := s.Tokens.Get(id); !t.UseIsNews(s.Clock) {
-			continue
-		}
-		if key, err := m.Dir.Unseal("join/"+id, sealed); err == nil && hmac.Equal(key, verifier) {
-			_, _ = store.Propose(ctx, change.Change{Body: change.TouchToken{ID: id}}) // the join does not depend on it
-		}
-	}
+	_, _ = store.Propose(ctx, change.Change{Body: change.TouchToken{ID: token.ID}}) // the join does not depend on it
 }
 
 // admit adds a member and issues its certificate. A node is a non-voter until it has caught up. former holds the

@@ -3,7 +3,6 @@ package membership
 import (
 	"bytes"
 	"context"
-	"crypto/hmac"
 	"crypto/sha256"
 	"crypto/x509"
 
@@ -29,11 +28,7 @@ func (m *Manager) joinProof(s *policy.State, r peer.JoinRequest, former peer.Cre
 
 	proof := &change.JoinProof{Public: csr.RawSubjectPublicKeyInfo, Former: former.ID}
 	if former.ID == "" {
-		for id, sealed := range s.Cluster.JoinKeys {
-			if key, err := m.Dir.Unseal("join/"+id, sealed); err == nil && hmac.Equal(key, r.Key) {
-				proof.Token = id
-			}
-		}
+		proof.Token = m.tokenWithVerifier(s, r.Key).ID
 		return proof, nil
 	}
 
