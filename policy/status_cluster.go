@@ -30,6 +30,8 @@ type ClusterStatus struct {
 	Expiring []SeenCertificate `json:"-"`
 	// NoBackups is set if every node has said that it schedules no backups.
 	NoBackups bool `json:"-"`
+	// NeedsJoinToken is set if a node is deployed to join unattended, as under Helm.
+	NeedsJoinToken bool `json:"-"`
 	// OthersLeader is the label of the leader that other nodes follow, if this node has none.
 	OthersLeader string `json:"-"`
 	// Withholding is set while this node answers no DNS queries, because it misses changes that other nodes serve.
@@ -53,6 +55,8 @@ type MemberStatus struct {
 
 	// Stopped says who has stated that an unreachable node is off, and when.
 	Stopped string `json:"stopped,omitempty"`
+	// Backups is nil unless the member has said that it schedules backups.
+	Backups *BackupStatus `json:"backups,omitempty"`
 }
 
 // ClockDifference is how far a member's wall clock is ahead of the responding node's.

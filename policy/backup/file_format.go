@@ -49,6 +49,15 @@ type Header struct {
 	Services int       `json:"services"`
 	Secrets  int       `json:"secrets"`
 	Lock     *Lock     `json:"lock,omitempty"` // nil if its credentials are sealed with the cluster's key
+
+	KeyCheck  string    `json:"keyCheck,omitempty"` // [Key.Check] of the Lock's key; earlier releases write none
+	Rotations Rotations `json:"rotations,omitzero"`
+}
+
+// Rotations counts how often a cluster has replaced what its backups are sealed with.
+type Rotations struct {
+	Keys        int `json:"keys,omitempty"`        // rekeys that have ended
+	Passphrases int `json:"passphrases,omitempty"` // passphrases that have been set
 }
 
 // String identifies the backup: "of cluster 5c0a at revision 17, taken 2026-01-02T03:04:05Z".

@@ -3,6 +3,7 @@ package backup
 import (
 	"crypto/cipher"
 	"crypto/sha256"
+	"encoding/hex"
 	"unicode/utf8"
 
 	"golang.org/x/crypto/argon2"
@@ -64,6 +65,9 @@ func (k *Key) Seal(name string, value []byte) []byte {
 func (k *Key) Open(name string, sealed []byte) ([]byte, error) {
 	return k.aead.Open(nil, nonce(name), sealed, []byte(name))
 }
+
+// Check returns a sealed empty value. It tells a wrong passphrase even if a backup has no credentials.
+func (k *Key) Check() string { return hex.EncodeToString(k.Seal("backup/check", nil)) }
 
 // CheckPassphrase returns an error if the passphrase is shorter than MinPassphrase.
 func CheckPassphrase(text string) error {

@@ -89,7 +89,7 @@ var scopeRules = map[string]scopeRule{
 	"control.expire": unscopedOnly, "verdicts.record": unscopedOnly, "measured.expire": unscopedOnly, "cookies.roll": unscopedOnly, "serials.raise": unscopedOnly,
 	"shedding.step": unscopedOnly, "beacons.record": unscopedOnly, "token.touch": unscopedOnly, "address.keep": unscopedOnly,
 	"endpoint.expire": unscopedOnly, "control.end": unscopedOnly, "promotions.adopt": unscopedOnly,
-	"entries.record": unscopedOnly, "bypass.dismiss": unscopedOnly, "schedules.resume": unscopedOnly,
+	"entries.record": unscopedOnly, "bypass.dismiss": unscopedOnly, "schedules.resume": unscopedOnly, "passphrase.put": unscopedOnly,
 	"secret.put": unscopedOnly, "secret.delete": unscopedOnly, "token.put": unscopedOnly, "token.delete": unscopedOnly,
 	"tsig.put": unscopedOnly, "tsig.edit": unscopedOnly, "tsig.delete": unscopedOnly, "zone.update": unscopedOnly, "certificate.claim": unscopedOnly, "certificate.finish": unscopedOnly,
 	"session.copy": unscopedOnly, "access.end": unscopedOnly,

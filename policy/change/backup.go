@@ -128,6 +128,7 @@ func (b Backup) Write(out io.Writer, s *policy.State) (backup.Header, error) {
 	h := backup.Header{
 		Cluster: s.Cluster.ID, Node: b.Node, Version: b.Version, TakenAt: b.TakenAt.UTC().Truncate(time.Second), Revision: s.Revision, Feature: s.Feature,
 		History: kept.AuditHead != nil, Zones: s.Zones.Len(), Services: s.Services.Len(), Secrets: s.Secrets.Len(),
+		Rotations: BackupRotations(s),
 	}
 	for _, z := range s.Zones.All {
 		h.Records += z.Records
@@ -151,6 +152,7 @@ func (b Backup) sealWithPassphrase(kept *policy.State, h *backup.Header) error {
 		return err
 	}
 
+	h.KeyCheck = key.Check()
 	reseal := func(name string, sealed []byte) ([]byte, error) {
 		value, err := b.Open(name, sealed)
 		if err != nil {
@@ -310,6 +312,8 @@ func validateBackupState(s *policy.State, level int, checkSyntax bool) error {
 // cluster's key.
 func NewRestore(from *policy.State, h backup.Header) (Restore, error) {
 	h.Lock = nil
+	h.KeyCheck = ""
+
 	var b bytes.Buffer
 	size, err := writeBackupFile(&b, from, h)
 	return Restore{Of: fmt.Sprintf("%s/%d", h.Cluster, h.Revision), Size: size, Data: b.Bytes()}, err

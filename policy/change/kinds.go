@@ -151,6 +151,7 @@ var kinds = []kind{
 	{"endpoint.expire", 1, func() Body { return new(ExpireEndpoint) }},       // from feature.Endpoints
 	{"control.end", 1, func() Body { return new(EndDrains) }},                // likewise
 	{"failing.put", 1, func() Body { return new(PutReceiverFailure) }},       // from feature.Receipts
+	{"passphrase.put", 1, func() Body { return new(PutPassphrase) }},         // from feature.AgentTokens
 	{"member.key", 1, func() Body { return new(PutMemberKey) }},              // from feature.MemberKeys
 	{"rekey.start", 1, func() Body { return new(StartRekey) }},               // likewise
 	{"rekey.step", 1, func() Body { return new(StepRekey) }},                 // likewise

@@ -82,6 +82,12 @@ func CheckProposal(s *policy.State, b Body) error {
 	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleObserver {
 		what, level = "the role "+t.Role, feature.Evidence
 	}
+	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleAgent {
+		what, level = "the role "+t.Role, feature.AgentTokens
+	}
+	if r, ok := bodyValue(b).(Restore); ok && r.SkipAccess {
+		what, level = "leaving out tokens and users on a new cluster", feature.AgentTokens
+	}
 	if c, ok := bodyValue(b).(PutControl); ok && strings.HasPrefix(c.Target, "address/") {
 		what, level = "a control on an address", feature.Evidence
 		if policy.TargetHostname(c.Target) != "" {

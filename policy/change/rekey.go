@@ -30,7 +30,7 @@ func (b StartRekey) apply(tx *txn) error {
 	tx.removeLeftBehind()
 
 	for id, t := range tx.Tokens.Copy().All {
-		if t.Name == b.Token.Name {
+		if wasNamed(t, b.Token.Name) {
 			tx.Tokens.Delete(id)
 		}
 	}

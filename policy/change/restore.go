@@ -17,7 +17,7 @@ import (
 
 // Restore replaces the configuration and zones with those of a backup, in one change. Members, the audit log, current
 // controls and registered endpoints stay. So do tokens and users, and Access also brings back those of the backup. A
-// cluster that was never configured gets everything in the backup.
+// cluster that was never configured gets everything in the backup, unless SkipAccess is set.
 type Restore struct {
 	Of       string `json:"of"`                 // identifies the backup by cluster ID and revision
 	Access   bool   `json:"access,omitempty"`   // also restore tokens, users and the OIDC settings
@@ -25,6 +25,9 @@ type Restore struct {
 	Force    bool   `json:"force,omitempty"`    // allow deleting more than DeleteLimit
 	Size     int    `json:"size"`               // uncompressed size of Data in bytes
 	Data     []byte `json:"-"`                  // the backup, its credentials sealed with this cluster's key
+
+	// SkipAccess leaves out what Access restores, even on a new cluster. From feature.AgentTokens.
+	SkipAccess bool `json:"skipAccess,omitempty"`
 }
 
 // MarshalBinary encodes the other fields as length-prefixed JSON, followed by Data.
@@ -72,6 +75,7 @@ func (b Restore) apply(tx *txn) error {
 	}
 
 	fresh := NeverConfigured(tx.base)
+	access := b.RestoresAccess(tx.base)
 	tx.isRestore = true
 	for _, rule := range tx.change.Override {
 		tx.usedOverrides[rule] = tx.usedOverrides[rule] || tx.base.ReviewRules.Has(rule)
@@ -104,14 +108,14 @@ func (b Restore) apply(tx *txn) error {
 		}
 	}
 
-	if fresh || b.Access {
+	if access {
 		if err := tx.restoreAccess(from); err != nil {
 			return err
 		}
 	}
 
 	tx.restoreSecondaryZones(from)
-	tx.restoreKeys(from, fresh || b.Access)
+	tx.restoreKeys(from, access)
 	kept := tx.keepRegistered(from)
 	if err := tx.restoreConfigAndZones(from, b.Force); err != nil {
 		return explainKept(err, tx.State, kept)
@@ -231,14 +235,7 @@ func (tx *txn) restoreHistory(from *policy.State) {
 // restoreAccess restores tokens, users and the OIDC settings. It keeps those created since, and does not touch the
 // acting user.
 func (tx *txn) restoreAccess(from *policy.State) error {
-	for id, t := range from.Tokens.All {
-		if !tx.Tokens.Has(id) && !t.Forgotten(tx.Clock) {
-			tx.Tokens.Set(id, t)
-			if key, ok := from.Cluster.JoinKeys[id]; ok {
-				tx.setJoinKey(id, key)
-			}
-		}
-	}
+	tx.restoreTokens(from)
 
 	for name, u := range from.Users.All {
 		if old, ok := tx.Users.Get(name); "user/"+name == tx.change.Actor || (ok && sameJSON(old, u)) {

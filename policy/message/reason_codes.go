@@ -32,6 +32,7 @@ const (
 
 	NamesLost           = "names-lost"           // names stop resolving; on a problem, a maxRemoved rule is broken
 	NameserversReplaced = "nameservers-replaced" // a zone keeps none of its NS records
+	BackupRetired       = "backup-retired"       // a backup has a key or passphrase that the cluster has replaced
 	NameserverMoved     = "nameserver-moved"     // a restore points a nameserver at a former address of a node
 	DanglingRecords     = "dangling-records"     // in a preview: records are left pointing at nothing
 	NamesReduced        = "names-reduced"        // in a preview: names lose an address family, or a delegation hides them
