@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"crypto/rand"
 	"net/http"
+	"slices"
 
 	"github.com/gin-gonic/gin"
 
@@ -44,6 +45,11 @@ func (s *server) CreateBackup(c *gin.Context, params api.CreateBackupParams) {
 			return
 		}
 		if !s.admit(c, keyClass) {
+			return
+		}
+
+		if _, retired, _ := s.passphrases(s.cfg.Node.State()); slices.Contains(retired, b.Passphrase) { // without the key, Write fails
+			s.writeError(c, errRetiredPassphrase)
 			return
 		}
 

@@ -27,11 +27,21 @@ import (
 // Restore replaces the cluster's state with that of a backup, or previews doing so.
 func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 	state := s.cfg.Node.State()
+	options, err := accessOptions(state, params)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
 	from, h, sum, err := readBackup(c, state)
-	access := params.Access || change.NeverConfigured(state)
+	var opener backupOpener
+	if err == nil {
+		opener, err = s.openBackup(c, state, from, h, params.XPassphrase)
+	}
+
 	var warnings []string
 	if err == nil {
-		warnings, err = s.resealCredentials(from, h, params.XPassphrase, access)
+		warnings, err = s.resealCredentials(from, h, opener, options.RestoresAccess(state))
 	}
 
 	var ch change.Change
@@ -48,15 +58,23 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 		return
 	}
 
+	var codes []api.WarningCode
+	if opener.retired {
+		warnings = append(warnings, retiredWarning)
+		codes = []api.WarningCode{{Code: message.BackupRetired, Message: retiredWarning}}
+	}
+
+	warnings = append(warnings, opener.warnings...)
 	warnings = append(warnings, activationWarnings(state, from)...)
-	body.Access = params.Access
+	body.Access = options.Access
+	body.SkipAccess = options.SkipAccess
 	body.Controls = params.Controls == nil || *params.Controls
 	body.Force = params.Force
 	ch.Body = body
 	if params.DryRun {
 		forced := body
 		forced.Force = true
-		s.planRestore(c, state, ch, forced, warnings)
+		s.planRestore(c, state, ch, forced, warnings, codes)
 		return
 	}
 
@@ -67,9 +85,25 @@ func (s *server) Restore(c *gin.Context, params api.RestoreParams) {
 			r.WarningCodes = append(r.WarningCodes, api.WarningCode{Code: message.NameserverMoved, Message: text})
 		}
 
+		r.WarningCodes = append(codes, r.WarningCodes...)
 		r.Warnings = append(append(warnings, r.Warnings...), s.snapshotWarnings(c)...)
 		s.writeJSON(c, http.StatusOK, r)
 	}
+}
+
+// accessOptions returns a restore with only the fields about access set. SkipAccess needs a feature level, so it is set
+// only where it makes a difference.
+func accessOptions(state *policy.State, params api.RestoreParams) (change.Restore, error) {
+	skip := params.SkipAccess != nil && *params.SkipAccess
+	if skip && params.Access {
+		return change.Restore{}, apierr.Errorf(badRequest, "access and skipAccess contradict each other; set only one")
+	}
+	if !skip || !change.NeverConfigured(state) {
+		return change.Restore{Access: params.Access}, nil
+	}
+
+	options := change.Restore{SkipAccess: true}
+	return options, change.CheckProposal(state, options)
 }
 
 // ResumeDrillSchedules lets the scheduled drills that a restore has paused start again.
@@ -78,7 +112,7 @@ func (s *server) ResumeDrillSchedules(c *gin.Context, params api.ResumeDrillSche
 }
 
 // planRestore responds with a preview of a restore.
-func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Change, forced change.Restore, warnings []string) {
+func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Change, forced change.Restore, warnings []string, codes []api.WarningCode) {
 	next, out, err := s.dryRunForced(state, ch, forced)
 	var r planResponse
 	if err == nil {
@@ -96,6 +130,7 @@ func (s *server) planRestore(c *gin.Context, state *policy.State, ch change.Chan
 		r.Changes = append(r.Changes, renderAuditEdit(e, change.AuditedValue(next, e))...)
 	}
 
+	r.WarningCodes = append(codes, r.WarningCodes...)
 	r.Warnings = append(warnings, r.Warnings...)
 	setVersionHeaders(c, state, state.Revision)
 	s.writeJSON(c, http.StatusOK, r)
@@ -135,9 +170,6 @@ func readBackup(c *gin.Context, state *policy.State) (*policy.State, backup.Head
 		}
 	}
 
-	if err == nil && h.Lock != nil && c.GetHeader("X-Passphrase") != "" {
-		err = budgetOf(c).charge(int64(h.Lock.Memory) << 10) // to derive the key
-	}
 	if err == nil {
 		err = validateBackupZones(from, state)
 	}
@@ -187,16 +219,10 @@ const maxBackupProblems = 20
 // resealCredentials re-encrypts a backup's credentials with this cluster's key and returns warnings. If one cannot be
 // decrypted, the cluster's current value of that name stays. Without such a value, an undecryptable secret fails the
 // restore, because monitors need it. Users and tokens are included only if access is set.
-func (s *server) resealCredentials(from *policy.State, h backup.Header, passphrase string, access bool) ([]string, error) {
+func (s *server) resealCredentials(from *policy.State, h backup.Header, opener backupOpener, access bool) ([]string, error) {
 	node := s.cfg.Node
-	open := node.Open
-	hasPassphrase := h.Lock != nil && passphrase != ""
-	if hasPassphrase {
-		key, err := h.Lock.DeriveKey(passphrase)
-		if err != nil {
-			return nil, err
-		}
-		open = key.Open
+	if node.State().Cluster.Rekey != nil { // the restore leaves them out
+		from.Cluster.JoinKeys = nil
 	}
 
 	current := change.Credentials(node.State())
@@ -208,12 +234,12 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 			continue
 		}
 
-		value, err := open(name, all[name])
+		value, err := opener.open(name, all[name])
 		now, found := current[name]
 		switch {
 		case err == nil:
-		case hasPassphrase:
-			return nil, apierr.Errorf(apierr.Invalid, "wrong passphrase for this backup; nothing was changed")
+		case opener.unlocked:
+			return nil, errWrongPassphrase
 		case found:
 			all[name] = now
 			if kind != "join" { // the same token has the same join key, so nothing is lost
@@ -246,7 +272,7 @@ func (s *server) resealCredentials(from *policy.State, h backup.Header, passphra
 	change.Reseal(from, all)
 	change.DropOldKeys(from, node.State(), access)
 	lostKeys, err := change.ResealKeys(from, func(name string, sealed []byte) ([]byte, error) {
-		switch value, err := open(name, sealed); {
+		switch value, err := opener.open(name, sealed); {
 		case err == nil:
 			return node.Seal(name, value)
 		case h.Lock != nil:

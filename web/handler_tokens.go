@@ -35,6 +35,13 @@ func (s *server) renderToken(t policy.Token) api.Token {
 			*to = time.Unix(0, at).UTC()
 		}
 	}
+
+	if !token.Expired && t.AllowsJoin() && s.cfg.Node.State().Cluster.JoinKeys[t.ID] != nil {
+		token.Admits = "members"
+		if t.Role == policy.RoleAgent {
+			token.Admits = "agents"
+		}
+	}
 	return token
 }
 

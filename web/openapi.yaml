@@ -3359,6 +3359,21 @@ paths:
           headers: {X-Index: {$ref: '#/components/headers/X-Index'}}
           content: {application/octet-stream: {schema: {type: string, format: binary}}}
         default: {$ref: '#/components/responses/Refused'}
+  /backup/passphrase:
+    put:
+      operationId: putPassphrase
+      tags: [history]
+      summary: Change the passphrase of scheduled backups
+      description: |
+        Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+        The previous passphrase then only opens old backups. Needs feature level 17.
+      parameters: [{$ref: '#/components/parameters/Idempotency-Key'}, {$ref: '#/components/parameters/X-Reason'}]
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/PassphraseWrite'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
   /restore:
     post:
       operationId: restore
@@ -3374,10 +3389,14 @@ paths:
         Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
         Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
         Active controls stay, and the backup's controls are added.
-        A cluster that has never had a zone or object takes everything from the backup.
+        A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+
+        The cluster opens its own old backups with the keys and passphrases that it has replaced.
+        After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
       parameters:
         - {name: dryRun, in: query, description: Preview the change without applying it., schema: {type: boolean, default: false}}
         - {name: access, in: query, description: 'Also restore tokens, users and OIDC settings. Those created since the backup stay.', schema: {type: boolean, default: false}}
+        - {name: skipAccess, in: query, description: 'Leave out tokens, users, TSIG keys and OIDC settings even on a new cluster, which needs feature level 17.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}}
         - {name: controls, in: query, description: Restore drains and other controls that have not expired. A gradual control stays at the step it had reached. Controls from drills are not restored., schema: {type: boolean, default: true, x-go-type-skip-optional-pointer: false}}
         - {name: force, in: query, description: 'Allow deleting more than 10 objects or 20% of a kind, whichever is larger.', schema: {type: boolean, default: false}}
         - {$ref: '#/components/parameters/X-Passphrase'}
@@ -3855,6 +3874,7 @@ components:
 
             - `needs-force`, `needs-review`: the change needs `force`, or approvals in a draft.
             - `no-rollback`: the change is too large to be rolled back.
+            - `backup-retired`: the backup's key or passphrase has been replaced, so others could have forged it.
             - `control-back`: a restore brought back a drain or other control.
             - `owner-changed`: the write replaced or removed an owner.
             - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
@@ -7618,13 +7638,14 @@ components:
         hash: {type: string, description: The hash of the newest entry.}
     Role:
       type: string
-      enum: [node, viewer, operator, editor, admin, drain-status, observer]
+      enum: [node, viewer, operator, editor, admin, drain-status, observer, agent]
       description: >-
         viewer: read everything except tokens, and preview changes.
         operator: also drain, resume, probe, and report latency, load and signals.
         editor: also change the configuration and zones.
         admin: also manage tokens, secrets and members.
         node: only join the cluster.
+        agent: only join the cluster as an agent.
         drain-status: only ask whether an endpoint is drained.
         observer: also send observations and, only within its scopes, loads.
     Scopes:
@@ -7931,6 +7952,7 @@ components:
         createdByName: {type: string, description: 'The name of the token, if `createdBy` is one.', examples: [ci]}
         expiresAt: {type: string, format: date-time, description: The expiry time. Absent if the token never expires.}
         expired: {type: boolean, description: The token has expired.}
+        admits: {type: string, description: 'Who can join with the token: `members` (nodes and agents) or `agents`. Absent if nobody can, as after a rekey.', examples: [agents]}
       examples: [{"id": "0a1b2c3d", "name": "ci", "role": "editor", "expired": false}]
     TokenList: {description: 'All tokens.', type: object, required: [items], properties: {items: {type: array, description: Sorted by ID., items: {$ref: '#/components/schemas/Token'}}}, examples: [{"items": [{"id": "0a1b2c3d", "name": "ci", "role": "editor", "expired": false}]}]}
     TokenWrite:
@@ -8967,9 +8989,30 @@ components:
         alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes. Absent from older versions.'}
         version: {type: string, examples: [v0.7.0], description: 'The Meridian version. Like clock and certificate, it is absent if the member is unreachable or too old to report it.'}
         clock: {$ref: '#/components/schemas/ClockDifference', x-go-type: '*ClockDifference', description: The member's clock offset from this node. Absent for this node itself.}
+        backups: {$ref: '#/components/schemas/BackupStatus', x-go-type: '*BackupStatus', description: 'Absent if the member schedules no backups, is unreachable or is too old to report them.'}
         withheld: {type: array, items: {type: string}, description: 'Up to 1,000 targets that this node alone keeps out of its answers, by break-glass drains or in island mode.'}
         certificate: {$ref: '#/components/schemas/NodeCertificate', x-go-type: '*NodeCertificate', description: 'The member''s cluster certificate. It lasts a year and renews automatically with a third of that left. `soon` is true in the last 30 days.'}
       examples: [{"id": "6f1c", "node": "ns1", "region": "us-east", "cluster": "192.0.2.1:7300", "feature": 6, "voter": true, "reachable": true, "applied": 42, "published": {"epoch": 0, "index": 42, "generation": 1}, "lastHeard": "40ms"}]
+    BackupStatus:
+      type: object
+      description: A node's scheduled backups.
+      required: [current, passphrase]
+      properties:
+        file: {type: string, description: The newest backup's path on the node. Absent if there is none.}
+        takenAt: {type: string, format: date-time, description: When it was written.}
+        current: {type: boolean, description: 'It was written after the latest rekey had ended, and with the present passphrase.'}
+        generation: {type: integer, description: How many rekeys had ended when it was written.}
+        passphrase: {type: string, description: 'The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, so backups fail), `none` or `unknown`.'}
+        passphraseFile: {type: string, description: The path of the passphrase on the node.}
+      examples: [{"file": "/var/lib/meridian/backups/ns1-20260102T030405Z.backup", "takenAt": "2026-01-02T03:04:05Z", "current": true, "passphrase": "cluster"}]
+    PassphraseWrite:
+      type: object
+      description: A new passphrase for backups.
+      additionalProperties: false
+      required: [passphrase]
+      properties:
+        passphrase: {type: string, description: 'One line of at least 12 characters and at most 1,024 bytes. It is stored encrypted.'}
+      examples: [{"passphrase": "correct horse battery staple"}]
     Alarm:
       type: object
       description: One problem of a node or of the cluster.

@@ -136,7 +136,7 @@ var queryParameters = map[string][]string{
 	"POST /revisions/:revision/undo":     {"dryRun", "force"},
 	"DELETE /cluster/members/:node":      {"force"},
 	"POST /backup":                       {"history"},
-	"POST /restore":                      {"dryRun", "access", "controls", "force"},
+	"POST /restore":                      {"dryRun", "access", "skipAccess", "controls", "force"},
 	"GET /audit":                         {"actor", "object", "kind", "request", "since", "until", "refused", "before", "limit"},
 }
 

@@ -20,6 +20,8 @@ import (
 
 // A rig serves the API of an in-memory node on a loopback port.
 type rig struct {
+	backupKeys web.BackupKeys
+
 	t         *testing.T
 	node      *webtest.Node
 	url       string
@@ -43,7 +45,7 @@ func (r *rig) serve() {
 	log := slog.New(slog.NewTextHandler(r.logs, &slog.HandlerOptions{Level: slog.LevelInfo}))
 	began := time.Now()
 	now := func() time.Time { return webtest.Start.Add(time.Since(began)) } // close to the state's clock, so that sessions do not expire
-	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}})
+	h := web.New(web.Config{Node: r.node, Log: log, Registry: prometheus.NewRegistry(), Now: now, Version: "v0.7.0", Incidents: oneIncident{}, BackupKeys: r.backupKeys})
 
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

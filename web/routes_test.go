@@ -264,6 +264,7 @@ var examples = map[string]example{
 	"undoRevision":      {path: "/revisions/4/undo", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
 	"rollback":          {path: "/revisions/3/rollback", before: sendStep("PUT", "/regions/sa", `{"name":"sa"}`)},
 	"getDebugArchive":   {path: "/debug?seconds=1"},
+	"putPassphrase":     {path: "/backup/passphrase", body: `{"passphrase":"correct horse battery"}`},
 	"createBackup":      {path: "/backup?history=true"},
 	"restore":           {path: "/restore?access=true", body: sampleBackup(), media: "application/octet-stream"},
 	"listAudit":         {path: "/audit?limit=1"},

@@ -447,6 +447,7 @@ const (
 // Defines values for Role.
 const (
 	RoleAdmin       Role = "admin"
+	RoleAgent       Role = "agent"
 	RoleDrainStatus Role = "drain-status"
 	RoleEditor      Role = "editor"
 	RoleNode        Role = "node"
@@ -956,6 +957,29 @@ type AvailabilityPeriod struct {
 
 	// Up All clients had their first choice.
 	Up float64 `json:"up"`
+}
+
+// BackupStatus A node's scheduled backups.
+//
+// Examples: {"current":true,"file":"/var/lib/meridian/backups/ns1-20260102T030405Z.backup","passphrase":"cluster","takenAt":"2026-01-02T03:04:05Z"}
+type BackupStatus struct {
+	// Current It was written after the latest rekey had ended, and with the present passphrase.
+	Current bool `json:"current"`
+
+	// File The newest backup's path on the node. Absent if there is none.
+	File string `json:"file,omitempty,omitzero"`
+
+	// Generation How many rekeys had ended when it was written.
+	Generation int `json:"generation,omitempty,omitzero"`
+
+	// Passphrase The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, so backups fail), `none` or `unknown`.
+	Passphrase string `json:"passphrase"`
+
+	// PassphraseFile The path of the passphrase on the node.
+	PassphraseFile string `json:"passphraseFile,omitempty,omitzero"`
+
+	// TakenAt When it was written.
+	TakenAt time.Time `json:"takenAt,omitempty,omitzero"`
 }
 
 // Ballot A vantage's vote in a verdict.
@@ -5353,6 +5377,11 @@ type MemberStatus struct {
 	// Applied The Raft index that the member has applied.
 	Applied uint64 `json:"applied,omitempty,omitzero"`
 
+	// Backups A node's scheduled backups.
+	//
+	// Examples: {"current":true,"file":"/var/lib/meridian/backups/ns1-20260102T030405Z.backup","passphrase":"cluster","takenAt":"2026-01-02T03:04:05Z"}
+	Backups *BackupStatus `json:"backups,omitempty,omitzero"`
+
 	// Budget The maximum probes per second assigned to the member.
 	Budget int `json:"budget,omitempty,omitzero"`
 
@@ -6020,7 +6049,7 @@ type OIDCRole struct {
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 }
 
@@ -6244,6 +6273,14 @@ type ParentSettings struct {
 
 	// Servers The servers of the parent zone, as ADDRESS or ADDRESS:PORT. Defaults to all of its nameservers.
 	Servers []string `json:"servers,omitempty,omitzero"`
+}
+
+// PassphraseWrite A new passphrase for backups.
+//
+// Examples: {"passphrase":"correct horse battery staple"}
+type PassphraseWrite struct {
+	// Passphrase One line of at least 12 characters and at most 1,024 bytes. It is stored encrypted.
+	Passphrase string `json:"passphrase"`
 }
 
 // Password At least 12 characters and at most 1,024 bytes.
@@ -7955,7 +7992,7 @@ type RevisionPage struct {
 	Oldest uint64 `json:"oldest"`
 }
 
-// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 type Role string
 
 // RolloverRequest Which keys to replace. An empty object replaces all of them.
@@ -8871,7 +8908,7 @@ type Session struct {
 	// IdleUntil When the session expires if it stays idle. Absent for a token.
 	IdleUntil time.Time `json:"idleUntil,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -9876,6 +9913,11 @@ type TimelinePoint struct {
 //
 // Examples: {"expired":false,"id":"0a1b2c3d","name":"ci","role":"editor"}
 type Token struct {
+	// Admits Who can join with the token: `members` (nodes and agents) or `agents`. Absent if nobody can, as after a rekey.
+	//
+	// Examples: agents
+	Admits string `json:"admits,omitempty,omitzero"`
+
 	// CreatedAt The creation time. Absent for the bootstrap token.
 	CreatedAt time.Time `json:"createdAt,omitempty,omitzero"`
 
@@ -9903,7 +9945,7 @@ type Token struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -9955,7 +9997,7 @@ type TokenWrite struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -10260,7 +10302,7 @@ type User struct {
 	// PasswordAt When the password was last set.
 	PasswordAt time.Time `json:"passwordAt,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -10299,7 +10341,7 @@ type UserUpdate struct {
 	// Examples: correct horse battery
 	Password Password `json:"password,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role,omitempty,omitzero"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -10325,7 +10367,7 @@ type UserWrite struct {
 	// Examples: correct horse battery
 	Password Password `json:"password"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
 	Role Role `json:"role"`
 
 	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
@@ -10596,6 +10638,7 @@ type WarningCode struct {
 	//
 	// - `needs-force`, `needs-review`: the change needs `force`, or approvals in a draft.
 	// - `no-rollback`: the change is too large to be rolled back.
+	// - `backup-retired`: the backup's key or passphrase has been replaced, so others could have forged it.
 	// - `control-back`: a restore brought back a drain or other control.
 	// - `owner-changed`: the write replaced or removed an owner.
 	// - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
@@ -11183,6 +11226,17 @@ type CreateBackupParams struct {
 
 	// XPassphrase The passphrase that encrypts the backup's credentials, at least 12 characters. It is never stored.
 	XPassphrase XPassphrase `json:"X-Passphrase,omitempty,omitzero"`
+}
+
+// PutPassphraseParams defines parameters for PutPassphrase.
+type PutPassphraseParams struct {
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
 }
 
 // DismissBypassParams defines parameters for DismissBypass.
@@ -12175,6 +12229,9 @@ type RestoreParams struct {
 	// Access Also restore tokens, users and OIDC settings. Those created since the backup stay.
 	Access bool `form:"access,omitempty" json:"access,omitempty,omitzero"`
 
+	// SkipAccess Leave out tokens, users, TSIG keys and OIDC settings even on a new cluster, which needs feature level 17.
+	SkipAccess *bool `form:"skipAccess,omitempty" json:"skipAccess,omitempty"`
+
 	// Controls Restore drains and other controls that have not expired. A gradual control stays at the step it had reached. Controls from drills are not restored.
 	Controls *bool `form:"controls,omitempty" json:"controls,omitempty"`
 
@@ -13060,6 +13117,9 @@ type CollectCLILoginJSONRequestBody = CLISecret
 // InspectCLILoginJSONRequestBody defines body for InspectCLILogin for application/json ContentType.
 type InspectCLILoginJSONRequestBody = CLICode
 
+// PutPassphraseJSONRequestBody defines body for PutPassphrase for application/json ContentType.
+type PutPassphraseJSONRequestBody = PassphraseWrite
+
 // PostBeaconJSONRequestBody defines body for PostBeacon for application/json ContentType.
 type PostBeaconJSONRequestBody = Beacon
 
@@ -13503,6 +13563,26 @@ type ClientInterface interface {
 	//
 	// Corresponds with POST /backup (the `CreateBackup` operationId).
 	CreateBackup(ctx context.Context, params *CreateBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutPassphraseWithBody Change the passphrase of scheduled backups
+	//
+	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// The previous passphrase then only opens old backups. Needs feature level 17.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+	PutPassphraseWithBody(ctx context.Context, params *PutPassphraseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// PutPassphrase Change the passphrase of scheduled backups
+	//
+	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// The previous passphrase then only opens old backups. Needs feature level 17.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+	PutPassphrase(ctx context.Context, params *PutPassphraseParams, body PutPassphraseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// PostBeaconWithBody Submit one client's latency measurements
 	//
@@ -14784,7 +14864,10 @@ type ClientInterface interface {
 	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 	// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 	// Active controls stay, and the backup's controls are added.
-	// A cluster that has never had a zone or object takes everything from the backup.
+	// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+	//
+	// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+	// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 	//
 	// Takes any type of body and a specified content type.
 	//
@@ -16328,6 +16411,46 @@ func (c *Client) BeginOIDC(ctx context.Context, reqEditors ...RequestEditorFn) (
 // Corresponds with POST /backup (the `CreateBackup` operationId).
 func (c *Client) CreateBackup(ctx context.Context, params *CreateBackupParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewCreateBackupRequest(c.Server, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutPassphraseWithBody Change the passphrase of scheduled backups
+//
+// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// The previous passphrase then only opens old backups. Needs feature level 17.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+func (c *Client) PutPassphraseWithBody(ctx context.Context, params *PutPassphraseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutPassphraseRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// PutPassphrase Change the passphrase of scheduled backups
+//
+// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// The previous passphrase then only opens old backups. Needs feature level 17.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+func (c *Client) PutPassphrase(ctx context.Context, params *PutPassphraseParams, body PutPassphraseJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewPutPassphraseRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -18978,7 +19101,10 @@ func (c *Client) GetResidual(ctx context.Context, params *GetResidualParams, req
 // Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 // Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 // Active controls stay, and the backup's controls are added.
-// A cluster that has never had a zone or object takes everything from the backup.
+// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+//
+// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 //
 // Takes any type of body and a specified content type.
 //
@@ -22299,6 +22425,68 @@ func NewCreateBackupRequest(server string, params *CreateBackupParams) (*http.Re
 		}
 
 		req.Header.Set("X-Passphrase", headerParam0)
+
+	}
+
+	return req, nil
+}
+
+// NewPutPassphraseRequest calls the generic PutPassphrase builder with application/json body
+func NewPutPassphraseRequest(server string, params *PutPassphraseParams, body PutPassphraseJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewPutPassphraseRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewPutPassphraseRequestWithBody constructs an http.Request for the PutPassphrase method, with any body, and a specified content type
+func NewPutPassphraseRequestWithBody(server string, params *PutPassphraseParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/backup/passphrase")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPut, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
 
 	}
 
@@ -28856,6 +29044,18 @@ func NewRestoreRequestWithBody(server string, params *RestoreParams, contentType
 			for _, qp := range strings.Split(queryFrag, "&") {
 				rawQueryFragments = append(rawQueryFragments, qp)
 			}
+		}
+
+		if params.SkipAccess != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "skipAccess", *params.SkipAccess, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
 		}
 
 		if params.Controls != nil {

@@ -826,6 +826,8 @@ func (e Role) Valid() bool {
 	switch e {
 	case RoleAdmin:
 		return true
+	case RoleAgent:
+		return true
 	case RoleDrainStatus:
 		return true
 	case RoleEditor:
@@ -1358,6 +1360,26 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with POST /backup (the `CreateBackup` operationId).
 	CreateBackupWithResponse(ctx context.Context, params *CreateBackupParams, reqEditors ...RequestEditorFn) (*CreateBackupResponse, error)
+
+	// PutPassphraseWithBodyWithResponse Change the passphrase of scheduled backups
+	//
+	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// The previous passphrase then only opens old backups. Needs feature level 17.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+	PutPassphraseWithBodyWithResponse(ctx context.Context, params *PutPassphraseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutPassphraseResponse, error)
+
+	// PutPassphraseWithResponse Change the passphrase of scheduled backups
+	//
+	// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+	// The previous passphrase then only opens old backups. Needs feature level 17.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+	PutPassphraseWithResponse(ctx context.Context, params *PutPassphraseParams, body PutPassphraseJSONRequestBody, reqEditors ...RequestEditorFn) (*PutPassphraseResponse, error)
 
 	// PostBeaconWithBodyWithResponse Submit one client's latency measurements
 	//
@@ -2799,7 +2821,10 @@ type ClientWithResponsesInterface interface {
 	// Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 	// Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 	// Active controls stay, and the backup's controls are added.
-	// A cluster that has never had a zone or object takes everything from the backup.
+	// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+	//
+	// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+	// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 	//
 	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 	//
@@ -4908,6 +4933,62 @@ func (r CreateBackupResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r CreateBackupResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// PutPassphraseResponse200Headers the declared response headers of an HTTP 200 response for PutPassphrase
+type PutPassphraseResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type PutPassphraseResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *PutPassphraseResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r PutPassphraseResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r PutPassphraseResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r PutPassphraseResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r PutPassphraseResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r PutPassphraseResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r PutPassphraseResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -16921,6 +17002,38 @@ func (c *ClientWithResponses) CreateBackupWithResponse(ctx context.Context, para
 	return ParseCreateBackupResponse(rsp)
 }
 
+// PutPassphraseWithBodyWithResponse Change the passphrase of scheduled backups
+//
+// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// The previous passphrase then only opens old backups. Needs feature level 17.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+func (c *ClientWithResponses) PutPassphraseWithBodyWithResponse(ctx context.Context, params *PutPassphraseParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*PutPassphraseResponse, error) {
+	rsp, err := c.PutPassphraseWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutPassphraseResponse(rsp)
+}
+
+// PutPassphraseWithResponse Change the passphrase of scheduled backups
+//
+// Each node updates its generated passphrase file, and takes a backup. A hand-written passphrase stays.
+// The previous passphrase then only opens old backups. Needs feature level 17.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with PUT /backup/passphrase (the `PutPassphrase` operationId).
+func (c *ClientWithResponses) PutPassphraseWithResponse(ctx context.Context, params *PutPassphraseParams, body PutPassphraseJSONRequestBody, reqEditors ...RequestEditorFn) (*PutPassphraseResponse, error) {
+	rsp, err := c.PutPassphrase(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParsePutPassphraseResponse(rsp)
+}
+
 // PostBeaconWithBodyWithResponse Submit one client's latency measurements
 //
 // Accepts any volume of measurements from browsers and apps.
@@ -19177,7 +19290,10 @@ func (c *ClientWithResponses) GetResidualWithResponse(ctx context.Context, param
 // Endpoints with `removeAfter` stay as they are in pools that exist both now and in the backup, unless the pool would be empty.
 // Writes of such endpoints, and controls on single servers, do not make `If-Match` stale.
 // Active controls stay, and the backup's controls are added.
-// A cluster that has never had a zone or object takes everything from the backup.
+// A cluster that has never had a zone or object takes everything from the backup, unless `skipAccess` is set.
+//
+// The cluster opens its own old backups with the keys and passphrases that it has replaced.
+// After a rekey, restored tokens admit no members, and the old `bootstrap` token is left out.
 //
 // Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
 //
@@ -21941,6 +22057,59 @@ func ParseCreateBackupResponse(rsp *http.Response) (*CreateBackupResponse, error
 	switch {
 	case rsp.StatusCode == 200:
 		var headers CreateBackupResponse200Headers
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParsePutPassphraseResponse parses an HTTP response from a PutPassphraseWithResponse call
+func ParsePutPassphraseResponse(rsp *http.Response) (*PutPassphraseResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &PutPassphraseResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers PutPassphraseResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
 		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
 			var value uint64
 			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {

@@ -62,6 +62,9 @@ type ServerInterface interface {
 	// CreateBackup Download a backup of the cluster
 	// (POST /backup)
 	CreateBackup(c *gin.Context, params CreateBackupParams)
+	// PutPassphrase Change the passphrase of scheduled backups
+	// (PUT /backup/passphrase)
+	PutPassphrase(c *gin.Context, params PutPassphraseParams)
 	// PostBeacon Submit one client's latency measurements
 	// (POST /beacons)
 	PostBeacon(c *gin.Context)
@@ -1080,6 +1083,46 @@ func (siw *ServerInterfaceWrapper) CreateBackup(c *gin.Context) {
 	}
 
 	siw.Handler.CreateBackup(c, params)
+}
+
+// PutPassphrase operation middleware
+func (siw *ServerInterfaceWrapper) PutPassphrase(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params PutPassphraseParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.PutPassphrase(c, params)
 }
 
 // PostBeacon operation middleware
@@ -4221,6 +4264,14 @@ func (siw *ServerInterfaceWrapper) Restore(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "skipAccess" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "skipAccess", c.Request.URL.Query(), &params.SkipAccess, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter skipAccess: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	// ------------- Optional query parameter "controls" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "controls", c.Request.URL.Query(), &params.Controls, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
@@ -7341,6 +7392,7 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.GET(options.BaseURL+"/auth/oidc/callback", wrapper.EndOIDC)
 	router.GET(options.BaseURL+"/auth/oidc/login", wrapper.BeginOIDC)
 	router.POST(options.BaseURL+"/backup", wrapper.CreateBackup)
+	router.PUT(options.BaseURL+"/backup/passphrase", wrapper.PutPassphrase)
 	router.POST(options.BaseURL+"/beacons", wrapper.PostBeacon)
 	router.POST(options.BaseURL+"/bypasses/:name/dismiss", wrapper.DismissBypass)
 	router.GET(options.BaseURL+"/capacity", wrapper.GetCapacity)

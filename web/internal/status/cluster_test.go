@@ -21,3 +21,22 @@ func TestBackupAdvice(t *testing.T) {
 		t.Errorf("with backups, got %+v, want no advice", got)
 	}
 }
+
+func TestJoinTokenAdvice(t *testing.T) {
+	from := Sources{State: policy.NewState(), ReaderRole: policy.RoleAdmin}
+	from.State.Tokens.Set("a", policy.Token{ID: "a", Name: "probe", Role: policy.RoleAgent})
+	from.State.Tokens.Set("b", policy.Token{ID: "b", Name: "brief", Role: policy.RoleNode, ExpiresAt: 1})
+	from.State.Tokens.Set("c", policy.Token{ID: "c", Name: "lasting", Role: policy.RoleNode})
+
+	if got := joinTokenAdvice(policy.ClusterStatus{}, from); len(got) != 1 || got[0].Command != "meridian token revoke c" {
+		t.Errorf("got %+v, want advice to revoke c", got)
+	}
+	if got := joinTokenAdvice(policy.ClusterStatus{NeedsJoinToken: true}, from); got != nil {
+		t.Errorf("under Helm, got %+v, want no advice", got)
+	}
+
+	from.ReaderRole = policy.RoleViewer
+	if got := joinTokenAdvice(policy.ClusterStatus{}, from); len(got) != 1 || got[0].Summary != "1 token has the role node and never expires" {
+		t.Errorf("a viewer got %+v, want advice without the name", got)
+	}
+}

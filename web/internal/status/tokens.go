@@ -41,3 +41,33 @@ func tokenAdvice(from Sources) []problem {
 		Next:    "As an admin, create a replacement, and then revoke the old one", Command: "meridian token list", Manual: manualTokens,
 	}}}
 }
+
+// joinTokenAdvice advises revoking the node tokens that never expire, unless the deployment needs one.
+func joinTokenAdvice(c policy.ClusterStatus, from Sources) []problem {
+	var tokens []policy.Token
+	var names []string
+	for _, t := range from.State.Tokens.All {
+		if t.Role == policy.RoleNode && t.ExpiresAt == 0 {
+			tokens = append(tokens, t)
+			names = append(names, t.Name)
+		}
+	}
+
+	n := len(tokens)
+	if n == 0 || c.NeedsJoinToken {
+		return nil
+	}
+
+	subject, command := count(n, "token"), "meridian token list"
+	if from.ReaderRole == policy.RoleAdmin {
+		subject = verb(n, "Token ", "Tokens ") + joinNames(names)
+		command = "meridian token revoke " + tokens[0].ID
+	}
+
+	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
+		Kind: "set-up", Tone: toneUnknown,
+		Summary: subject + verb(n, " has the role node and never expires", " have the role node and never expire"),
+		Next:    "That role can fetch the cluster's keys, and members need it only to join, so revoke " + verb(n, "the token", "each token"),
+		Command: command, Manual: manualTokens,
+	}}}
+}

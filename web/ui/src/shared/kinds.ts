@@ -87,6 +87,7 @@ const phrases: Record<string, string> = {
   'member.return': 'heard node % again',
   'address.keep': 'kept former address %',
   'bypass.dismiss': 'dismissed the warning about %',
+  'passphrase.put': 'changed the backup passphrase',
   'schedules.resume': 'resumed scheduled drills',
   'verdict.resume': 'resumed %',
   'signal.put': 'set signal %',

@@ -1,0 +1,92 @@
+package web
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+	"unicode"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// BackupKeys knows what a cluster's backups are and were sealed with.
+type BackupKeys interface {
+	// Passphrases returns the backups' passphrase in a state, and those that it has replaced.
+	Passphrases(s *policy.State) (current string, retired []string, err error)
+	// UnsealRetired decrypts a value with the cluster keys that rekeys have replaced.
+	UnsealRetired(s *policy.State, name string, sealed []byte) ([]byte, error)
+}
+
+// errRetiredPassphrase rejects the use of a replaced passphrase for new backups.
+var errRetiredPassphrase = apierr.Errorf(apierr.Invalid, "the cluster has replaced this passphrase, so others may know it, and it only opens old backups; use another one")
+
+// passphrases calls [BackupKeys.Passphrases], if the server has BackupKeys.
+func (s *server) passphrases(state *policy.State) (current string, retired []string, err error) {
+	if s.cfg.BackupKeys == nil {
+		return "", nil, nil
+	}
+	return s.cfg.BackupKeys.Passphrases(state)
+}
+
+// PutPassphrase changes the passphrase of the scheduled backups on all nodes.
+func (s *server) PutPassphrase(c *gin.Context, params api.PutPassphraseParams) {
+	var in api.PassphraseWrite
+	var ch change.Change
+	_, err := readJSON(c, maxSmallBody, &in)
+	if err == nil {
+		ch, err = s.newChange(c, "", params.IdempotencyKey, nil) // a hash in the audit log would allow guessing
+	}
+	if err == nil {
+		ch.Body, err = s.passphraseChange(in.Passphrase)
+	}
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	out, ok := s.proposeOrAbort(c, ch)
+	if !ok {
+		return
+	}
+
+	written := s.awaitPublication(c, out)
+	if current, _, _ := s.passphrases(s.cfg.Node.State()); out.Replayed && current != "" && current != in.Passphrase {
+		s.writeError(c, apierr.Errorf(apierr.Conflict, "an earlier request had this Idempotency-Key, and this node has another passphrase; try again with a new key"))
+		return
+	}
+	s.writeJSON(c, http.StatusOK, written)
+}
+
+// passphraseChange validates a new passphrase, and returns the change that sets it.
+func (s *server) passphraseChange(text string) (change.Body, error) {
+	if err := backup.CheckPassphrase(text); err != nil {
+		return nil, err
+	}
+
+	// It must survive a file and an HTTP header. JSON turns invalid UTF-8 into the replacement character.
+	unfit := func(r rune) bool { return unicode.IsControl(r) || r == unicode.ReplacementChar }
+	if len(text) > policy.MaxPassword || text != strings.TrimSpace(text) || strings.ContainsFunc(text, unfit) {
+		return nil, apierr.Errorf(apierr.Invalid, "the passphrase must be one line of UTF-8 text of at most %d bytes, without spaces at either end", policy.MaxPassword)
+	}
+
+	state := s.cfg.Node.State()
+	current, retired, err := s.passphrases(state)
+	if err != nil {
+		return nil, err
+	}
+	if slices.Contains(retired, text) {
+		return nil, errRetiredPassphrase
+	}
+
+	body := change.PutPassphrase{Sealed: state.Cluster.Passphrase, Generation: change.BackupRotations(state).Keys}
+	if text != current {
+		body.Sealed, err = s.cfg.Node.Seal(policy.PassphraseSealName, []byte(text))
+	}
+	return body, err
+}
