@@ -166,7 +166,7 @@ func (n *Node) connectReporting() {
 	n.recorder.Tracker.OnRemovals = n.incidents.NoteSwap
 
 	n.backups = &datadir.BackupScheduler{
-		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Unseal: n.dir.Unseal,
+		Config: n.cfg.Backup, Node: n.cfg.Node, Version: n.opts.Version, State: n.State, Dir: n.dir,
 		Log:   n.log,
 		Audit: func(a auditlog.LocalEntry) error { return n.breakGlass.Note(a) },
 	}

@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"log/slog"
@@ -22,39 +23,102 @@ import (
 
 const (
 	backupCheckInterval = 10 * time.Second // between checks whether a backup is due
+	followInterval      = time.Second      // between checks for a new key or passphrase
 	backupRetry         = time.Minute      // after a failure
 	fileTimeLayout      = "20060102T150405Z"
 	fileSuffix          = ".backup"
 )
 
-// BackupScheduler writes backups on a schedule. Nothing else in the node waits for it.
+// BackupScheduler writes backups on a schedule, and after each change of the key or the passphrase.
+// Nothing else in the node waits for it.
 type BackupScheduler struct {
 	Config        nodeconfig.Backup
 	Node, Version string
 	State         func() *policy.State
-	Unseal        func(name string, sealed []byte) ([]byte, error)
+	Dir           *Dir
 	Log           *slog.Logger
 	Audit         func(auditlog.LocalEntry) error // writes to the node's own audit log, since scheduled backups would flood the cluster's
 
+	// Only Run's goroutine writes these, so it reads them without the lock.
 	mu          sync.Mutex
-	newest      time.Time // time of the latest backup; zero if there is none
-	err         error     // result of the last attempt
+	passphrase  passphrase
+	newest      time.Time        // time of the latest backup; zero if there is none
+	rotations   backup.Rotations // of the latest backup
+	sealedWith  string           // its passphrase
+	err         error            // result of the last attempt
 	lastAttempt time.Time
+	attempted   backup.Rotations // of the state at the last attempt
 }
 
-// Run writes backups until ctx is done.
+// Run writes backups, and keeps the generated passphrase file current, until ctx is done.
 func (s *BackupScheduler) Run(ctx context.Context) error {
-	if s.Config.Dir == "" {
-		return nil
+	s.loadNewest(time.Now())
+	next := time.Now().Add(backupCheckInterval) // gives a node that was off the time to catch up
+
+	step := func() {
+		state, now := s.State(), time.Now()
+		if state.Index == 0 {
+			return
+		}
+
+		s.followPassphrase(state) // also without a schedule: schedule-backups writes the file before the restart
+		if s.Config.Dir != "" && (!now.Before(next) || s.outdated(state)) {
+			next = now.Add(backupCheckInterval)
+			s.writeIfDue(now)
+		}
 	}
-	return timing.Every(ctx, backupCheckInterval, func() { s.writeIfDue(time.Now()) })
+
+	step()
+	return timing.Every(ctx, followInterval, step)
+}
+
+// loadNewest notes the latest backup that an earlier process has written.
+func (s *BackupScheduler) loadNewest(now time.Time) {
+	times, _ := s.listBackups(now) // the first attempt reports the error
+	if len(times) == 0 || times[len(times)-1].After(now) {
+		return
+	}
+
+	newest := times[len(times)-1]
+	f, err := os.Open(s.path(newest))
+	if err != nil {
+		return
+	}
+	defer f.Close()
+
+	h, _ := backup.ReadHeader(f) // a damaged file counts as older than any rotation
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.newest = newest
+	s.rotations = h.Rotations
+}
+
+// settled reports whether the key and the passphrase for a state's backups are known, and not about to change.
+func (s *BackupScheduler) settled(state *policy.State) bool {
+	return !state.Cluster.Rekey.Running() && s.passphrase.kind != "" && s.passphrase.kind != policy.PassphraseUnknown
+}
+
+// outdated reports whether the key or the passphrase has changed since the latest backup.
+func (s *BackupScheduler) outdated(state *policy.State) bool {
+	return s.settled(state) && (s.rotations != change.BackupRotations(state) || s.sealedWith != s.passphrase.text)
 }
 
 // writeIfDue writes a backup if one is due, and deletes the oldest. The file names carry the schedule across restarts.
 func (s *BackupScheduler) writeIfDue(now time.Time) {
 	state := s.State()
-	if state.Index == 0 || (s.LastError() != nil && now.Sub(s.lastAttempt) < backupRetry) {
+	rotations := change.BackupRotations(state)
+	if state.Index == 0 || (s.err != nil && now.Sub(s.lastAttempt) < backupRetry && s.attempted == rotations) {
 		return
+	}
+
+	s.attempted = rotations
+	s.followPassphrase(state)
+
+	interval := time.Duration(s.Config.Every)
+	if s.outdated(state) {
+		interval = time.Second // the resolution of the file names
 	}
 
 	err := os.MkdirAll(s.Config.Dir, 0o700)
@@ -62,7 +126,7 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 	if err == nil {
 		times, err = s.listBackups(now)
 	}
-	if n := len(times); err == nil && n > 0 && now.Sub(times[n-1]) < time.Duration(s.Config.Every) && !times[n-1].After(now) {
+	if n := len(times); err == nil && n > 0 && now.Sub(times[n-1]) < interval && !times[n-1].After(now) {
 		s.recordAttempt(times[n-1], now, nil)
 		return
 	}
@@ -78,6 +142,8 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 
 	s.Log.Info("a backup was written", "file", s.path(now), "revision", state.Revision)
 	s.recordAttempt(now, now, nil)
+	s.recordSealing(rotations)
+
 	for i := 0; i <= len(times)-s.Config.Keep; i++ {
 		if err := os.Remove(s.path(times[i])); err != nil {
 			s.Log.Warn("an old backup could not be removed", "error", err)
@@ -112,18 +178,13 @@ func (s *BackupScheduler) listBackups(now time.Time) (list []time.Time, err erro
 
 // write writes a backup of state to a temporary file, and renames it once it is on disk.
 func (s *BackupScheduler) write(state *policy.State, now time.Time) error {
-	backupSpec := change.Backup{Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History, Open: s.Unseal}
-	if file := s.Config.PassphraseFile; file != "" {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return fmt.Errorf("backup.passphraseFile: %w", err)
-		}
+	if err := s.passphrase.err; err != nil {
+		return fmt.Errorf("backup.passphraseFile: %w", err)
+	}
 
-		backupSpec.Passphrase = strings.TrimRight(string(text), "\r\n")
-		backupSpec.Salt = RandomBytes(backup.SaltSize)
-		if err := backup.CheckPassphrase(backupSpec.Passphrase); err != nil {
-			return fmt.Errorf("backup.passphraseFile: %w", err)
-		}
+	backupSpec := change.Backup{
+		Node: s.Node, Version: s.Version, TakenAt: now, History: s.Config.History,
+		Passphrase: s.passphrase.text, Salt: RandomBytes(backup.SaltSize), Open: s.Dir.Unseal,
 	}
 
 	act := auditlog.LocalEntry{At: now.UTC(), Kind: auditlog.LocalBackup, Actor: "node/" + s.Node, Call: "schedule", Text: backupSpec.Describe(s.path(now))}
@@ -146,6 +207,36 @@ func (s *BackupScheduler) recordAttempt(newest, now time.Time, err error) {
 	if err == nil {
 		s.newest = newest
 	}
+}
+
+// recordSealing stores what the latest backup is sealed with.
+func (s *BackupScheduler) recordSealing(rotations backup.Rotations) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.rotations = rotations
+	s.sealedWith = s.passphrase.text
+}
+
+// Status describes the backups, or returns nil if none are scheduled. It does not wait for the disk.
+func (s *BackupScheduler) Status() *policy.BackupStatus {
+	if s.Config.Dir == "" {
+		return nil
+	}
+
+	state := s.State()
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	status := &policy.BackupStatus{Passphrase: cmp.Or(s.passphrase.kind, policy.PassphraseUnknown), PassphraseFile: s.Config.PassphraseFile}
+	if !s.newest.IsZero() {
+		status.File = s.path(s.newest)
+		status.TakenAt = s.newest.UTC().Truncate(time.Second)
+		status.Current = s.settled(state) && !s.outdated(state)
+		status.Generation = s.rotations.Keys
+	}
+	return status
 }
 
 // LastError returns the error of the last attempt, or nil.

@@ -26,7 +26,11 @@ func newTestBackupScheduler(t *testing.T, cfg nodeconfig.Backup) *BackupSchedule
 	nodetest.Must(t, node.Complete())
 	s := nodetest.State(1)
 	s.Feature = feature.Latest
-	return &BackupScheduler{Config: node.Backup, Node: "ns1", State: func() *policy.State { return s }, Log: nodetest.DiscardLog(), Audit: NewAuditLog(t.TempDir()).Note}
+
+	dir := New(t.TempDir())
+	dir.SetKey(RandomBytes(KeySize))
+	s.Cluster.CAKey = mustSeal(t, dir, AuthorityKeyName, "key")
+	return &BackupScheduler{Dir: dir, Config: node.Backup, Node: "ns1", State: func() *policy.State { return s }, Log: nodetest.DiscardLog(), Audit: NewAuditLog(t.TempDir()).Note}
 }
 
 // backupFiles lists the files in dir, and checks that only their owner can read them.

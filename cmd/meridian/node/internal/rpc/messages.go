@@ -26,6 +26,9 @@ type StatusReply struct {
 	NoBackups bool   `json:"noBackups,omitempty"` // it schedules none; earlier releases do not say
 	Leader    string `json:"leader,omitempty"`    // label of the leader that it follows; earlier releases do not say
 
+	PassphraseID string `json:"passphraseID,omitempty"` // tells hand-written backup passphrases apart
+	Unattended   bool   `json:"unattended,omitempty"`   // it joins by itself after losing its data, as under Helm
+
 	DNSChecks map[string]DNSCheck      `json:"dnsChecks,omitempty"` // of the other nodes, by member ID
 	Expiring  []policy.SeenCertificate `json:"expiring,omitempty"`  // of the servers that it probes
 

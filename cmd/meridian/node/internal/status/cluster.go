@@ -110,6 +110,7 @@ func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 	c.NoBackups = len(found.replies) > 0
 	for _, r := range found.replies {
 		c.NoBackups = c.NoBackups && (r.Agent || r.Value.NoBackups)
+		c.NeedsJoinToken = c.NeedsJoinToken || (!r.Agent && r.Value.Unattended)
 
 		st := r.Value.MemberStatus
 		if !r.Value.At.IsZero() {
@@ -185,7 +186,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 		c.Amiss = alarms.ForCluster(*c, c.OthersLeader, time.Now())
 	}
 
-	c.Notes = slices.Concat(svc.Vantage.DissentNotes(), svc.Vantage.Checks(s).LossNotes(s))
+	c.Notes = slices.Concat(svc.Vantage.DissentNotes(), svc.Vantage.Checks(s).LossNotes(s), passphraseNotes(s, found.replies))
 	if snap := svc.Publisher.Snapshot(); snap != nil {
 		if note := snap.GeolocationNote(); note != "" {
 			c.Notes = append(slices.Clip(c.Notes), note)

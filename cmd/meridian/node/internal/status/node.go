@@ -51,6 +51,8 @@ func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
 		RaisedIn:     svc.Upgrade.RaisedIn(svc.State(), time.Now()),
 		DNSChecks:    svc.DNSReach.Results(),
 		NoBackups:    svc.Config.Backup.Dir == "",
+		PassphraseID: svc.Backups.PassphraseID(),
+		Unattended:   svc.Config.Cluster.WaitForPeers,
 		Leader:       svc.Leaders.LeaderLabel(),
 		Withholding:  svc.Stranded.Withholding(),
 		Stalled:      svc.Paths.Stalled(),
@@ -76,6 +78,7 @@ func (svc *Service) ownStatus() policy.MemberStatus {
 		Member: m, Reachable: true, Applied: s.Index, Published: at, Hash: fmt.Sprintf("%016x", s.Hash()),
 		Version: svc.Version, Certificate: alarms.CertificateStatus(svc.Port.Identity(), time.Now()),
 		Amiss: svc.localAlarms(time.Now()), Withheld: withheld[:min(len(withheld), maxWithheld)],
+		Backups: svc.Backups.Status(),
 	}
 }
 
