@@ -121,7 +121,7 @@ func TestDryRunSendsNoWrites(t *testing.T) {
 		"zone nameservers example.com --add gtm3=ns3", "cluster confirm-stopped ns3",
 		"zone create gtm.example.org", "service create a.example.com --check tcp://:1 --server fra=192.0.2.1",
 		"server add us-east=192.0.2.13 --service www.example.com", "server replace 192.0.2.12 192.0.2.13", "server remove 192.0.2.12",
-		"drill resume", "service dismiss www.example.org", "service update www.example.com --ttl 40", "service delete www.example.com",
+		"drill resume", "cluster change-passphrase", "service dismiss www.example.org", "service update www.example.com --ttl 40", "service delete www.example.com",
 	} {
 		lines = append(lines, struct{ line, input string }{line, ""})
 	}

@@ -42,6 +42,7 @@ func tokenCreateCommand(g *cli.GlobalFlags) *cobra.Command {
   editor        can also change the configuration and zones
   admin         can also manage tokens, secrets and members
   node          can only join nodes and agents to the cluster
+  agent         can only join agents, which do not get the cluster's keys
   drain-status  can only ask whether an endpoint is drained
   observer      can also send request counts and, only within its scopes, loads
 
@@ -104,7 +105,7 @@ it as a ca or pin.`,
 
 	dryRun = cli.AddDryRunFlag(c)
 	cli.AddReasonFlag(c, g)
-	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, drain-status or observer")
+	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, agent, drain-status or observer")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.TokenRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
@@ -113,8 +114,11 @@ it as a ca or pin.`,
 
 func tokenListCommand(g *cli.GlobalFlags) *cobra.Command {
 	return &cobra.Command{
-		Use:     "list",
-		Short:   "List tokens (without their values)",
+		Use:   "list",
+		Short: "List tokens (without their values)",
+		Long: `List tokens, without their values. ADMITS says who can join the cluster with a token: all
+members, or only agents. Tokens from before a rekey admit nobody. Nodes of version 0.7.0 and
+earlier leave that column empty.`,
 		Example: "  meridian token list",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -128,9 +132,9 @@ func tokenListCommand(g *cli.GlobalFlags) *cobra.Command {
 					if t.Expired {
 						expires += " (expired)"
 					}
-					rows = append(rows, []string{t.Id, cli.OrDash(t.Name), string(t.Role), cli.OrDash(strings.Join(t.Scopes, " ")), cli.FormatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires})
+					rows = append(rows, []string{t.Id, cli.OrDash(t.Name), string(t.Role), cli.OrDash(strings.Join(t.Scopes, " ")), cli.FormatTimeOrDash(t.CreatedAt), cmp.Or(t.CreatedByName, t.CreatedBy, "-"), expires, cli.OrDash(t.Admits)})
 				}
-				cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES"}, rows)
+				cli.PrintTable(out, []string{"ID", "NAME", "ROLE", "SCOPES", "CREATED", "BY", "EXPIRES", "ADMITS"}, rows)
 			})
 		},
 	}
@@ -143,7 +147,7 @@ func tokenRevokeCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "revoke ID|NAME",
 		Short: "Revoke a token on every node",
 		Long: `Revoke a token on every node. Nodes that cannot be reached are listed, and accept it until
-they reconnect. If several tokens share a name, as after a restore, give the ID.`,
+they reconnect. If several tokens share a name, give the ID.`,
 		Example:           "  meridian token revoke 0a1b2c3d",
 		Args:              cli.ExactlyOneArg("ID or NAME", "from meridian token list"),
 		ValidArgsFunction: cli.CompleteArgs(g, tokenNames),
@@ -194,7 +198,7 @@ they reconnect. If several tokens share a name, as after a restore, give the ID.
 }
 
 // tokenID returns the ID of the token with a name, preferring one that has not expired. It returns an ID, or an unknown
-// name, as it is. Several valid tokens can share a name after a restore, which is an error.
+// name, as it is. Several valid tokens can share a name after a restore below feature.AgentTokens, which is an error.
 func tokenID(tokens []api.Token, name string) (string, error) {
 	var valid, expired []string
 	for _, t := range tokens {

@@ -44,7 +44,7 @@ A region that is down while others serve its clients is no problem of the cluste
 a note, and meridian status has the details. There is also a note if the cluster's own
 clock is over a minute from the median of the nodes' clocks, and if a node's probes have
 disagreed with the others for 30 s, so that some checks have fewer votes to spare.
-Notes change no exit code.
+Another names the nodes whose backup passphrase differs. Notes change no exit code.
 
 Exit codes follow the monitoring plugin convention: 0 OK, 1 warning, 2 critical, 3 the
 cluster could not be queried.`,

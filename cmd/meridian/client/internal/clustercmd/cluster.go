@@ -24,7 +24,7 @@ func clusterCommand(g *cli.GlobalFlags) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterStepDownCommand(g), clusterUpgradeCommand(g),
-		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g))
+		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g), clusterPassphraseCommand(g))
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -23,6 +24,7 @@ import (
 // restoreJob holds the flags and the open backup file of one restore command.
 type restoreJob struct {
 	access, controls, force, yes bool
+	skipAccess                   bool // --access=false was given
 	passphrase                   cli.PassphraseSource
 
 	file           *os.File
@@ -42,7 +44,9 @@ answering throughout. Requires the admin role.
 
 Members, the audit log, tokens, users and active drains are kept. The backup's controls
 are added unless you pass --controls=false. Pass --access to restore its tokens and users
-too. A new, unconfigured cluster gets everything in the backup.
+too. A new, unconfigured cluster gets everything in the backup, unless you pass --access=false.
+
+The cluster opens its own backups from before a rekey or a change of the passphrase by itself.
 
 The command asks before it deletes anything or brings back a control. The previous state
 is saved in your cache directory so you can undo the restore.
@@ -64,7 +68,7 @@ rules.`,
 				return err
 			}
 
-			plan, planned, err := r.send(cmd, conn, &api.RestoreParams{DryRun: true})
+			plan, planned, err := r.plan(cmd, conn)
 			if err != nil {
 				return err
 			}
@@ -83,7 +87,7 @@ rules.`,
 
 	r.passphrase.AddFileFlag(c)
 	c.Flags().BoolVar(&dryRun, "dry-run", false, "preview the changes and their effect on clients")
-	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users and OIDC settings; newer tokens and users are kept")
+	c.Flags().BoolVar(&r.access, "access", false, "also restore tokens, users, TSIG keys and OIDC settings, and keep newer ones (default: only on a new cluster)")
 	c.Flags().BoolVar(&r.controls, "controls", true, "restore the backup's drains and other overrides")
 	c.Flags().BoolVar(&r.force, "force", false, cli.ForceUsage)
 	cli.AddYesFlag(c, &r.yes)
@@ -110,7 +114,7 @@ func (r *restoreJob) open(cmd *cobra.Command, name string) (err error) {
 		r.passphraseText, err = r.passphrase.Read(cmd)
 	}
 	if err == nil && r.header.Lock != nil && r.passphraseText == "" && cli.IsTerminal(cmd.InOrStdin()) {
-		r.passphraseText, err = cli.PromptHidden(cmd, "Backup passphrase (leave empty to restore without secrets)")
+		r.passphraseText, err = cli.PromptHidden(cmd, "Backup passphrase (leave empty if you do not have it)")
 	}
 	if err != nil {
 		r.file.Close()
@@ -137,6 +141,28 @@ func spoolToTempFile(in io.Reader) (*os.File, error) {
 	return f, err
 }
 
+// plan previews the restore. An older node does not know skipAccess, which matters only if it would restore access.
+func (r *restoreJob) plan(cmd *cobra.Command, conn *cli.Connection) (api.ConfigResult, *cli.Response, error) {
+	r.skipAccess = cmd.Flags().Changed("access") && !r.access
+	plan, response, err := r.send(cmd, conn, &api.RestoreParams{DryRun: true})
+	if err == nil || !r.skipAccess || !strings.Contains(err.Error(), "skipAccess") {
+		return plan, response, err
+	}
+
+	r.skipAccess = false
+	plan, response, err = r.send(cmd, conn, &api.RestoreParams{DryRun: true})
+	if err == nil && slices.ContainsFunc(plan.Changes, editsAccess) {
+		err = errors.New("this node's version restores tokens and users on a new cluster despite --access=false; upgrade it first")
+	}
+	return plan, response, err
+}
+
+// editsAccess reports whether an edit concerns something that --access restores.
+func editsAccess(e api.Edit) bool {
+	kind, _, _ := strings.Cut(e.Object, "/")
+	return slices.Contains([]string{"token", "user", "tsig", "access"}, kind)
+}
+
 // send uploads the backup to restore it, or to preview the restore if params.DryRun is set.
 func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.RestoreParams) (api.ConfigResult, *cli.Response, error) {
 	conn.ExtendTimeout(cmd.Context(), 15*time.Minute)
@@ -144,6 +170,9 @@ func (r *restoreJob) send(cmd *cobra.Command, conn *cli.Connection, params *api.
 	params.Controls = &r.controls
 	params.Force = r.force
 	params.XPassphrase = r.passphraseText
+	if r.skipAccess {
+		params.SkipAccess = &r.skipAccess
+	}
 
 	p, stop := cli.StartProgress(cmd.ErrOrStderr(), func(numBytes int64, seconds int) string {
 		if numBytes < r.size {
@@ -239,12 +268,12 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.C
 }
 
 // confirmationText lists what the restore deletes and which controls it brings back. For a terminal, it adds the owned
-// endpoints and nameservers that it rewinds. It returns "" if there is nothing to confirm.
+// endpoints and nameservers that it rewinds, and that the file may be forged. It returns "" if there is nothing to confirm.
 func (r *restoreJob) confirmationText(plan api.ConfigResult, terminal bool) string {
 	var lines []string
 	if terminal {
-		lines = append(cli.WarningsWithCode(message.OwnedChanged, plan),
-			cli.WarningsWithCode(message.NameserverMoved, plan)...)
+		lines = slices.Concat(cli.WarningsWithCode(message.BackupRetired, plan),
+			cli.WarningsWithCode(message.OwnedChanged, plan), cli.WarningsWithCode(message.NameserverMoved, plan))
 	}
 
 	if gone := cli.DeletionSummary(plan); gone != "" {

@@ -1,0 +1,160 @@
+package clustercmd
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/backup"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// How long and how often change-passphrase looks for the nodes' new backups.
+const (
+	passphraseWait = 10 * time.Second
+	passphrasePoll = 250 * time.Millisecond
+)
+
+func clusterPassphraseCommand(g *cli.GlobalFlags) *cobra.Command {
+	var source cli.PassphraseSource
+	var yes bool
+	var dryRun *cli.DryRunner
+	c := &cobra.Command{
+		Use:   "change-passphrase",
+		Short: "Change the backup passphrase on all nodes",
+		Long: `Change the passphrase of the scheduled backups, also on nodes that are off or join later.
+Each node updates backup.passphrase in its data directory, and takes a backup. Unless you
+give a passphrase, one is generated and printed. Requires the admin role.
+
+Old backups keep their passphrase. This cluster still opens them, but another needs the old
+passphrase. New backups cannot use it, so update any script that has a copy.
+
+A hand-written passphrase in a node's file stays. To make that node follow the cluster, point
+backup.passphraseFile at backup.passphrase in its data directory, and delete that file.`,
+		Example: "  meridian cluster change-passphrase\n  meridian cluster change-passphrase --passphrase-file passphrase --yes",
+		Args:    cobra.NoArgs,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			conn, err := g.Connect()
+			if err != nil {
+				return err
+			}
+
+			text, err := source.Read(cmd)
+			if err == nil && text != "" {
+				err = backup.CheckPassphrase(text)
+			}
+			if err != nil {
+				return err
+			}
+
+			var result passphraseResult
+			if dryRun.Enabled { // it prints the request
+				text = "(hidden)"
+			} else if text == "" {
+				text = rand.Text()
+				result.Generated = text
+			}
+
+			const impact = "new backups get the new passphrase, and can never use the present one again"
+			send := func() (*http.Response, error) {
+				return conn.PutPassphrase(cmd.Context(), nil, api.PassphraseWrite{Passphrase: text})
+			}
+			if done, err := dryRun.Preview(cmd, g, conn, send, impact); done || err != nil {
+				return err
+			}
+			if err := cli.Confirm(cmd, yes, "This is permanent: "+impact+"."); err != nil {
+				return err
+			}
+
+			if result.Written, _, err = cli.Decode[api.Written](cli.ReadResponse(send())); err != nil {
+				return err
+			}
+			return result.print(cmd, g, conn)
+		},
+	}
+
+	source.AddFileFlag(c)
+	c.Flags().BoolVar(&source.Prompt, "passphrase", false, "prompt for the new passphrase")
+	dryRun = cli.AddDryRunFlag(c)
+	cli.AddYesFlag(c, &yes)
+	cli.AddReasonFlag(c, g)
+	return c
+}
+
+// passphraseResult is the output of change-passphrase.
+type passphraseResult struct {
+	api.Written
+	Generated string `json:"passphrase,omitempty"`
+}
+
+// print prints the result, and then waits for the nodes. A generated passphrase is alone on standard output.
+func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
+	out := cmd.OutOrStdout()
+	structured, err := g.PrintStructuredValue(out, r)
+	switch {
+	case err != nil:
+		return err
+	case structured:
+		out = io.Discard
+	case r.Generated != "":
+		fmt.Fprintln(out, r.Generated)
+		out = cmd.ErrOrStderr()
+	}
+
+	fmt.Fprintln(out, "The backup passphrase is set. Keep a copy away from the nodes, and keep the old one for old backups.")
+	g.PrintWriteStatus(out, r.Nodes, r.Unpublished, r.Warnings)
+
+	members, err := awaitNewPassphrase(cmd.Context(), conn)
+	if err != nil {
+		fmt.Fprintf(out, "warning: cannot tell which nodes use it (see meridian cluster check): %v\n", err)
+	}
+
+	for _, m := range members {
+		if !m.Agent {
+			fmt.Fprintf(out, "  %s: %s\n", m.Node, passphraseUse(m))
+		}
+	}
+
+	cli.PrintNoUndo(out, "a replaced passphrase only opens old backups")
+	return nil
+}
+
+// awaitNewPassphrase returns the members once the reachable ones have written a new backup, or passphraseWait has passed.
+func awaitNewPassphrase(ctx context.Context, conn *cli.Connection) ([]api.MemberStatus, error) {
+	pending := func(m api.MemberStatus) bool { return m.Backups != nil && !m.Backups.Current }
+	deadline := time.Now().Add(passphraseWait)
+
+	for {
+		status, err := cli.FetchCluster(ctx, conn)
+		if err != nil || !slices.ContainsFunc(status.Members, pending) || time.Now().After(deadline) {
+			return status.Members, err
+		}
+		time.Sleep(passphrasePoll)
+	}
+}
+
+// passphraseUse says what a node has done with the new passphrase.
+func passphraseUse(m api.MemberStatus) string {
+	switch b := m.Backups; {
+	case !m.Reachable:
+		return "not reached; it learns of the change when it returns"
+	case b == nil:
+		return "takes no scheduled backups"
+	case b.Passphrase == policy.PassphraseOwn:
+		return "keeps the hand-written passphrase in " + b.PassphraseFile
+	case b.Passphrase == policy.PassphraseNone:
+		return "uses no passphrase; set backup.passphraseFile"
+	case !b.Current:
+		return "has not written a backup with it yet; see meridian cluster check"
+	default:
+		return "wrote " + b.File
+	}
+}
