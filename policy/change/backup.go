@@ -36,7 +36,7 @@ func backupState(s *policy.State, history bool) *policy.State {
 	b := policy.NewState()
 	b.Header = policy.Header{Index: s.Index, Clock: s.Clock, Feature: s.Feature, Revision: s.Revision, ConfigRevision: s.ConfigRevision}
 	b.Cluster = policy.Cluster{ID: s.Cluster.ID, JoinKeys: s.Cluster.JoinKeys, OIDC: s.Cluster.OIDC, Geolocation: s.Cluster.Geolocation}
-	if s.Cluster.Rekey.Running() { // the old key or passphrase would reveal the new token's verifier
+	if s.Cluster.Rekey != nil { // a thief may know the backup's passphrase, and could join with a verifier
 		b.Cluster.JoinKeys = nil
 	}
 

@@ -115,7 +115,7 @@ func (b Restore) apply(tx *txn) error {
 	}
 
 	tx.restoreSecondaryZones(from)
-	tx.restoreKeys(from, access)
+	tx.restoreKeys(from, access, fresh)
 	kept := tx.keepRegistered(from)
 	if err := tx.restoreConfigAndZones(from, b.Force); err != nil {
 		return explainKept(err, tx.State, kept)

@@ -36,6 +36,16 @@ func TestAgentRoleNeedsItsLevel(t *testing.T) {
 	cl.accept(put)
 	mustEqual(t, "the error of a login", apierr.KindOf(cl.s.CheckSession(policy.Session{Token: "a"})), apierr.NotFound)
 
+	proof := &JoinProof{Public: []byte{1}, Token: "a"}
+	joiner := policy.Member{ID: "m9", Node: "tokyo", Cluster: "192.0.2.9:7300", Feature: feature.Latest}
+	cl.reject(apierr.Invalid, "only agents", PutMember{Member: joiner, Proof: proof})
+
+	joiner.Agent = true
+	cl.accept(PutMember{Member: joiner, Proof: proof})
+
+	joiner.Agent = false
+	cl.reject(apierr.Conflict, "another role", PutMember{Member: joiner, Proof: &JoinProof{Public: []byte{2}, Token: "k"}})
+
 	next := freshCluster(t)
 	next.accept(restoreOf(t, cl.s, Backup{}))
 	mustEqual(t, "the restored verifier", string(next.s.Cluster.JoinKeys["a"]), "a")
@@ -83,6 +93,7 @@ func TestRestoreAfterRekey(t *testing.T) {
 	cl.accept(backupWithTokens(t, feature.Latest))
 
 	mustEqual(t, "the keys and verifiers", keysOf(cl.s.Cluster), before)
+	mustEqual(t, "the verifiers in a new backup", len(backupState(cl.s, false).Cluster.JoinKeys), 0)
 	if s := cl.s; s.Tokens.Has("old") || !s.Tokens.Has("new") || !s.Tokens.Has("join") {
 		t.Errorf("the tokens are %v, want new and join, but not old", keys(s.Tokens))
 	}

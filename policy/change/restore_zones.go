@@ -79,7 +79,7 @@ func DropOldKeys(from, live *policy.State, access bool) {
 }
 
 // restoreKeys restores the DNSSEC and TSIG keys that this cluster lacks.
-func (tx *txn) restoreKeys(from *policy.State, access bool) {
+func (tx *txn) restoreKeys(from *policy.State, access, fresh bool) {
 	DropOldKeys(from, tx.State, access)
 	for _, signing := range from.AllSignings {
 		tx.putSigning(rollover.Restored(signing, tx.signingNow()))
@@ -94,7 +94,11 @@ func (tx *txn) restoreKeys(from *policy.State, access bool) {
 
 	users := TSIGUsers(from)
 	for _, name := range slices.Sorted(maps.Keys(users)) {
-		if !tx.TSIGKeys.Has(name.Key()) {
+		switch {
+		case tx.TSIGKeys.Has(name.Key()):
+		case fresh && !access: // --access would bring back what was left out on purpose
+			tx.warnf("%s needs TSIG key %s, which was left out; make a new one with meridian tsig create, and give it to the other side", users[name][0], name)
+		default:
 			tx.outcome.Warnings = append(tx.outcome.Warnings, fmt.Sprintf("%s needs TSIG key %s, which does not exist; restore with --access, or run meridian tsig import", users[name][0], name))
 		}
 	}
