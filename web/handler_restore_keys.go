@@ -94,6 +94,8 @@ func (s *server) unlockBackup(c *gin.Context, state, from *policy.State, h backu
 
 		o := backupOpener{open: key.Open, unlocked: true, retired: slices.Contains(retired, text)}
 		switch fits, known := keyFits(key, from, h); {
+		case !known && given == "":
+			return backupOpener{open: s.cfg.Node.Open}, nil
 		case !known:
 			o.warnings = []string{"the passphrase was not checked, because this backup from an earlier version has nothing encrypted; test a new backup"}
 		case !fits:

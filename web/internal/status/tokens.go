@@ -67,7 +67,7 @@ func joinTokenAdvice(c policy.ClusterStatus, from Sources) []problem {
 	return []problem{{rank: rankAdvice, StatusProblem: api.StatusProblem{
 		Kind: "set-up", Tone: toneUnknown,
 		Summary: subject + verb(n, " has the role node and never expires", " have the role node and never expire"),
-		Next:    "That role can fetch the cluster's keys, and members need it only to join, so revoke " + verb(n, "the token", "each token"),
+		Next:    "A node that joins gets the cluster's keys, and needs no token afterwards, so revoke " + verb(n, "the token", "each token"),
 		Command: command, Manual: manualTokens,
 	}}}
 }

@@ -1,6 +1,7 @@
 package clustercmd
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"fmt"
@@ -35,10 +36,12 @@ Each node updates backup.passphrase in its data directory, and takes a backup. U
 give a passphrase, one is generated and printed. Requires the admin role.
 
 Old backups keep their passphrase. This cluster still opens them, but another needs the old
-passphrase. New backups cannot use it, so update any script that has a copy.
+passphrase. New backups cannot use it, so update every copy: a script or a node that reads
+it from another file takes no backups until you do.
 
 A hand-written passphrase in a node's file stays. To make that node follow the cluster, point
-backup.passphraseFile at backup.passphrase in its data directory, and delete that file.`,
+backup.passphraseFile at backup.passphrase in its data directory, and move that file away.
+Keep it for the backups that it opens.`,
 		Example: "  meridian cluster change-passphrase\n  meridian cluster change-passphrase --passphrase-file passphrase --yes",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -47,12 +50,12 @@ backup.passphraseFile at backup.passphrase in its data directory, and delete tha
 				return err
 			}
 
-			text, err := source.Read(cmd)
-			if err == nil && text != "" {
-				err = backup.CheckPassphrase(text)
-			}
-			if err != nil {
-				return err
+			var text string
+			if source.Prompt || cmd.Flags().Changed("passphrase-file") { // the environment would have the old one
+				text, err = source.Read(cmd)
+				if err = cmp.Or(err, backup.CheckPassphrase(text)); err != nil {
+					return err
+				}
 			}
 
 			var result passphraseResult
@@ -82,6 +85,7 @@ backup.passphraseFile at backup.passphrase in its data directory, and delete tha
 	}
 
 	source.AddFileFlag(c)
+	c.Flag("passphrase-file").Usage = "read the new passphrase from this file"
 	c.Flags().BoolVar(&source.Prompt, "passphrase", false, "prompt for the new passphrase")
 	dryRun = cli.AddDryRunFlag(c)
 	cli.AddYesFlag(c, &yes)
@@ -112,14 +116,15 @@ func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cl
 	fmt.Fprintln(out, "The backup passphrase is set. Keep a copy away from the nodes, and keep the old one for old backups.")
 	g.PrintWriteStatus(out, r.Nodes, r.Unpublished, r.Warnings)
 
-	members, err := awaitNewPassphrase(cmd.Context(), conn)
+	members, err := awaitNewPassphrase(cmd.Context(), conn, r.Index)
 	if err != nil {
 		fmt.Fprintf(out, "warning: cannot tell which nodes use it (see meridian cluster check): %v\n", err)
 	}
 
+	slices.SortFunc(members, func(a, b api.MemberStatus) int { return cmp.Compare(a.Node, b.Node) })
 	for _, m := range members {
 		if !m.Agent {
-			fmt.Fprintf(out, "  %s: %s\n", m.Node, passphraseUse(m))
+			fmt.Fprintf(out, "  %s: %s\n", m.Node, passphraseUse(m, r.Index))
 		}
 	}
 
@@ -128,8 +133,9 @@ func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cl
 }
 
 // awaitNewPassphrase returns the members once the reachable ones have written a new backup, or passphraseWait has passed.
-func awaitNewPassphrase(ctx context.Context, conn *cli.Connection) ([]api.MemberStatus, error) {
-	pending := func(m api.MemberStatus) bool { return m.Backups != nil && !m.Backups.Current }
+// index is that of the change.
+func awaitNewPassphrase(ctx context.Context, conn *cli.Connection, index uint64) ([]api.MemberStatus, error) {
+	pending := func(m api.MemberStatus) bool { return m.Backups != nil && (m.Applied < index || !m.Backups.Current) }
 	deadline := time.Now().Add(passphraseWait)
 
 	for {
@@ -141,8 +147,8 @@ func awaitNewPassphrase(ctx context.Context, conn *cli.Connection) ([]api.Member
 	}
 }
 
-// passphraseUse says what a node has done with the new passphrase.
-func passphraseUse(m api.MemberStatus) string {
+// passphraseUse says what a node has done with the passphrase that was set at a log index.
+func passphraseUse(m api.MemberStatus, index uint64) string {
 	switch b := m.Backups; {
 	case !m.Reachable:
 		return "not reached; it learns of the change when it returns"
@@ -152,7 +158,9 @@ func passphraseUse(m api.MemberStatus) string {
 		return "keeps the hand-written passphrase in " + b.PassphraseFile
 	case b.Passphrase == policy.PassphraseNone:
 		return "uses no passphrase; set backup.passphraseFile"
-	case !b.Current:
+	case b.Passphrase == policy.PassphraseRetired:
+		return "has stopped taking backups; put the new passphrase into " + b.PassphraseFile
+	case m.Applied < index || !b.Current:
 		return "has not written a backup with it yet; see meridian cluster check"
 	default:
 		return "wrote " + b.File

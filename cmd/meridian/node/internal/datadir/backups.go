@@ -46,6 +46,7 @@ type BackupScheduler struct {
 	rotations   backup.Rotations // of the latest backup
 	sealedWith  string           // its passphrase
 	err         error            // result of the last attempt
+	inherited   backup.Header    // of an earlier process's latest backup, until checkInherited has seen it
 	lastAttempt time.Time
 	attempted   backup.Rotations // of the state at the last attempt
 }
@@ -93,6 +94,7 @@ func (s *BackupScheduler) loadNewest(now time.Time) {
 
 	s.newest = newest
 	s.rotations = h.Rotations
+	s.inherited = h
 }
 
 // settled reports whether the key and the passphrase for a state's backups are known, and not about to change.
@@ -115,6 +117,7 @@ func (s *BackupScheduler) writeIfDue(now time.Time) {
 
 	s.attempted = rotations
 	s.followPassphrase(state)
+	s.checkInherited()
 
 	interval := time.Duration(s.Config.Every)
 	if s.outdated(state) {

@@ -28,7 +28,25 @@ func (s *BackupScheduler) followPassphrase(state *policy.State) {
 	defer s.mu.Unlock()
 
 	s.passphrase = p
-	s.sealedWith = cmp.Or(s.sealedWith, p.text) // after a restart, only the backup's rotations tell
+	s.sealedWith = cmp.Or(s.sealedWith, p.text) // after a restart, until checkInherited knows better
+}
+
+// checkInherited finds out whether a hand-written passphrase has changed while the node was off. For the cluster's, the
+// backup's rotations tell that at no cost.
+func (s *BackupScheduler) checkInherited() {
+	h := s.inherited
+	s.inherited = backup.Header{}
+	if h.Lock == nil || h.KeyCheck == "" || s.passphrase.kind != policy.PassphraseOwn {
+		return
+	}
+
+	if key, err := h.Lock.DeriveKey(s.passphrase.text); err == nil && key.Check() == h.KeyCheck {
+		return
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.sealedWith = "?" // too short to be a passphrase
 }
 
 // resolvePassphrase updates the generated file, and then reads the configured one.

@@ -80,6 +80,10 @@ func TestBackupsFollowThePassphrase(t *testing.T) {
 		c.Rekey.Step = policy.RekeyDone
 		runAnew(t, b, time.Second)
 		checkNewest(t, runAnew(t, b, time.Minute), 2, policy.PassphraseCluster, derivedPassphrase(b.Dir.Key()))
+
+		nodetest.Must(t, b.Dir.savePassphrase("edited while it was off"))
+		runAnew(t, b, time.Minute)
+		checkNewest(t, runAnew(t, b, time.Minute), 3, policy.PassphraseOwn, "edited while it was off")
 	})
 }
 
