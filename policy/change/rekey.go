@@ -31,7 +31,7 @@ func (b StartRekey) apply(tx *txn) error {
 
 	for id, t := range tx.Tokens.Copy().All {
 		if wasNamed(t, b.Token.Name) {
-			tx.Tokens.Delete(id)
+			tx.deleteToken(id)
 		}
 	}
 

@@ -67,6 +67,7 @@ func TestStartRekeyClosesTheWaysIn(t *testing.T) {
 	cl.reject(apierr.Conflict, "not among those that you confirmed", start)
 
 	start.Members = []string{"m3"}
+	start.Token.CreatedBy = "first" // which the rekey deletes
 	cl.accept(start)
 	cl.reject(apierr.Conflict, "already running", start)
 

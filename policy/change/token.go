@@ -65,11 +65,11 @@ func (b PutToken) apply(tx *txn) error {
 	}
 
 	if tx.Feature >= feature.Leavers && t.CreatedBy != "" {
-		if !tx.MayOverride(t.CreatedBy) { // the request was under way when its caller's access ended
+		if !tx.base.MayOverride(t.CreatedBy) { // the request was under way when its caller's access ended
 			return apierr.Errorf(apierr.Conflict, "cannot create the token, because %s is no longer an admin; log in again, or use another token", t.CreatedBy)
 		}
 
-		origin := originOf(tx.State, policy.Login{Actor: t.CreatedBy, Person: tx.change.Person})
+		origin := originOf(tx.base, policy.Login{Actor: t.CreatedBy, Person: tx.change.Person})
 		t.Origin, t.Person = origin.Actor, origin.Person
 	}
 
