@@ -9002,7 +9002,7 @@ components:
         takenAt: {type: string, format: date-time, description: When it was written.}
         current: {type: boolean, description: 'It was written after the latest rekey had ended, and with the present passphrase.'}
         generation: {type: integer, description: How many rekeys had ended when it was written.}
-        passphrase: {type: string, description: 'The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, so backups fail), `none` or `unknown`.'}
+        passphrase: {type: string, description: 'The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, but still in use), `none` or `unknown`.'}
         passphraseFile: {type: string, description: The path of the passphrase on the node.}
       examples: [{"file": "/var/lib/meridian/backups/ns1-20260102T030405Z.backup", "takenAt": "2026-01-02T03:04:05Z", "current": true, "passphrase": "cluster"}]
     PassphraseWrite:

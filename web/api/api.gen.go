@@ -972,7 +972,7 @@ type BackupStatus struct {
 	// Generation How many rekeys had ended when it was written.
 	Generation int `json:"generation,omitempty,omitzero"`
 
-	// Passphrase The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, so backups fail), `none` or `unknown`.
+	// Passphrase The kind of passphrase: `cluster`, `own` (hand-written), `retired` (replaced, but still in use), `none` or `unknown`.
 	Passphrase string `json:"passphrase"`
 
 	// PassphraseFile The path of the passphrase on the node.

@@ -159,7 +159,7 @@ func passphraseUse(m api.MemberStatus, index uint64) string {
 	case b.Passphrase == policy.PassphraseNone:
 		return "uses no passphrase; set backup.passphraseFile"
 	case b.Passphrase == policy.PassphraseRetired:
-		return "has stopped taking backups; put the new passphrase into " + b.PassphraseFile
+		return "still uses the old passphrase; put the new one into " + b.PassphraseFile
 	case m.Applied < index || !b.Current:
 		return "has not written a backup with it yet; see meridian cluster check"
 	default:

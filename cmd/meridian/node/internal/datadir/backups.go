@@ -256,11 +256,14 @@ func (s *BackupScheduler) LatestUnix() float64 {
 	return float64(max(0, s.newest.Unix()))
 }
 
-// Warnings returns a warning if the last attempt failed.
+// Warnings returns a warning if the last attempt failed, or the passphrase is a retired one.
 func (s *BackupScheduler) Warnings() []string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
+	if s.err == nil && s.passphrase.kind == policy.PassphraseRetired {
+		return []string{s.Config.PassphraseFile + " holds a passphrase that the cluster has replaced, so others may be able to open this node's backups; put the new one there"}
+	}
 	if s.err == nil {
 		return nil
 	}

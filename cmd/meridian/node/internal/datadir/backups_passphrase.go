@@ -3,7 +3,6 @@ package datadir
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -71,8 +70,10 @@ func (s *BackupScheduler) resolvePassphrase(state *policy.State) passphrase {
 	case text == current:
 		return passphrase{text: text, kind: policy.PassphraseCluster}
 	case slices.Contains(retired, text):
-		err := fmt.Errorf("%s holds a passphrase that the cluster has replaced; put a new one there", file)
-		return passphrase{text: text, kind: policy.PassphraseRetired, err: cmp.Or(saveErr, err)}
+		if file != s.Dir.Path(PassphraseFile) { // somebody has put it there, so it keeps working
+			saveErr = nil
+		}
+		return passphrase{text: text, kind: policy.PassphraseRetired, err: saveErr}
 	}
 	return passphrase{text: text, kind: policy.PassphraseOwn}
 }

@@ -103,14 +103,14 @@ func TestBackupsKeepHandWrittenPassphrase(t *testing.T) {
 	checkNewest(t, b, 1, policy.PassphraseCluster, "the one that was set")
 }
 
-func TestBackupsRefuseRetiredPassphrase(t *testing.T) {
+func TestBackupsWarnOfRetiredPassphrase(t *testing.T) {
 	b := newTestBackupScheduler(t, nodeconfig.Backup{})
 	b.Config.PassphraseFile = b.Dir.Path("copy")
 	b.State().Cluster.Passphrase = mustSeal(t, b.Dir, policy.PassphraseSealName, "the one that was set")
 	nodetest.Must(t, b.Dir.Write("copy", []byte(derivedPassphrase(b.Dir.Key()))))
 
 	b.writeIfDue(time.Now())
-	if files := backupFiles(t, b.Config.Dir); files != nil || b.Warnings() == nil || b.Status().Passphrase != policy.PassphraseRetired {
-		t.Errorf("got the backups %q and %+v, want none, and a warning", files, b.Status())
+	if files := backupFiles(t, b.Config.Dir); len(files) != 1 || b.Warnings() == nil || b.Status().Passphrase != policy.PassphraseRetired {
+		t.Errorf("got the backups %q and %+v, want one, and a warning", files, b.Status())
 	}
 }
