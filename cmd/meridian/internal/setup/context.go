@@ -6,14 +6,11 @@ import (
 	"net"
 	"net/url"
 	"os"
-	"os/exec"
-	"os/user"
 	"path/filepath"
-	"strconv"
 	"strings"
-	"syscall"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -21,7 +18,7 @@ import (
 // only a warning.
 func (m *machine) saveContext(token string) {
 	var name, previous string
-	err := asInvoker(func() (err error) {
+	err := localadmin.AsInvoker(func() (err error) {
 		if !servesHTTP(m.cfg) {
 			return errors.New("the API uses TLS, so its address must be a name from its certificate")
 		}
@@ -50,7 +47,7 @@ func (m *machine) saveContext(token string) {
 // does not run yet cannot tell, so it only names them.
 func (m *machine) pruneContexts(running bool) {
 	var removed []string
-	err := asInvoker(func() (err error) {
+	err := localadmin.AsInvoker(func() (err error) {
 		removed, err = client.PruneContexts("http://"+localAPI(m.cfg), func(name, token string) bool {
 			if !running {
 				m.say("note: if your context %s is from another cluster, run: meridian context remove %[1]s", name)
@@ -89,48 +86,4 @@ func localAPI(cfg *node.Config) string {
 		host = "127.0.0.1"
 	}
 	return net.JoinHostPort(host, port)
-}
-
-// sudoUser returns the name of the user who ran this process through sudo, or "".
-func sudoUser() string {
-	if name := os.Getenv("SUDO_USER"); os.Geteuid() == 0 && name != "root" {
-		return name
-	}
-	return ""
-}
-
-// asInvoker calls fn with the identity and home directory of the user behind sudo, if any. New files then belong to
-// that user, and no link in that directory can lead root elsewhere. It affects the whole process.
-func asInvoker(fn func() error) error {
-	if sudoUser() == "" {
-		return fn()
-	}
-
-	account, err := lookupUser(sudoUser())
-	if err != nil {
-		return err
-	}
-
-	uid, uidErr := strconv.Atoi(account.Uid)
-	gid, gidErr := strconv.Atoi(account.Gid)
-	groups, groupsErr := syscall.Getgroups()
-	if err := errors.Join(uidErr, gidErr, groupsErr); err != nil {
-		return err
-	}
-
-	home, group := os.Getenv("HOME"), os.Getegid()
-	err = errors.Join(os.Setenv("HOME", account.HomeDir), syscall.Setgroups(nil), syscall.Setegid(gid), syscall.Seteuid(uid))
-	if err == nil {
-		err = fn()
-	}
-	return errors.Join(err, syscall.Seteuid(0), syscall.Setegid(group), syscall.Setgroups(groups), os.Setenv("HOME", home))
-}
-
-// lookupUser is like [user.Lookup], but also finds the users of a directory service, which a static binary cannot.
-func lookupUser(name string) (*user.User, error) {
-	entry, _ := exec.Command("getent", "passwd", name).Output() // not every system has it
-	if fields := strings.Split(string(entry), ":"); len(fields) == 7 {
-		return &user.User{Uid: fields[2], Gid: fields[3], HomeDir: fields[5]}, nil
-	}
-	return user.Lookup(name)
 }

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -40,7 +41,7 @@ func StartCommand(ctx context.Context, file string) string {
 		command = "systemctl start meridian"
 	}
 
-	if sudoUser() != "" {
+	if localadmin.SudoUser() != "" {
 		return "sudo " + command
 	}
 	return command
