@@ -159,6 +159,12 @@ type forceExpeller interface {
 	ForceExpel(ctx context.Context, label string, c change.Change) (policy.Outcome, error)
 }
 
+// evicter is implemented by a [Node] that can remove a running node.
+type evicter interface {
+	// Evict is like Expel, but the member may still run. With force, it may be the last one that serves DNS.
+	Evict(ctx context.Context, label string, force bool, c change.Change) (policy.Outcome, error)
+}
+
 // RemoveMember permanently removes a member from the cluster.
 func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMemberParams) {
 	ch, err := s.newChange(c, "", params.IdempotencyKey, nil)
@@ -168,8 +174,14 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 	}
 
 	expel := s.cfg.Node.Expel
-	if node, ok := s.cfg.Node.(forceExpeller); ok && params.Force != nil && *params.Force {
+	force := params.Force != nil && *params.Force
+	if node, ok := s.cfg.Node.(forceExpeller); ok && force {
 		expel = node.ForceExpel
+	}
+	if node, ok := s.cfg.Node.(evicter); ok && params.Evict != nil && *params.Evict {
+		expel = func(ctx context.Context, label string, ch change.Change) (policy.Outcome, error) {
+			return node.Evict(ctx, label, force, ch)
+		}
 	}
 
 	out, done := s.cfg.Node.State().Requests.Get(ch.Request)

@@ -2957,6 +2957,38 @@ paths:
             application/json:
               schema: {$ref: '#/components/schemas/LeaderChange'}
         default: {$ref: '#/components/responses/Refused'}
+  /cluster/rekey:
+    get:
+      operationId: getRekey
+      tags: [seeing]
+      summary: Preview or follow a replacement of the cluster's keys
+      description: |
+        While a rekey runs, returns only its progress.
+        Otherwise it also returns the members that a rekey would trust, any reason to refuse one, and what a rekey does not replace.
+      responses:
+        '200':
+          description: The latest rekey, and the prospects of the next.
+          content: {application/json: {schema: {$ref: '#/components/schemas/RekeyStatus'}}}
+        default: {$ref: '#/components/responses/Refused'}
+    post:
+      operationId: startRekey
+      tags: [seeing]
+      summary: Replace the cluster's keys
+      description: |
+        Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+        At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+        If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+        Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+        Needs feature level 17.
+      parameters:
+        - {$ref: '#/components/parameters/Idempotency-Key'}
+        - {$ref: '#/components/parameters/X-Reason'}
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/RekeyStart'}}}
+      responses:
+        '200': {$ref: '#/components/responses/Written'}
+        default: {$ref: '#/components/responses/Refused'}
   /cluster/confirm-stopped:
     post:
       operationId: confirmStopped
@@ -2984,14 +3016,15 @@ paths:
       tags: [seeing]
       summary: Permanently remove a node or agent
       description: |
-        Stop a node before you remove it.
-        Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
-        Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
+        Stop a node before you remove it, or set `evict`. Its disk still holds the cluster's keys, so wipe it or rekey.
+        Returns `conflict` for the node handling the request and, without `evict`, for a node seen in the last 10 seconds.
+        Without `force` or `evict`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
         You can remove a running agent.
         The member leaves every quorum, and a node also loses its Raft vote.
         Its ID can never rejoin, but the machine can join again with an empty data directory.
       parameters:
         - {name: node, in: path, required: true, description: The member's label or ID., schema: {type: string}, example: ns3}
+        - {name: evict, in: query, description: 'Remove the node although it still runs, unless the other voters would have no working majority.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
         - {name: force, in: query, description: Remove the node although its DNS address still answers., schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
@@ -6519,6 +6552,65 @@ components:
         notMeasured: {type: number, format: double, description: 'The known time for which this was not measured, because release 0.5.0 recorded it or its incidents are no longer kept.'}
         atLeast: {type: boolean, description: 'The first failed probe of some failure is not known, so it counts from its verdict.'}
       examples: [{"pools": 36.2, "servers": 0, "notMeasured": 0}]
+    RekeyStart:
+      type: object
+      description: A request to replace the cluster's keys.
+      required: [members, token]
+      additionalProperties: false
+      properties:
+        members: {type: array, minItems: 1, items: {type: string}, description: The IDs of all members. You confirm that each may have the new keys.}
+        token: {type: string, description: 'The new admin token, with 256 random bits, as from `openssl rand -hex 32`. You choose it so that a lost response cannot lock you out.'}
+      examples: [{"members": ["6f1c", "9a2e"], "token": "mer_k3J..."}]
+    RekeyStatus:
+      type: object
+      description: The latest rekey. The fields from `members` on are absent while it runs.
+      required: [generation, running, pending]
+      properties:
+        generation: {type: integer, description: How many rekeys have been started.}
+        running: {type: boolean, description: Whether the latest has steps left.}
+        step: {type: string, description: 'Its step: `members`, `distribute`, `switch`, `reseal` or `done`.'}
+        startedBy: {type: string, description: Who started it.}
+        startedAt: {type: string, format: date-time, description: When it started.}
+        finishedAt: {type: string, format: date-time, description: When it finished.}
+        pending: {type: array, items: {type: string}, description: The members that have not done their part yet. A silent one gets the new keys when it returns.}
+        members: {type: array, items: {$ref: '#/components/schemas/RekeyMember'}, description: The members that get the new keys.}
+        refusal: {type: string, description: Why no rekey can start now.}
+        replaces: {type: array, items: {type: string}, description: The IDs of the tokens that the next rekey would delete.}
+        exposed: {type: array, items: {$ref: '#/components/schemas/Exposure'}, description: What the holder of a lost node still knows or may have made.}
+      examples: [{"generation": 1, "running": true, "step": "distribute", "pending": ["ns2"]}]
+    RekeyMember:
+      type: object
+      description: A member that takes part in a rekey.
+      required: [id, node, role, cluster, silent]
+      properties:
+        id: {type: string, description: Its ID.}
+        node: {type: string, description: Its label.}
+        region: {type: string, description: Its region.}
+        role: {type: string, description: '`voter`, `non-voter` or `agent`.'}
+        cluster: {type: string, description: The address of its cluster port.}
+        silent: {type: boolean, description: Whether it has failed to answer this node.}
+        takesBackups: {type: boolean, description: Whether it takes scheduled backups.}
+        backup: {type: string, description: 'Its newest backup file, if that was written after the latest rekey.'}
+        passphraseFile: {type: string, description: 'Its file with the passphrase of the cluster, which a rekey changes. Absent if the node has its own passphrase, or none.'}
+      examples: [{"id": "6f1c", "node": "ns1", "role": "voter", "cluster": "192.0.2.53:7300", "silent": false}]
+    Exposure:
+      type: object
+      description: Things of one kind that a rekey does not replace.
+      required: [kind, advice, items]
+      properties:
+        kind: {type: string, description: '`member`, `token`, `user`, `oidc`, `nameserver`, `dnssec`, `tsig`, `secret`, `passphrase`, `certificate` or `change`.'}
+        advice: {type: string, description: 'What to do about them, for people.'}
+        items: {type: array, items: {$ref: '#/components/schemas/ExposedItem'}, description: Those that the cluster knows of.}
+      examples: [{"kind": "secret", "advice": "Change each secret.", "items": [{"name": "db", "commands": ["meridian secret set db"]}]}]
+    ExposedItem:
+      type: object
+      description: One thing to replace or check after the loss of a node.
+      required: [name]
+      properties:
+        name: {type: string, description: Its name.}
+        detail: {type: string, description: 'Its role, dates and the like, for people.'}
+        commands: {type: array, items: {type: string}, description: 'The commands that replace it, in order.'}
+      examples: [{"name": "db", "commands": ["meridian secret set db"]}]
     LeaderChange:
       type: object
       description: The result of a step-down.

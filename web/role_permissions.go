@@ -53,6 +53,7 @@ var requiredRoles = func() map[string]string {
 			"GET /audit/node", "GET /users", "POST /users", "PATCH /users/:name", "DELETE /users/:name", "GET /access/oidc", "PUT /access/oidc", "DELETE /access/oidc",
 			"GET /access/holdings", "POST /access/end",
 			"POST /drill-schedules/resume", "PUT /backup/passphrase",
+			"GET /cluster/rekey", "POST /cluster/rekey",
 			"POST /tsig-keys", "PATCH /tsig-keys/:name", "DELETE /tsig-keys/:name", "POST /tsig-keys/:name/roll", "POST /tsig-keys/:name/retire",
 			"POST /zones/:zone/dnssec/import", "POST /zones/:zone/dnssec/export", "POST /zones/:zone/dnssec/foreign", "POST /zones/:zone/dnssec/override",
 		},

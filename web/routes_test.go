@@ -163,6 +163,9 @@ var examples = map[string]example{
 	"confirmStopped": {path: "/cluster/confirm-stopped", body: `{"nodes":["ns3"]}`},
 	"removeMember":   {path: "/cluster/members/ns3", before: func(r *rig) { r.node.SetUnreachable("ns3", true) }},
 
+	"getRekey":   {path: "/cluster/rekey"},
+	"startRekey": {path: "/cluster/rekey", body: rekeyRequest, before: recordMemberKeys},
+
 	"dismissBypass":        {path: "/bypasses/www.example.org/dismiss", before: recordBypass},
 	"resumeDrillSchedules": {path: "/drill-schedules/resume"},
 

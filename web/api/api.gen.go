@@ -4223,6 +4223,34 @@ type Explanation struct {
 // ExplanationResult answer: a steered answer. nodata: no records of that type. static: records from the zone. nxdomain: no such name. refused: not in any zone on this node. servfail: writers are declined (`unconfirmed: refuse`).
 type ExplanationResult string
 
+// ExposedItem One thing to replace or check after the loss of a node.
+//
+// Examples: {"commands":["meridian secret set db"],"name":"db"}
+type ExposedItem struct {
+	// Commands The commands that replace it, in order.
+	Commands []string `json:"commands,omitempty,omitzero"`
+
+	// Detail Its role, dates and the like, for people.
+	Detail string `json:"detail,omitempty,omitzero"`
+
+	// Name Its name.
+	Name string `json:"name"`
+}
+
+// Exposure Things of one kind that a rekey does not replace.
+//
+// Examples: {"advice":"Change each secret.","items":[{"commands":["meridian secret set db"],"name":"db"}],"kind":"secret"}
+type Exposure struct {
+	// Advice What to do about them, for people.
+	Advice string `json:"advice"`
+
+	// Items Those that the cluster knows of.
+	Items []ExposedItem `json:"items"`
+
+	// Kind `member`, `token`, `user`, `oidc`, `nameserver`, `dnssec`, `tsig`, `secret`, `passphrase`, `certificate` or `change`.
+	Kind string `json:"kind"`
+}
+
 // FailingService A service that has no available endpoint for some or all of its clients.
 //
 // Examples: {"serves":"last-resort","service":"www.example.com"}
@@ -7391,6 +7419,87 @@ type RegionPoint struct {
 	//
 	// Examples: us-east
 	Region string `json:"region"`
+}
+
+// RekeyMember A member that takes part in a rekey.
+//
+// Examples: {"cluster":"192.0.2.53:7300","id":"6f1c","node":"ns1","role":"voter","silent":false}
+type RekeyMember struct {
+	// Backup Its newest backup file, if that was written after the latest rekey.
+	Backup string `json:"backup,omitempty,omitzero"`
+
+	// Cluster The address of its cluster port.
+	Cluster string `json:"cluster"`
+
+	// Id Its ID.
+	Id string `json:"id"`
+
+	// Node Its label.
+	Node string `json:"node"`
+
+	// PassphraseFile Its file with the passphrase of the cluster, which a rekey changes. Absent if the node has its own passphrase, or none.
+	PassphraseFile string `json:"passphraseFile,omitempty,omitzero"`
+
+	// Region Its region.
+	Region string `json:"region,omitempty,omitzero"`
+
+	// Role `voter`, `non-voter` or `agent`.
+	Role string `json:"role"`
+
+	// Silent Whether it has failed to answer this node.
+	Silent bool `json:"silent"`
+
+	// TakesBackups Whether it takes scheduled backups.
+	TakesBackups bool `json:"takesBackups,omitempty,omitzero"`
+}
+
+// RekeyStart A request to replace the cluster's keys.
+//
+// Examples: {"members":["6f1c","9a2e"],"token":"mer_k3J..."}
+type RekeyStart struct {
+	// Members The IDs of all members. You confirm that each may have the new keys.
+	Members []string `json:"members"`
+
+	// Token The new admin token, with 256 random bits, as from `openssl rand -hex 32`. You choose it so that a lost response cannot lock you out.
+	Token string `json:"token"`
+}
+
+// RekeyStatus The latest rekey. The fields from `members` on are absent while it runs.
+//
+// Examples: {"generation":1,"pending":["ns2"],"running":true,"step":"distribute"}
+type RekeyStatus struct {
+	// Exposed What the holder of a lost node still knows or may have made.
+	Exposed []Exposure `json:"exposed,omitempty,omitzero"`
+
+	// FinishedAt When it finished.
+	FinishedAt time.Time `json:"finishedAt,omitempty,omitzero"`
+
+	// Generation How many rekeys have been started.
+	Generation int `json:"generation"`
+
+	// Members The members that get the new keys.
+	Members []RekeyMember `json:"members,omitempty,omitzero"`
+
+	// Pending The members that have not done their part yet. A silent one gets the new keys when it returns.
+	Pending []string `json:"pending"`
+
+	// Refusal Why no rekey can start now.
+	Refusal string `json:"refusal,omitempty,omitzero"`
+
+	// Replaces The IDs of the tokens that the next rekey would delete.
+	Replaces []string `json:"replaces,omitempty,omitzero"`
+
+	// Running Whether the latest has steps left.
+	Running bool `json:"running"`
+
+	// StartedAt When it started.
+	StartedAt time.Time `json:"startedAt,omitempty,omitzero"`
+
+	// StartedBy Who started it.
+	StartedBy string `json:"startedBy,omitempty,omitzero"`
+
+	// Step Its step: `members`, `distribute`, `switch`, `reseal` or `done`.
+	Step string `json:"step,omitempty,omitzero"`
 }
 
 // Relapse The check has failed again soon after it recovered, and is not stable yet. The times are in nanoseconds, by the cluster's clock.
@@ -11352,9 +11461,23 @@ type KeepFormerAddressParams struct {
 
 // RemoveMemberParams defines parameters for RemoveMember.
 type RemoveMemberParams struct {
+	// Evict Remove the node although it still runs, unless the other voters would have no working majority.
+	Evict *bool `form:"evict,omitempty" json:"evict,omitempty"`
+
 	// Force Remove the node although its DNS address still answers.
 	Force *bool `form:"force,omitempty" json:"force,omitempty"`
 
+	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
+	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
+
+	// XReason The reason for the audit log: one line of UTF-8, up to 1,000 bytes.
+	// A reason in the body takes precedence.
+	// Control characters cause a 400, which has no problem body if the HTTP layer rejects them.
+	XReason XReason `json:"X-Reason,omitempty,omitzero"`
+}
+
+// StartRekeyParams defines parameters for StartRekey.
+type StartRekeyParams struct {
 	// IdempotencyKey Makes retries safe: the same request with the same key is applied once. Reusing a key for a different request is rejected. Use 1 to 128 letters, digits and `._:-`.
 	IdempotencyKey IdempotencyKey `json:"Idempotency-Key,omitempty,omitzero"`
 
@@ -13138,6 +13261,9 @@ type ProbeChangesJSONRequestBody = Changes
 // ConfirmStoppedJSONRequestBody defines body for ConfirmStopped for application/json ContentType.
 type ConfirmStoppedJSONRequestBody = StoppedNodes
 
+// StartRekeyJSONRequestBody defines body for StartRekey for application/json ContentType.
+type StartRekeyJSONRequestBody = RekeyStart
+
 // PutConfigJSONRequestBody defines body for PutConfig for application/json ContentType.
 type PutConfigJSONRequestBody = Config
 
@@ -13782,15 +13908,49 @@ type ClientInterface interface {
 
 	// RemoveMember Permanently remove a node or agent
 	//
-	// Stop a node before you remove it.
-	// Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
-	// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
+	// Stop a node before you remove it, or set `evict`. Its disk still holds the cluster's keys, so wipe it or rekey.
+	// Returns `conflict` for the node handling the request and, without `evict`, for a node seen in the last 10 seconds.
+	// Without `force` or `evict`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 	// You can remove a running agent.
 	// The member leaves every quorum, and a node also loses its Raft vote.
 	// Its ID can never rejoin, but the machine can join again with an empty data directory.
 	//
 	// Corresponds with DELETE /cluster/members/{node} (the `RemoveMember` operationId).
 	RemoveMember(ctx context.Context, node string, params *RemoveMemberParams, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// GetRekey Preview or follow a replacement of the cluster's keys
+	//
+	// While a rekey runs, returns only its progress.
+	// Otherwise it also returns the members that a rekey would trust, any reason to refuse one, and what a rekey does not replace.
+	//
+	// Corresponds with GET /cluster/rekey (the `GetRekey` operationId).
+	GetRekey(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// StartRekeyWithBody Replace the cluster's keys
+	//
+	// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+	// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+	// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+	// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+	// Needs feature level 17.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+	StartRekeyWithBody(ctx context.Context, params *StartRekeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// StartRekey Replace the cluster's keys
+	//
+	// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+	// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+	// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+	// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+	// Needs feature level 17.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+	StartRekey(ctx context.Context, params *StartRekeyParams, body StartRekeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
 	// StepDown Move the lead to another node
 	//
@@ -16829,9 +16989,9 @@ func (c *Client) KeepFormerAddress(ctx context.Context, host string, params *Kee
 
 // RemoveMember Permanently remove a node or agent
 //
-// Stop a node before you remove it.
-// Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
-// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
+// Stop a node before you remove it, or set `evict`. Its disk still holds the cluster's keys, so wipe it or rekey.
+// Returns `conflict` for the node handling the request and, without `evict`, for a node seen in the last 10 seconds.
+// Without `force` or `evict`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 // You can remove a running agent.
 // The member leaves every quorum, and a node also loses its Raft vote.
 // Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -16839,6 +16999,70 @@ func (c *Client) KeepFormerAddress(ctx context.Context, host string, params *Kee
 // Corresponds with DELETE /cluster/members/{node} (the `RemoveMember` operationId).
 func (c *Client) RemoveMember(ctx context.Context, node string, params *RemoveMemberParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
 	req, err := NewRemoveMemberRequest(c.Server, node, params)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// GetRekey Preview or follow a replacement of the cluster's keys
+//
+// While a rekey runs, returns only its progress.
+// Otherwise it also returns the members that a rekey would trust, any reason to refuse one, and what a rekey does not replace.
+//
+// Corresponds with GET /cluster/rekey (the `GetRekey` operationId).
+func (c *Client) GetRekey(ctx context.Context, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewGetRekeyRequest(c.Server)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// StartRekeyWithBody Replace the cluster's keys
+//
+// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+// Needs feature level 17.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+func (c *Client) StartRekeyWithBody(ctx context.Context, params *StartRekeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewStartRekeyRequestWithBody(c.Server, params, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// StartRekey Replace the cluster's keys
+//
+// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+// Needs feature level 17.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+func (c *Client) StartRekey(ctx context.Context, params *StartRekeyParams, body StartRekeyJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewStartRekeyRequest(c.Server, params, body)
 	if err != nil {
 		return nil, err
 	}
@@ -23210,6 +23434,18 @@ func NewRemoveMemberRequest(server string, node string, params *RemoveMemberPara
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
 
+		if params.Evict != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "evict", *params.Evict, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
+
 		if params.Force != nil {
 
 			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "force", *params.Force, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
@@ -23232,6 +23468,95 @@ func NewRemoveMemberRequest(server string, node string, params *RemoveMemberPara
 	if err != nil {
 		return nil, err
 	}
+
+	if params != nil {
+
+		var headerParam0 string
+
+		headerParam0, err = runtime.StyleParamWithOptions("simple", false, "Idempotency-Key", params.IdempotencyKey, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		req.Header.Set("Idempotency-Key", headerParam0)
+
+		var headerParam1 string
+
+		headerParam1, err = runtime.StyleParamWithOptions("simple", false, "X-Reason", params.XReason, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Reason", headerParam1)
+
+	}
+
+	return req, nil
+}
+
+// NewGetRekeyRequest constructs an http.Request for the GetRekey method
+func NewGetRekeyRequest(server string) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/cluster/rekey")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodGet, queryURL.String(), nil)
+	if err != nil {
+		return nil, err
+	}
+
+	return req, nil
+}
+
+// NewStartRekeyRequest calls the generic StartRekey builder with application/json body
+func NewStartRekeyRequest(server string, params *StartRekeyParams, body StartRekeyJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewStartRekeyRequestWithBody(server, params, "application/json", bodyReader)
+}
+
+// NewStartRekeyRequestWithBody constructs an http.Request for the StartRekey method, with any body, and a specified content type
+func NewStartRekeyRequestWithBody(server string, params *StartRekeyParams, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/cluster/rekey")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
 
 	if params != nil {
 

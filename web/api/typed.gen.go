@@ -1589,9 +1589,9 @@ type ClientWithResponsesInterface interface {
 
 	// RemoveMemberWithResponse Permanently remove a node or agent
 	//
-	// Stop a node before you remove it.
-	// Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
-	// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
+	// Stop a node before you remove it, or set `evict`. Its disk still holds the cluster's keys, so wipe it or rekey.
+	// Returns `conflict` for the node handling the request and, without `evict`, for a node seen in the last 10 seconds.
+	// Without `force` or `evict`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 	// You can remove a running agent.
 	// The member leaves every quorum, and a node also loses its Raft vote.
 	// Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -1600,6 +1600,42 @@ type ClientWithResponsesInterface interface {
 	//
 	// Corresponds with DELETE /cluster/members/{node} (the `RemoveMember` operationId).
 	RemoveMemberWithResponse(ctx context.Context, node string, params *RemoveMemberParams, reqEditors ...RequestEditorFn) (*RemoveMemberResponse, error)
+
+	// GetRekeyWithResponse Preview or follow a replacement of the cluster's keys
+	//
+	// While a rekey runs, returns only its progress.
+	// Otherwise it also returns the members that a rekey would trust, any reason to refuse one, and what a rekey does not replace.
+	//
+	// Returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with GET /cluster/rekey (the `GetRekey` operationId).
+	GetRekeyWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetRekeyResponse, error)
+
+	// StartRekeyWithBodyWithResponse Replace the cluster's keys
+	//
+	// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+	// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+	// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+	// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+	// Needs feature level 17.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+	StartRekeyWithBodyWithResponse(ctx context.Context, params *StartRekeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartRekeyResponse, error)
+
+	// StartRekeyWithResponse Replace the cluster's keys
+	//
+	// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+	// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+	// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+	// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+	// Needs feature level 17.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+	StartRekeyWithResponse(ctx context.Context, params *StartRekeyParams, body StartRekeyJSONRequestBody, reqEditors ...RequestEditorFn) (*StartRekeyResponse, error)
 
 	// StepDownWithResponse Move the lead to another node
 	//
@@ -5634,6 +5670,110 @@ func (r RemoveMemberResponse) StatusCode() int {
 
 // ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
 func (r RemoveMemberResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type GetRekeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *RekeyStatus
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r GetRekeyResponse) GetJSON200() *RekeyStatus {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r GetRekeyResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r GetRekeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r GetRekeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r GetRekeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r GetRekeyResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+// StartRekeyResponse200Headers the declared response headers of an HTTP 200 response for StartRekey
+type StartRekeyResponse200Headers struct {
+	ETag   string
+	XIndex uint64
+}
+
+type StartRekeyResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *Written
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+	// Headers200 the parsed response headers for an HTTP 200 response
+	Headers200 *StartRekeyResponse200Headers
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r StartRekeyResponse) GetJSON200() *Written {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r StartRekeyResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r StartRekeyResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r StartRekeyResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r StartRekeyResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r StartRekeyResponse) ContentType() string {
 	if r.HTTPResponse != nil {
 		return r.HTTPResponse.Header.Get("Content-Type")
 	}
@@ -17344,9 +17484,9 @@ func (c *ClientWithResponses) KeepFormerAddressWithResponse(ctx context.Context,
 
 // RemoveMemberWithResponse Permanently remove a node or agent
 //
-// Stop a node before you remove it.
-// Returns `conflict` for a node seen in the last 10 seconds, and for the node handling the request.
-// Without `force`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
+// Stop a node before you remove it, or set `evict`. Its disk still holds the cluster's keys, so wipe it or rekey.
+// Returns `conflict` for the node handling the request and, without `evict`, for a node seen in the last 10 seconds.
+// Without `force` or `evict`, it also does so while the node's DNS address answers for the cluster's zones and belongs to no other member.
 // You can remove a running agent.
 // The member leaves every quorum, and a node also loses its Raft vote.
 // Its ID can never rejoin, but the machine can join again with an empty data directory.
@@ -17360,6 +17500,60 @@ func (c *ClientWithResponses) RemoveMemberWithResponse(ctx context.Context, node
 		return nil, err
 	}
 	return ParseRemoveMemberResponse(rsp)
+}
+
+// GetRekeyWithResponse Preview or follow a replacement of the cluster's keys
+//
+// While a rekey runs, returns only its progress.
+// Otherwise it also returns the members that a rekey would trust, any reason to refuse one, and what a rekey does not replace.
+//
+// Returns a wrapper object for the known response body format(s).
+//
+// Corresponds with GET /cluster/rekey (the `GetRekey` operationId).
+func (c *ClientWithResponses) GetRekeyWithResponse(ctx context.Context, reqEditors ...RequestEditorFn) (*GetRekeyResponse, error) {
+	rsp, err := c.GetRekey(ctx, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseGetRekeyResponse(rsp)
+}
+
+// StartRekeyWithBodyWithResponse Replace the cluster's keys
+//
+// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+// Needs feature level 17.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+func (c *ClientWithResponses) StartRekeyWithBodyWithResponse(ctx context.Context, params *StartRekeyParams, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*StartRekeyResponse, error) {
+	rsp, err := c.StartRekeyWithBody(ctx, params, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseStartRekeyResponse(rsp)
+}
+
+// StartRekeyWithResponse Replace the cluster's keys
+//
+// Starts to replace the CA, every member's key and the cluster key. The leader takes the remaining steps.
+// At once, all sessions end, existing tokens stop admitting members, and your `token` replaces the token `bootstrap`.
+// If the response is lost, call `GET /cluster/rekey` with the new token, which works only if the rekey has started.
+// Returns `conflict` while a voter is silent or a rekey runs, and if `members` leaves out a member.
+// Needs feature level 17.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /cluster/rekey (the `StartRekey` operationId).
+func (c *ClientWithResponses) StartRekeyWithResponse(ctx context.Context, params *StartRekeyParams, body StartRekeyJSONRequestBody, reqEditors ...RequestEditorFn) (*StartRekeyResponse, error) {
+	rsp, err := c.StartRekey(ctx, params, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseStartRekeyResponse(rsp)
 }
 
 // StepDownWithResponse Move the lead to another node
@@ -22658,6 +22852,92 @@ func ParseRemoveMemberResponse(rsp *http.Response) (*RemoveMemberResponse, error
 	switch {
 	case rsp.StatusCode == 200:
 		var headers RemoveMemberResponse200Headers
+		if values := rsp.Header.Values("ETag"); len(values) > 0 {
+			var value string
+			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {
+				return nil, err
+			}
+			headers.ETag = value
+		}
+		if values := rsp.Header.Values("X-Index"); len(values) > 0 {
+			var value uint64
+			if err := runtime.BindStyledParameterWithOptions("simple", "X-Index", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "integer", Format: "uint64"}); err != nil {
+				return nil, err
+			}
+			headers.XIndex = value
+		}
+		response.Headers200 = &headers
+	}
+
+	return response, nil
+}
+
+// ParseGetRekeyResponse parses an HTTP response from a GetRekeyWithResponse call
+func ParseGetRekeyResponse(rsp *http.Response) (*GetRekeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &GetRekeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest RekeyStatus
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseStartRekeyResponse parses an HTTP response from a StartRekeyWithResponse call
+func ParseStartRekeyResponse(rsp *http.Response) (*StartRekeyResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &StartRekeyResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest Written
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	switch {
+	case rsp.StatusCode == 200:
+		var headers StartRekeyResponse200Headers
 		if values := rsp.Header.Values("ETag"); len(values) > 0 {
 			var value string
 			if err := runtime.BindStyledParameterWithOptions("simple", "ETag", values[0], &value, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""}); err != nil {

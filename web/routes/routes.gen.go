@@ -101,6 +101,12 @@ type ServerInterface interface {
 	// RemoveMember Permanently remove a node or agent
 	// (DELETE /cluster/members/{node})
 	RemoveMember(c *gin.Context, node string, params RemoveMemberParams)
+	// GetRekey Preview or follow a replacement of the cluster's keys
+	// (GET /cluster/rekey)
+	GetRekey(c *gin.Context)
+	// StartRekey Replace the cluster's keys
+	// (POST /cluster/rekey)
+	StartRekey(c *gin.Context, params StartRekeyParams)
 	// StepDown Move the lead to another node
 	// (POST /cluster/step-down)
 	StepDown(c *gin.Context, params StepDownParams)
@@ -1567,6 +1573,14 @@ func (siw *ServerInterfaceWrapper) RemoveMember(c *gin.Context) {
 	// Parameter object where we will unmarshal all parameters from the context
 	var params RemoveMemberParams
 
+	// ------------- Optional query parameter "evict" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "evict", c.Request.URL.Query(), &params.Evict, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter evict: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	// ------------- Optional query parameter "force" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "force", c.Request.URL.Query(), &params.Force, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
@@ -1604,6 +1618,59 @@ func (siw *ServerInterfaceWrapper) RemoveMember(c *gin.Context) {
 	}
 
 	siw.Handler.RemoveMember(c, node, params)
+}
+
+// GetRekey operation middleware
+func (siw *ServerInterfaceWrapper) GetRekey(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.GetRekey(c)
+}
+
+// StartRekey operation middleware
+func (siw *ServerInterfaceWrapper) StartRekey(c *gin.Context) {
+
+	var err error
+	_ = err
+
+	// Parameter object where we will unmarshal all parameters from the context
+	var params StartRekeyParams
+
+	headers := c.Request.Header
+
+	// ------------- Optional header parameter "Idempotency-Key" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("Idempotency-Key")]; found {
+		var IdempotencyKey IdempotencyKey
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for Idempotency-Key, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "Idempotency-Key", valueList[0], &IdempotencyKey, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter Idempotency-Key: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.IdempotencyKey = IdempotencyKey
+
+	}
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.StartRekey(c, params)
 }
 
 // StepDown operation middleware
@@ -7405,6 +7472,8 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/cluster/confirm-stopped", wrapper.ConfirmStopped)
 	router.POST(options.BaseURL+"/cluster/former-addresses/:host/keep", wrapper.KeepFormerAddress)
 	router.DELETE(options.BaseURL+"/cluster/members/:node", wrapper.RemoveMember)
+	router.GET(options.BaseURL+"/cluster/rekey", wrapper.GetRekey)
+	router.POST(options.BaseURL+"/cluster/rekey", wrapper.StartRekey)
 	router.POST(options.BaseURL+"/cluster/step-down", wrapper.StepDown)
 	router.GET(options.BaseURL+"/cluster/upgrade", wrapper.PreviewUpgrade)
 	router.POST(options.BaseURL+"/cluster/upgrade", wrapper.UpgradeCluster)

@@ -122,6 +122,11 @@ func (n *Node) ForceExpel(ctx context.Context, label string, c change.Change) (p
 	return n.members.RemoveMember(ctx, label, true, c)
 }
 
+// Evict is like Expel, but the node may still run. With force, it may be the last one that serves DNS.
+func (n *Node) Evict(ctx context.Context, label string, force bool, c change.Change) (policy.Outcome, error) {
+	return n.members.Evict(ctx, label, force, n.status.Following(ctx), c)
+}
+
 // StopConfirmation returns the change which states that some nodes are off, or an error if one of them is seen to run.
 func (n *Node) StopConfirmation(ctx context.Context, names []string) (change.ConfirmStopped, error) {
 	return n.stops.Confirmation(ctx, names)

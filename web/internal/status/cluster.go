@@ -90,6 +90,13 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 
 // clusterProblems returns the lines about the cluster itself.
 func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
+	if slices.ContainsFunc(c.All(), func(a policy.Alarm) bool { return a.Code == "node-removed" }) {
+		return []problem{{rank: rankBlind, StatusProblem: api.StatusProblem{
+			Kind: "cluster", Tone: toneUnknown, Summary: c.Node + " was removed from the cluster, and no longer serves DNS",
+			Next: "Ask another node. Shut this one down, and wipe its data directory", Manual: "/docs/operate/nodes#remove-a-node",
+		}}}
+	}
+
 	list := memberProblems(c, from)
 	for _, alarm := range c.All() {
 		p := problem{rank: rankWarning, StatusProblem: api.StatusProblem{
@@ -97,6 +104,10 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 		}}
 
 		switch {
+		case alarm.Code == "rekey-running":
+			p.Next = "To follow it"
+			p.Command = "meridian cluster status -w"
+			p.Manual = "/docs/operate/emergencies#shut-out-a-stolen-node"
 		case alarm.Severity == policy.SeverityNote:
 			continue
 		case alarm.Severity == policy.SeverityCritical:

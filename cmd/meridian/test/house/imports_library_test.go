@@ -80,11 +80,12 @@ var libraryImports = importRules{
 	"web/internal/origin":       {},
 	"web/internal/limits":       {"web/internal/origin"},
 	"web/internal/apidocs":      {"web/api"},
+	"web/internal/exposure":     {"policy", "policy/assess", "policy/wording", "web/api"},
 	"web/internal/passwords":    {"policy"},
 	"web/internal/oidcclaims":   {"policy"},
 	"web/internal/auditedits":   {"policy", "policy/change", "policy/document", "policy/zonefile"},
 	"web/routes":                {"web/api"},
-	"web":                       {"policy/assess", "policy/wording", "policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/async", "web/internal/logincodes", "web/internal/nameservers", "web/internal/queue", "web/internal/status", "web/internal/suggest", "web/internal/auditedits", "web/internal/oidcclaims", "web/internal/passwords", "web/internal/apidocs", "web/internal/limits", "web/internal/origin", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
+	"web":                       {"policy/assess", "policy/wording", "policy/capacity", "policy", "policy/budget", "policy/impact", "policy/backup", "policy/change", "policy/drill", "policy/edition", "policy/safety", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "policy/health", "web/api", "web/internal/async", "web/internal/logincodes", "web/internal/exposure", "web/internal/nameservers", "web/internal/queue", "web/internal/status", "web/internal/suggest", "web/internal/auditedits", "web/internal/oidcclaims", "web/internal/passwords", "web/internal/apidocs", "web/internal/limits", "web/internal/origin", "web/routes", "policy/rollover", "policy/dnskey", "policy/keyfile"},
 	"web/webtest":               {"policy/assess", "policy", "policy/change", "policy/drill", "policy/snapshot", "policy/document", "policy/zonefile", "policy/geo", "web", "dnsserver/sign"},
 	"docs":                      {},
 }

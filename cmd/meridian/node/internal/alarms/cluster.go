@@ -52,7 +52,7 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 	}
 
 	if c.Authority != nil && c.Authority.Soon {
-		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it; see /docs/operate/emergencies#replace-the-clusters-ca", expiryDate(c.Authority))
+		a.RaiseWarning("authority-expiring", "the cluster's certificate authority expires on %s; all cluster certificates expire with it; replace it with meridian cluster rekey", expiryDate(c.Authority))
 	}
 
 	witnessLeads := func(m policy.MemberStatus) bool { return m.Witness && m.Reachable && m.Node == c.Leader }

@@ -36,7 +36,7 @@ func TestClockCertificateAndVersionAlarms(t *testing.T) {
 	want := []string{
 		"the clock of ns2 is 3.21s behind that of ns1 (±40ms): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
 		"the certificate of ns3 expires on 2026-01-02 and was not renewed automatically four months ahead; check its log for the error",
-		"the cluster's certificate authority expires on 2026-01-02; all cluster certificates expire with it; see /docs/operate/emergencies#replace-the-clusters-ca",
+		"the cluster's certificate authority expires on 2026-01-02; all cluster certificates expire with it; replace it with meridian cluster rekey",
 		"versions are mixed: v1 on ns1, ns2; v2 on ns3; new features become available once every node is upgraded",
 	}
 	if !slices.Equal(got.Warnings, want) || got.Critical != nil {

@@ -19,22 +19,14 @@ import (
 // RemoveMember permanently removes the member with the given label or ID. A node must be stopped first, or it would
 // keep serving its last state. With force, its DNS address may still answer.
 func (m *Manager) RemoveMember(ctx context.Context, label string, force bool, c change.Change) (policy.Outcome, error) {
-	member, ok := m.State().Members.Get(label) // an ID takes precedence over labels
-	if !ok {
-		member, _ = find.Member(m.State(), label, "")
-	}
-
+	member, err := m.removable(label, force)
 	switch {
-	case member.ID == "":
-		return policy.Outcome{}, apierr.Errorf(apierr.NotFound, "there is no member %q; meridian cluster status lists them", label)
-	case member.ID == m.ID.Get():
-		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s cannot remove itself; stop it, and send the request to another node", label)
-	case member.ServesDNS() && len(find.Nameservers(m.State(), member.ID)) == 0 && !force:
-		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is the last node that serves DNS, because the others are witnesses; join another node first, or one under the same name", label)
+	case err != nil:
+		return policy.Outcome{}, err
 	case member.Voter && countVoters(m.State()) == 2 && (m.ReportedRecently(member.ID) || m.Leaders.Leaderless() > 0):
-		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is one of two voters, and the other alone is no majority, so it cannot be removed; join a third node first, or stop both and run meridian recover on the one that stays", label)
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s is one of two voters, and the other alone is no majority, so it cannot be removed; use --evict while both run, or stop both and run meridian recover on the one that stays", label)
 	case !member.Agent && m.ReportedRecently(member.ID): // an agent neither votes nor serves DNS, so it may be running
-		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again", label, 2*health.DefaultFreshFor)
+		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "%s was still running within the last %v: stop it first, wait that long, and try again; if you cannot stop it, add --evict", label, 2*health.DefaultFreshFor)
 	case !member.Agent && m.mayBeRunning(member.ID):
 		return policy.Outcome{}, apierr.Errorf(apierr.Conflict, "cannot remove %[2]s yet: %[1]s, which received this request, has not been up long enough to know whether %[2]s is running; try again in a few seconds", m.Config.Node, label)
 	}
@@ -45,6 +37,29 @@ func (m *Manager) RemoveMember(ctx context.Context, label string, force bool, c 
 		}
 	}
 
+	return m.remove(ctx, member, c)
+}
+
+// removable returns the member with the given label or ID, unless this node may not remove it even when it is stopped.
+func (m *Manager) removable(label string, force bool) (policy.Member, error) {
+	member, ok := m.State().Members.Get(label) // an ID takes precedence over labels
+	if !ok {
+		member, _ = find.Member(m.State(), label, "")
+	}
+
+	switch {
+	case member.ID == "":
+		return member, apierr.Errorf(apierr.NotFound, "there is no member %q; meridian cluster status lists them", label)
+	case member.ID == m.ID.Get():
+		return member, apierr.Errorf(apierr.Conflict, "%s cannot remove itself; run the command on another node, or give that node's API with --addr", label)
+	case member.ServesDNS() && len(find.Nameservers(m.State(), member.ID)) == 0 && !force:
+		return member, apierr.Errorf(apierr.Conflict, "%s is the last node that serves DNS, because the others are witnesses; join another node first, or one under the same name", label)
+	}
+	return member, nil
+}
+
+// remove removes a member at an admin's request.
+func (m *Manager) remove(ctx context.Context, member policy.Member, c change.Change) (policy.Outcome, error) {
 	out, err := m.ForceRemove(ctx, member, c)
 	if err == nil {
 		m.Log.Info("a member was removed from the cluster", "member", member.Node, "id", member.ID, "by", c.Actor)

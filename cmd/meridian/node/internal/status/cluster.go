@@ -33,6 +33,18 @@ func (svc *Service) BriefCluster(ctx context.Context) policy.ClusterStatus {
 	return svc.cluster(ctx, true)
 }
 
+// Following asks the nodes for their status, and returns the IDs of those that answer and follow a leader.
+func (svc *Service) Following(ctx context.Context) (ids []string) {
+	stuck := func(a policy.Alarm) bool { return a.Code == "not-following" || a.Code == "node-behind" }
+	s := svc.State()
+	for _, r := range svc.ask(ctx, s, false).replies {
+		if leaderOfOthers(s, "", []rpc.Reply[rpc.StatusReply]{r}) != "" && !slices.ContainsFunc(r.Value.All(), stuck) {
+			ids = append(ids, r.ID)
+		}
+	}
+	return ids
+}
+
 // A survey holds what other servers have said for one cluster status.
 type survey struct {
 	ages        map[string]units.Duration // of the members' latest reports, by ID
@@ -180,6 +192,11 @@ func leaderOfOthers(s *policy.State, self string, replies []rpc.Reply[rpc.Status
 
 // addAlarms adds the alarms and notes to a status that is otherwise complete.
 func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found survey, brief bool) {
+	if svc.Members.IsRemoved() { // the others refuse it, so it knows nothing about them
+		c.Amiss.RaiseCritical("node-removed", "%s: %s", c.Node, c.Problem)
+		return
+	}
+
 	if brief {
 		c.Amiss = alarms.ForPresentMembers(*c, time.Now())
 	} else {
@@ -212,6 +229,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	svc.DNSReach.AddAlarms(found.replies, &c.Amiss)
 	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
+	alarms.AddRekey(s, svc.Clock.Now(), &c.Amiss)
 	svc.Admission.AddAlarm(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)
 	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Amiss)

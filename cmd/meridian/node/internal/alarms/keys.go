@@ -1,0 +1,41 @@
+package alarms
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// slowRekey is how long a rekey may run before it is a problem.
+const slowRekey = 5 * time.Minute
+
+// AddRekey reports a running rekey, or the members that have missed the last one. clock is the state's clock.
+func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
+	var pending []string
+	for _, m := range s.RekeyPending() {
+		pending = append(pending, m.Node)
+	}
+	slices.Sort(pending)
+
+	r := s.Cluster.Rekey
+	if !r.Running() {
+		if len(pending) > 0 {
+			a.RaiseWarning("rekey-missed", "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", strings.Join(pending, ", "), pending[0])
+		}
+		return
+	}
+
+	step := fmt.Sprintf("is in the step %q", r.Step)
+	if len(pending) > 0 {
+		step += ", waiting for " + strings.Join(pending, ", ")
+	}
+
+	if time.Duration(clock-r.StartedAt) > slowRekey {
+		a.RaiseWarning("rekey-stalled", "a rekey has not finished in time, and %s; see the logs of the leader and of any member named here", step)
+		return
+	}
+	a.Raise(policy.Alarm{Code: "rekey-running", Severity: policy.SeverityNote, Text: "a rekey is replacing the cluster's keys, and " + step})
+}

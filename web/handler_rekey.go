@@ -1,0 +1,191 @@
+package web
+
+import (
+	"crypto/rand"
+	"encoding/hex"
+	"net/http"
+	"regexp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/exposure"
+)
+
+// firstTokenName names the admin token that a node's disk may hold, and so the one that a rekey replaces.
+const firstTokenName = "bootstrap"
+
+// chosenTokenPattern matches text that is long enough to hold 256 bits.
+var chosenTokenPattern = regexp.MustCompile(`^[!-~]{43,200}$`)
+
+// GetRekey responds with the progress of the latest rekey and, unless it runs, with a preview of the next.
+func (s *server) GetRekey(c *gin.Context) {
+	state := s.cfg.Node.State()
+	status := rekeyProgress(state)
+	if status.Running {
+		s.writeJSON(c, http.StatusOK, status)
+		return
+	}
+
+	cluster := s.cfg.Node.Cluster(c.Request.Context())
+	status.Members = rekeyMembers(state, cluster)
+	status.Exposed = exposure.List(state, cluster, s.actorName)
+	for id, t := range state.Tokens.All {
+		if t.Name == firstTokenName {
+			status.Replaces = append(status.Replaces, id)
+		}
+	}
+
+	if err := s.tryRekey(c, state, cluster); err != nil {
+		status.Refusal = err.Error()
+	}
+	s.writeJSON(c, http.StatusOK, status)
+}
+
+// StartRekey begins to replace the cluster's keys.
+func (s *server) StartRekey(c *gin.Context, params api.StartRekeyParams) {
+	ch, err := s.readRekey(c, params.IdempotencyKey)
+	if state := s.cfg.Node.State(); err == nil && !state.Requests.Has(ch.Request) {
+		err = checkRekey(state, s.cfg.Node.Cluster(c.Request.Context()))
+	}
+
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.proposeAndRespond(c, http.StatusOK, ch)
+}
+
+// readRekey returns the change that a request to StartRekey asks for.
+func (s *server) readRekey(c *gin.Context, key string) (ch change.Change, err error) {
+	var in api.RekeyStart
+	data, err := readJSON(c, maxSmallBody, &in)
+	if err != nil {
+		return ch, err
+	}
+	if !chosenTokenPattern.MatchString(in.Token) {
+		return ch, apierr.Errorf(apierr.Invalid, "token must be 43 to 200 random ASCII characters without spaces; make one with openssl rand -hex 32")
+	}
+
+	if ch, err = s.newChange(c, "", key, sha256Sum(data)); err != nil { // the state gets the token's hash anyway
+		return ch, err
+	}
+
+	ch.Body, err = s.rekeyBody(c, in)
+	return ch, err
+}
+
+func (s *server) rekeyBody(c *gin.Context, in api.RekeyStart) (change.StartRekey, error) {
+	hash := sha256Sum([]byte(in.Token))
+	token := policy.Token{
+		ID: hex.EncodeToString(hash[:4]), Name: firstTokenName, Hash: hash, Role: policy.RoleAdmin, CreatedBy: c.GetString(actorKey),
+	}
+
+	joinKey, err := s.cfg.Node.SealJoinKey(token.ID, in.Token)
+	return change.StartRekey{Members: in.Members, Token: change.PutToken{Token: token, JoinKey: joinKey}}, err
+}
+
+// tryRekey returns the error that a rekey with all members would get now.
+func (s *server) tryRekey(c *gin.Context, state *policy.State, cluster policy.ClusterStatus) error {
+	if err := checkRekey(state, cluster); err != nil {
+		return err
+	}
+	if cluster.Leader == "" {
+		return apierr.Errorf(apierr.Unavailable, "%s has no leader; see meridian cluster status", cluster.Node)
+	}
+
+	in := api.RekeyStart{Token: rand.Text()}
+	for id := range state.Members.Refs {
+		in.Members = append(in.Members, id)
+	}
+
+	body, err := s.rekeyBody(c, in)
+	if err == nil {
+		_, _, err = s.dryRunOn(state, change.Change{Actor: c.GetString(actorKey), Body: body})
+	}
+	return err
+}
+
+// checkRekey returns an error if the feature level is too low, or a voter is silent. That voter may be the lost node.
+func checkRekey(state *policy.State, cluster policy.ClusterStatus) error {
+	if err := change.CheckFeatureLevel(state, change.StartRekey{}); err != nil {
+		return err
+	}
+	if cluster.Problem != "" {
+		return apierr.Errorf(apierr.Unavailable, "use another node than %s: %s", cluster.Node, cluster.Problem)
+	}
+
+	var silent []string
+	for _, m := range rekeyMembers(state, cluster) {
+		if m.Silent && m.Role == "voter" {
+			silent = append(silent, m.Node)
+		}
+	}
+
+	switch {
+	case len(silent) == 0:
+		return nil
+	case cluster.Leader == "":
+		return apierr.Errorf(apierr.Conflict, "cannot rekey while there is no leader and a voter is silent: %s. Wait until a majority is back, or remove the lost nodes with meridian recover", strings.Join(silent, ", "))
+	}
+	return apierr.Errorf(apierr.Conflict, "cannot rekey while a voter is silent: %s. Wait until it is back, or remove it with meridian cluster remove %s", strings.Join(silent, ", "), silent[0])
+}
+
+// rekeyProgress returns the part of the status that describes the latest rekey.
+func rekeyProgress(state *policy.State) api.RekeyStatus {
+	r := state.Cluster.Rekey
+	if r == nil {
+		return api.RekeyStatus{Pending: []string{}}
+	}
+
+	status := api.RekeyStatus{
+		Generation: r.Generation, Running: r.Running(), Step: string(r.Step), Pending: []string{},
+		StartedBy: r.StartedBy, StartedAt: time.Unix(0, r.StartedAt).UTC(),
+	}
+	if !r.Running() {
+		status.FinishedAt = time.Unix(0, r.FinishedAt).UTC()
+	}
+
+	for _, m := range state.RekeyPending() {
+		status.Pending = append(status.Pending, m.Node)
+	}
+	slices.Sort(status.Pending)
+	return status
+}
+
+// rekeyMembers returns all members, sorted by label.
+func rekeyMembers(state *policy.State, cluster policy.ClusterStatus) (list []api.RekeyMember) {
+	replies := map[string]policy.MemberStatus{}
+	for _, m := range cluster.Members {
+		replies[m.ID] = m
+	}
+
+	for id, m := range state.Members.All {
+		member := api.RekeyMember{Id: id, Node: m.Node, Region: m.Region, Role: "voter", Cluster: m.Cluster, Silent: !replies[id].Reachable}
+		if m.Agent {
+			member.Role = "agent"
+		} else if !m.Voter {
+			member.Role = "non-voter"
+		}
+
+		if b := replies[id].Backups; b != nil {
+			member.TakesBackups = true
+			if b.Current && b.Generation == state.Cluster.Generation() {
+				member.Backup = b.File
+			}
+			if b.Passphrase == policy.PassphraseCluster {
+				member.PassphraseFile = b.PassphraseFile
+			}
+		}
+		list = append(list, member)
+	}
+
+	slices.SortFunc(list, func(a, b api.RekeyMember) int { return strings.Compare(a.Node, b.Node) })
+	return list
+}

@@ -1,0 +1,41 @@
+package web_test
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/feature"
+)
+
+const (
+	rekeyToken   = "0123456789abcdef0123456789abcdef0123456789abcdef"
+	rekeyRequest = `{"members":["id-1","id-2","id-3"],"token":"` + rekeyToken + `"}`
+)
+
+func recordMemberKeys(r *rig) {
+	for id := range r.node.State().Members.Refs {
+		if _, err := r.node.Apply(change.Change{Body: change.PutMemberKey{ID: id, Public: []byte(id)}}); err != nil {
+			r.t.Fatal(err)
+		}
+	}
+}
+
+func TestRekeyRefusals(t *testing.T) {
+	r := newRig(t)
+	recordMemberKeys(r)
+	r.call("POST", "/cluster/rekey", strings.Replace(rekeyRequest, rekeyToken, "short", 1)).wantProblem(422, "invalid")
+	r.call("POST", "/cluster/rekey", strings.Replace(rekeyRequest, `,"id-3"`, "", 1)).wantProblem(409, "conflict")
+
+	r.node.SetUnreachable("ns3", true)
+	if p := r.call("POST", "/cluster/rekey", rekeyRequest).wantProblem(409, "conflict"); !strings.Contains(p.Detail, "cluster remove ns3") {
+		t.Errorf("refusal = %q, want advice to remove ns3", p.Detail)
+	}
+
+	r.node.SetUnreachable("ns3", false)
+	r.node.SetFeature(feature.MemberKeys - 1)
+	r.call("POST", "/cluster/rekey", rekeyRequest)
+	if got := r.node.State().Cluster.Rekey; got != nil {
+		t.Errorf("rekey = %+v, want none", got)
+	}
+}

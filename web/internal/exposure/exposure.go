@@ -1,0 +1,211 @@
+// Package exposure lists what the holder of a lost node still knows after a rekey, or may have made before it.
+package exposure
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/wording"
+	"github.com/meridian-gtm/meridian/policy/zonesign"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// List returns the exposures in the order in which to end them. Access comes first, because an admin could read new
+// keys. actorName returns an actor's name, or "".
+func List(s *policy.State, cluster policy.ClusterStatus, actorName func(string) string) (list []api.Exposure) {
+	always := func(kind, advice string, items []api.ExposedItem) {
+		list = append(list, api.Exposure{Kind: kind, Advice: advice, Items: append([]api.ExposedItem{}, items...)})
+	}
+	add := func(kind, advice string, items []api.ExposedItem) {
+		if len(items) > 0 {
+			always(kind, advice, items)
+		}
+	}
+	origin := func(at int64, actor string) string {
+		if actor == "" {
+			return date(at)
+		}
+		return date(at) + " by " + cmp.Or(actorName(actor), actor)
+	}
+
+	add("member", "Members that have the new keys, or get them when they return. Act if one may be in other hands.", members(s))
+	add("token", "Tokens. Revoke those that were on the node, or that you do not know. If one was an admin's, rekey again.", tokens(s, origin))
+	add("user", "Users. The node had the hashes of their passwords. Remove strangers with meridian user remove.", users(s, origin))
+	add("oidc", "Single sign-on. Check its provider and roles.", oidc(s, origin))
+	always("nameserver", "Take the lost node out of your NS records and the delegation, or it can still answer for your zones.", nameservers(s))
+	add("dnssec", "DNSSEC keys. Replace the DS record at the registrar too; see /docs/zones/dnssec#a-lost-key.", signingKeys(s))
+	add("tsig", "TSIG keys. Give the peers the new secret before you retire the old one.", tsigKeys(s))
+	add("secret", "Secrets. Change each one at the system that accepts it, and store the new value.", secrets(s))
+	add("passphrase", "Hand-written backup passphrases, which open new backups too. Replace each on its node, or in Helm's Secret.", passphrases(cluster))
+	always("certificate", "Revoke and replace any TLS certificate whose key was on the node.", certificates(s))
+	always("change", "If the node ran in other hands, look for changes and receivers that are not yours.", []api.ExposedItem{
+		item("changes", "", "meridian audit --limit 1000"),
+		item("receivers", "", "meridian notify list"),
+	})
+	return list
+}
+
+func item(name, detail string, commands ...string) api.ExposedItem {
+	return api.ExposedItem{Name: name, Detail: detail, Commands: commands}
+}
+
+// command returns a command line that ends with an object's name.
+func command(words, name string) string {
+	if strings.HasPrefix(name, "-") {
+		words += " --"
+	}
+	return "meridian " + words + " " + wording.ShellQuote(name)
+}
+
+func date(clock int64) string {
+	if clock == 0 {
+		return "at an unknown time"
+	}
+	return time.Unix(0, clock).UTC().Format("2006-01-02 15:04:05Z")
+}
+
+func members(s *policy.State) (list []api.ExposedItem) {
+	for _, m := range s.RekeyPending() {
+		list = append(list, item(m.Node, "missed the rekey", command("cluster remove --evict", m.Node), "meridian cluster rekey"))
+	}
+
+	for id, at := range s.Removed.All {
+		if r := s.Cluster.Rekey; r != nil && at > r.StartedAt {
+			list = append(list, item(id, "removed "+date(at)+", after the rekey began", "meridian cluster rekey"))
+		}
+	}
+	return list
+}
+
+// tokens leaves out the token that a rekey replaces, and expired ones.
+func tokens(s *policy.State, origin func(int64, string) string) (list []api.ExposedItem) {
+	for id, t := range s.Tokens.All {
+		r := s.Cluster.Rekey
+		replaced := t.Name == "bootstrap" && (r == nil || t.CreatedAt == r.StartedAt)
+		if !replaced && !t.Expired(s.Clock) {
+			list = append(list, item(t.Name, t.Role+", created "+origin(t.CreatedAt, t.CreatedBy), command("token revoke", id)))
+		}
+	}
+
+	slices.SortStableFunc(list, func(a, b api.ExposedItem) int { return strings.Compare(a.Name, b.Name) })
+	return list
+}
+
+func users(s *policy.State, origin func(int64, string) string) (list []api.ExposedItem) {
+	for name, u := range s.Users.All {
+		detail := fmt.Sprintf("%s, created %s, password set %s", u.Role, origin(u.CreatedAt, u.CreatedBy), date(u.PasswordAt))
+		list = append(list, item(name, detail, command("user passwd", name)))
+	}
+	return list
+}
+
+// oidc takes the date from the audit log, because the settings have none.
+func oidc(s *policy.State, origin func(int64, string) string) []api.ExposedItem {
+	settings := s.Cluster.OIDC
+	if settings == nil {
+		return nil
+	}
+
+	var last auditlog.Entry
+	visit := func(_ string, r auditlog.Record) bool {
+		var e auditlog.Entry
+		if bytes.Contains(r.Entry, []byte("oidc.put")) && json.Unmarshal(r.Entry, &e) == nil && e.Kind == "oidc.put" && e.Refused == "" {
+			last = e
+		}
+		return true
+	}
+	s.AuditKept.All(visit)
+	s.Audit.All(visit)
+
+	detail := "set " + origin(last.Clock, last.Actor)
+	if settings.ClientSecret != nil {
+		detail += "; its client secret is among the secrets"
+	}
+	return []api.ExposedItem{item(settings.Issuer, detail, "meridian oidc show > oidc.yaml", "meridian oidc set -f oidc.yaml")}
+}
+
+func nameservers(s *policy.State) (list []api.ExposedItem) {
+	seen := map[string]bool{}
+	for _, stale := range assess.NameserversOf(s).Stale {
+		name := stale.Name.String()
+		if seen[name] {
+			continue
+		}
+		seen[name] = true
+
+		fix := "meridian zone nameservers"
+		if !stale.To.IsValid() {
+			fix += " --remove " + wording.ShellQuote(name)
+		}
+		list = append(list, item(name, "at "+stale.Host, fix))
+	}
+	return list
+}
+
+func signingKeys(s *policy.State) (list []api.ExposedItem) {
+	visit := func(_ string, signing zonesign.Signing) bool {
+		zone := signing.Zone.String()
+		it := item(zone, "", command("zone key roll --emergency", zone))
+		if slices.ContainsFunc(signing.Keys, func(k zonesign.Key) bool { return k.Role == zonesign.KeyZSK }) {
+			it.Detail = "roll the ZSK once the zone is secure again"
+			it.Commands = append(it.Commands, command("zone key roll --zsk", zone))
+		}
+		if len(signing.Steps) > 0 || signing.Standby {
+			it.Detail = strings.TrimSuffix("its keys are changing already, which may have to finish first; "+it.Detail, "; ")
+		}
+
+		if len(signing.Keys) > 0 {
+			list = append(list, it)
+		}
+		return true
+	}
+
+	s.Signings.All(visit)
+	s.Takeovers.All(visit)
+	return list
+}
+
+func tsigKeys(s *policy.State) (list []api.ExposedItem) {
+	for _, k := range s.TSIGKeys.All {
+		name := k.Name.String()
+		retire := command("tsig retire", name)
+		it := item(name, "secret set "+date(max(k.CreatedAt, k.RolledAt)), command("tsig roll", name), retire)
+		if k.Previous != nil { // the running roll must end first
+			it.Commands = slices.Insert(it.Commands, 0, retire)
+		}
+		list = append(list, it)
+	}
+	return list
+}
+
+func secrets(s *policy.State) (list []api.ExposedItem) {
+	for name := range s.Secrets.Refs {
+		list = append(list, item(name, "", command("secret set", name)))
+	}
+	return list
+}
+
+func passphrases(cluster policy.ClusterStatus) (list []api.ExposedItem) {
+	for _, m := range cluster.Members {
+		if b := m.Backups; b != nil && b.PassphraseFile != "" && b.Passphrase != policy.PassphraseCluster {
+			list = append(list, item(m.Node, "", "head -c 20 /dev/urandom | base64 | sudo tee "+wording.ShellQuote(b.PassphraseFile)))
+		}
+	}
+	return list
+}
+
+func certificates(s *policy.State) (list []api.ExposedItem) {
+	for _, c := range s.Certificates.All {
+		const detail = "the node had its key and the ACME account's; to order another, add a name to acme.names in each node.yaml"
+		list = append(list, item(strings.Join(c.Names, ", "), detail, "sudo systemctl reload meridian"))
+	}
+	return list
+}
