@@ -24,7 +24,7 @@ func clusterCommand(g *cli.GlobalFlags) *cobra.Command {
 		RunE:  func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
 	c.AddCommand(clusterStatusCommand(g), clusterCheckCommand(g), clusterStepDownCommand(g), clusterUpgradeCommand(g),
-		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g), clusterPassphraseCommand(g))
+		clusterConfirmStoppedCommand(g), clusterRemoveCommand(g), clusterPassphraseCommand(g), clusterRekeyCommand(g))
 	return c
 }
 
@@ -86,11 +86,11 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connectio
 }
 
 func clusterRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
-	var yes, force bool
+	var yes, force, evict bool
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "remove NODE",
-		Short: "Permanently remove a stopped node or an agent",
+		Short: "Permanently remove a node or an agent",
 		Long: `Permanently remove a node or an agent, by name or ID. It no longer counts toward the Raft
 quorum or health verdicts. The machine can rejoin with an empty data directory.
 
@@ -100,8 +100,11 @@ the node you are connected to. Agents can be removed while they run.
 The removal is also refused while the node's DNS address answers for your zones, because
 drains would no longer wait for it. Use --force if another server has taken that address.
 
-To go from two voters to one, use meridian recover, because one is no majority of two.`,
-		Example:           "  meridian cluster remove ns3",
+--evict removes a node that still runs, even the leader or one of two voters, unless the
+rest would have no working majority. The node stops serving DNS when it hears of it.
+
+A removed node's disk still holds the cluster's keys. Wipe it, or run meridian cluster rekey.`,
+		Example:           "  meridian cluster remove ns3\n  meridian cluster remove ns3 --evict --reason \"break-in\"",
 		Args:              cli.ExactlyOneArg("NODE", "a cluster member's name or ID, from meridian cluster status"),
 		ValidArgsFunction: cli.CompleteArgs(g, cli.MemberNames),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -113,6 +116,9 @@ To go from two voters to one, use meridian recover, because one is no majority o
 			var params api.RemoveMemberParams
 			if force { // earlier releases reject the parameter
 				params.Force = &force
+			}
+			if evict {
+				params.Evict = &evict
 			}
 
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], &params) }
@@ -133,11 +139,7 @@ To go from two voters to one, use meridian recover, because one is no majority o
 			}
 
 			return cli.SendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
-				isNode := func(m api.MemberStatus) bool { return !m.Agent && !m.Witness && (m.Node == args[0] || m.Id == args[0]) }
-				if i := slices.IndexFunc(status.Members, isNode); i >= 0 {
-					fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
-						"To take it out of them instead: meridian zone nameservers --remove %s\n", status.Members[i].Node)
-				}
+				printAfterRemoval(out, status, args[0])
 				cli.PrintNoUndo(out,
 					"to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
@@ -145,10 +147,25 @@ To go from two voters to one, use meridian recover, because one is no majority o
 	}
 
 	c.Flags().BoolVar(&force, "force", false, "remove the node although its DNS address still answers")
+	c.Flags().BoolVar(&evict, "evict", false, "remove the node although it still runs")
 	dryRun = cli.AddDryRunFlag(c)
 	cli.AddYesFlag(c, &yes)
 	cli.AddReasonFlag(c, g)
 	return c
+}
+
+// printAfterRemoval says what is left to do about a removed node. s is the status from before its removal.
+func printAfterRemoval(out io.Writer, s api.ClusterStatus, name string) {
+	i := slices.IndexFunc(s.Members, func(m api.MemberStatus) bool { return m.Node == name || m.Id == name })
+	if i < 0 || s.Members[i].Agent {
+		return
+	}
+
+	fmt.Fprintln(out, "Its disk still holds the cluster's keys. Wipe it, or run meridian cluster rekey.")
+	if m := s.Members[i]; !m.Witness {
+		fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
+			"To take it out of them instead: meridian zone nameservers --remove %s\n", m.Node)
+	}
 }
 
 // memberRemovalImpact describes the effect of removing a member. It returns "" if there is no such member.
@@ -198,6 +215,12 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 	critical, warnings := splitAlarms(s)
 	printAlarms(w, critical, warnings)
 	printFailureTolerance(w, s)
+
+	for _, a := range s.Alarms {
+		if a.Code == "rekey-running" {
+			fmt.Fprintln(w, a.Text)
+		}
+	}
 
 	if f := s.Feature; f != nil {
 		fmt.Fprintln(w, featureLevelText(*f))

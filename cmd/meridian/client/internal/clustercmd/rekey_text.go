@@ -1,0 +1,91 @@
+package clustercmd
+
+import (
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const rekeyImpact = `This replaces the cluster's CA and keys, the backup passphrase and the admin token bootstrap.
+All sessions end, and existing tokens no longer admit members. It cannot be undone.`
+
+type rekeyStep struct {
+	name policy.RekeyStep
+	text string
+}
+
+var rekeySteps = []rekeyStep{
+	{policy.RekeyMembers, "each member replaces its own key"},
+	{policy.RekeyDistribute, "the nodes fetch the new cluster key"},
+	{policy.RekeySwitch, "the members change to the new CA and cluster key"},
+	{policy.RekeyReseal, "all stored values are sealed anew"},
+}
+
+func printRekeyStep(out io.Writer, i int) {
+	fmt.Fprintf(out, "Step %d of %d, %s: %s.\n", i+1, len(rekeySteps), rekeySteps[i].name, rekeySteps[i].text)
+}
+
+// printRekeyMembers prints who would get the new keys.
+func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
+	if s.Generation > 0 {
+		fmt.Fprintf(out, "The last rekey finished at %s.\n", cli.FormatTime(s.FinishedAt))
+	}
+
+	var rows [][]string
+	for _, m := range s.Members {
+		reached := "yes"
+		if m.Silent {
+			reached = "no"
+		}
+		rows = append(rows, []string{m.Node, cli.OrDash(m.Region), m.Role, m.Cluster, reached})
+	}
+
+	fmt.Fprintln(out, "These members get the new keys, so check that each is yours, and in your hands:")
+	cli.PrintTable(out, []string{"NODE", "REGION", "ROLE", "ADDRESS", "REACHED"}, rows)
+	for _, m := range s.Members {
+		if m.Silent && m.Role != "voter" {
+			fmt.Fprintf(out, "warning: %s is silent, and gets the new keys when it returns. If it may be in other hands, "+
+				"first run meridian cluster remove %[1]s\n", m.Node)
+		}
+	}
+	fmt.Fprintln(out)
+}
+
+// printRekeyBackups says where the new passphrase and the nodes' new backups are.
+func printRekeyBackups(out io.Writer, members []api.RekeyMember) {
+	if i := slices.IndexFunc(members, func(m api.RekeyMember) bool { return m.PassphraseFile != "" }); i >= 0 {
+		fmt.Fprintf(out, "\nThe backup passphrase has changed. Copy it from %s on %s,\nand keep the old one for older backups.\n",
+			members[i].PassphraseFile, members[i].Node)
+	} else {
+		fmt.Fprintln(out, "\nThe cluster's backup passphrase has changed, but no node uses it. Copy it if you run meridian schedule-backups.")
+	}
+
+	for _, m := range members {
+		if m.Backup != "" {
+			fmt.Fprintf(out, "%s wrote the backup %s.\n", m.Node, m.Backup)
+		} else if m.TakesBackups {
+			fmt.Fprintf(out, "warning: %s has not written a new backup yet; see meridian cluster check\n", m.Node)
+		}
+	}
+}
+
+func printExposures(out io.Writer, list []api.Exposure) {
+	fmt.Fprintln(out, "\nA rekey does not replace the following, which a thief still knows or may have made.")
+	for i, e := range list {
+		fmt.Fprintf(out, "\n%d. %s\n", i+1, e.Advice)
+		for _, item := range e.Items {
+			if item.Detail != "" {
+				item.Name += " (" + item.Detail + ")"
+			}
+
+			fmt.Fprintf(out, "   %s\n", item.Name)
+			for _, command := range item.Commands {
+				fmt.Fprintf(out, "     %s\n", command)
+			}
+		}
+	}
+}
