@@ -14,6 +14,7 @@ import (
 	"os/signal"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -122,6 +123,8 @@ type demo struct {
 	token    string
 	out      io.Writer
 	backends [3]demoBackend
+
+	tokenRefused atomic.Bool // the first token no longer works, as after a rekey
 }
 
 // runNode runs node i until ctx is done. The second and third nodes wait for the first one's token.
@@ -219,6 +222,10 @@ func (d *demo) configure(ctx context.Context) error {
 
 	clients := &demoClients{demo: d, token: token, region: map[[2]int]int{}}
 	_ = clients.report(ctx, time.Now().Truncate(time.Second), time.Second) // so that even the first drain has a rate before it
+	if d.tokenRefused.Load() {
+		token = "YOUR-NEW-TOKEN"
+	}
+
 	d.printWelcome(token)
 	clients.run(ctx)
 	return nil
@@ -238,7 +245,7 @@ func (d *demo) request(ctx context.Context, method, url, token, media string, bo
 
 	req.Header.Set("Authorization", "Bearer "+token)
 	req.Header.Set("Content-Type", media)
-	res, err := http.DefaultClient.Do(req)
+	res, err := d.send(req)
 	if err != nil {
 		return err
 	}

@@ -2,7 +2,7 @@ package house
 
 // commandImports has the rules for the packages in cmd, except for the node.
 var commandImports = importRules{
-	"cmd/meridian":                     {"policy/feature", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
+	"cmd/meridian":                     {"policy", "policy/feature", "cmd/meridian/internal/localadmin", "cmd/meridian/node", "cmd/meridian/client", "cmd/meridian/internal/logqueue", "cmd/meridian/internal/manual", "docs", "cmd/meridian/internal/resolver", "cmd/meridian/internal/setup"},
 	"cmd/meridian/externaldns":         {"web/api", "policy", "policy/zonefile"},
 	"cmd/meridian/accesslog":           {},
 	"cmd/meridian/dnscheck":            {"policy", "policy/dnskey", "policy/zonefile", "cmd/meridian/internal/dnsclient"},
