@@ -25,7 +25,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 
 .PHONY: build run ui docs site packages reproducible geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-race test-unprivileged test-replay peers
-.PHONY: fuzz sim sim-clients e2e faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
+.PHONY: fuzz sim sim-clients e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills soak harm real-clients brownouts oceans roles
 
 ##@ Build
@@ -200,6 +200,9 @@ e2e: PEERS += $(E2E_PEERS)
 e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers
 	MERIDIAN_E2E_RUNS=$${MERIDIAN_E2E_RUNS:-30} $(GO) test -count 1 -v -run TestE2E -timeout 180m -p 1 ./cmd/meridian/test/e2e ./cmd/meridian/test/dnssec ./cmd/meridian/test/ttlwindow
 	@if [ -n "$(NPM)" ] && command -v $${CHROMIUM:-chromium} >/dev/null; then cd web/ui && node stories/run.mjs; else echo 'Not installed: npm or chromium. The stories of the UI are skipped (Debian: apt-get install nodejs npm chromium).'; fi
+
+rekey-test: ## rekey real nodes under queries, with the leader killed in each step, and with all nodes restarted in each
+	MERIDIAN_REKEY=all $(GO) test -count 1 -v -run TestRekey -timeout 30m ./cmd/meridian/test/e2e
 
 ui-stories: build web/ui/node_modules/.installed ## a short set of stories of the UI, with a real browser against a real demo (needs npm and chromium)
 	cd web/ui && node stories/run.mjs --short

@@ -164,6 +164,12 @@ func testRollingUpgrade(t *testing.T, old string) {
 		awaitConverged(i)
 	}
 	f.runDocumented(0, []string{finish[0] + " --yes"})
+	harness.Eventually(t, 60*time.Second, "the members record their keys without a restart", func() error {
+		if out, err := f.RunCLI(0, "cluster", "rekey", "--dry-run"); err != nil { // it fails for a member without a key
+			return errors.New(out)
+		}
+		return nil
+	})
 	awaitConverged(0)
 	traffic()
 	awaitConverged(0)
@@ -178,6 +184,13 @@ func testRollingUpgrade(t *testing.T, old string) {
 	if out, err := f.RunCLI(2, "cluster", "status"); err != nil || strings.Contains(out, "meridian cluster upgrade") {
 		t.Errorf("after the upgrade: %v\n%s", err, out)
 	}
+
+	t.Chdir(f.Dir) // for the backup
+	all = f.startClientLoad(0, 1, 2)
+	if out, err := f.RunCLI(0, "cluster", "rekey", "--yes"); err != nil || strings.Contains(out, "missed the rekey") {
+		t.Errorf("a rekey after the upgrade: %v\n%s", err, out)
+	}
+	harness.AssertNoFailedQueries(t, all())
 }
 
 // sendInvalidChanges sends every node changes that regexp, cron and Meridian itself reject when the log is applied.
