@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
 // slowRekey is how long a rekey may run before it is a problem.
@@ -38,4 +39,22 @@ func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
 		return
 	}
 	a.Raise(policy.Alarm{Code: "rekey-running", Severity: policy.SeverityNote, Text: "a rekey is replacing the cluster's keys, and " + step})
+}
+
+// AddRemovedCallers warns of removed members that have called lately. It allows each some time to learn of its removal.
+// clock is the state's clock.
+func AddRemovedCallers(s *policy.State, clock int64, callers []peer.RemovedCaller, a *policy.Alarms) {
+	for _, c := range callers {
+		removedAt, _ := s.Removed.Get(c.ID)
+		age := time.Since(c.At)
+		if removedAt == policy.RemovedByRecovery || age > time.Minute || time.Duration(clock-removedAt)-age < MemberLostAfter {
+			continue
+		}
+
+		advice := "if it is a node in other hands, run meridian cluster rekey"
+		if r := s.Cluster.Rekey; r != nil && r.StartedAt >= removedAt {
+			advice = "the keys that it holds have been replaced"
+		}
+		a.RaiseWarning("removed-calling", "the removed member %s still calls from %s, and is refused. Shut it down and wipe its disk; %s", c.ID, c.From, advice)
+	}
 }

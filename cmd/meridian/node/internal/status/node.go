@@ -108,6 +108,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	svc.Members.AddDeletionAlarm(&a)
 	svc.Members.AddRefusalAlarm(&a)
 	svc.Losses.AddAlarms(&a)
+	alarms.AddRemovedCallers(svc.State(), svc.Clock.Now(), svc.Port.RemovedCallers(), &a)
 
 	stalls := svc.Stalls()
 	stalls.Add(&a)
