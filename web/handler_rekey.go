@@ -36,13 +36,9 @@ func (s *server) GetRekey(c *gin.Context) {
 	cluster := s.cfg.Node.Cluster(c.Request.Context())
 	status.Members = rekeyMembers(state, cluster)
 	status.Exposed = exposure.List(state, cluster, s.actorName)
-	for id, t := range state.Tokens.All {
-		if t.Name == firstTokenName {
-			status.Replaces = append(status.Replaces, id)
-		}
-	}
 
-	if err := s.tryRekey(c, state, cluster); err != nil {
+	var err error
+	if status.Replaces, err = s.tryRekey(c, state, cluster); err != nil {
 		status.Refusal = err.Error()
 	}
 	s.writeJSON(c, http.StatusOK, status)
@@ -91,13 +87,13 @@ func (s *server) rekeyBody(c *gin.Context, in api.RekeyStart) (change.StartRekey
 	return change.StartRekey{Members: in.Members, Token: change.PutToken{Token: token, JoinKey: joinKey}}, err
 }
 
-// tryRekey returns the error that a rekey with all members would get now.
-func (s *server) tryRekey(c *gin.Context, state *policy.State, cluster policy.ClusterStatus) error {
+// tryRekey returns the IDs of the tokens that a rekey with all members would delete now, or its error.
+func (s *server) tryRekey(c *gin.Context, state *policy.State, cluster policy.ClusterStatus) (deleted []string, _ error) {
 	if err := checkRekey(state, cluster); err != nil {
-		return err
+		return nil, err
 	}
 	if cluster.Leader == "" {
-		return apierr.Errorf(apierr.Unavailable, "%s has no leader; see meridian cluster status", cluster.Node)
+		return nil, apierr.Errorf(apierr.Unavailable, "%s has no leader; see meridian cluster status", cluster.Node)
 	}
 
 	in := api.RekeyStart{Token: rand.Text()}
@@ -106,10 +102,21 @@ func (s *server) tryRekey(c *gin.Context, state *policy.State, cluster policy.Cl
 	}
 
 	body, err := s.rekeyBody(c, in)
-	if err == nil {
-		_, _, err = s.dryRunOn(state, change.Change{Actor: c.GetString(actorKey), Body: body})
+	if err != nil {
+		return nil, err
 	}
-	return err
+
+	next, _, err := s.dryRunOn(state, change.Change{Actor: c.GetString(actorKey), Body: body})
+	if err != nil {
+		return nil, err
+	}
+
+	for id, t := range state.Tokens.All {
+		if !next.Tokens.Has(id) && !t.Expired(state.Clock) {
+			deleted = append(deleted, id)
+		}
+	}
+	return deleted, nil
 }
 
 // checkRekey returns an error if the feature level is too low, or a voter is silent. That voter may be the lost node.
@@ -134,7 +141,7 @@ func checkRekey(state *policy.State, cluster policy.ClusterStatus) error {
 	case cluster.Leader == "":
 		return apierr.Errorf(apierr.Conflict, "cannot rekey while there is no leader and a voter is silent: %s. Wait until a majority is back, or remove the lost nodes with meridian recover", strings.Join(silent, ", "))
 	}
-	return apierr.Errorf(apierr.Conflict, "cannot rekey while a voter is silent: %s. Wait until it is back, or remove it with meridian cluster remove %s", strings.Join(silent, ", "), silent[0])
+	return apierr.Errorf(apierr.Conflict, "cannot rekey while a voter is silent: %s. Wait until it is back, or remove it with meridian cluster remove %s --evict", strings.Join(silent, ", "), silent[0])
 }
 
 // rekeyProgress returns the part of the status that describes the latest rekey.

@@ -6598,7 +6598,7 @@ components:
       description: Things of one kind that a rekey does not replace.
       required: [kind, advice, items]
       properties:
-        kind: {type: string, description: '`member`, `token`, `user`, `oidc`, `nameserver`, `dnssec`, `tsig`, `secret`, `passphrase`, `certificate` or `change`.'}
+        kind: {type: string, description: '`member`, `address`, `token`, `user`, `oidc`, `nameserver`, `dnssec`, `tsig`, `secret`, `passphrase`, `certificate` or `change`.'}
         advice: {type: string, description: 'What to do about them, for people.'}
         items: {type: array, items: {$ref: '#/components/schemas/ExposedItem'}, description: Those that the cluster knows of.}
       examples: [{"kind": "secret", "advice": "Change each secret.", "items": [{"name": "db", "commands": ["meridian secret set db"]}]}]

@@ -13,6 +13,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/auditlog"
+	"github.com/meridian-gtm/meridian/policy/impact"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/policy/zonesign"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -36,15 +37,16 @@ func List(s *policy.State, cluster policy.ClusterStatus, actorName func(string) 
 		return date(at) + " by " + cmp.Or(actorName(actor), actor)
 	}
 
-	add("member", "Members that have the new keys, or get them when they return. Act if one may be in other hands.", members(s))
+	add("member", "Members that have the present keys, or get them when they return. Act if one may be in other hands.", members(s))
+	always("address", "Take the lost node's address out of contexts, MERIDIAN_ADDR, Terraform, load balancers and cluster.join.", nil)
 	add("token", "Tokens. Revoke those that were on the node, or that you do not know. If one was an admin's, rekey again.", tokens(s, origin))
-	add("user", "Users. The node had the hashes of their passwords. Remove strangers with meridian user remove.", users(s, origin))
+	add("user", "Users. The node had the hashes of their passwords. Remove strangers, and then rekey again.", users(s, origin))
 	add("oidc", "Single sign-on. Check its provider and roles.", oidc(s, origin))
 	always("nameserver", "Take the lost node out of your NS records and the delegation, or it can still answer for your zones.", nameservers(s))
 	add("dnssec", "DNSSEC keys. Replace the DS record at the registrar too; see /docs/zones/dnssec#a-lost-key.", signingKeys(s))
 	add("tsig", "TSIG keys. Give the peers the new secret before you retire the old one.", tsigKeys(s))
 	add("secret", "Secrets. Change each one at the system that accepts it, and store the new value.", secrets(s))
-	add("passphrase", "Hand-written backup passphrases, which open new backups too. Replace each on its node, or in Helm's Secret.", passphrases(cluster))
+	add("passphrase", "Hand-written backup passphrases. Replace each on its node, and keep the old one for older backups.", passphrases(cluster))
 	always("certificate", "Revoke and replace any TLS certificate whose key was on the node.", certificates(s))
 	always("change", "If the node ran in other hands, look for changes and receivers that are not yours.", []api.ExposedItem{
 		item("changes", "", "meridian audit --limit 1000"),
@@ -79,7 +81,7 @@ func members(s *policy.State) (list []api.ExposedItem) {
 
 	for id, at := range s.Removed.All {
 		if r := s.Cluster.Rekey; r != nil && at > r.StartedAt {
-			list = append(list, item(id, "removed "+date(at)+", after the rekey began", "meridian cluster rekey"))
+			list = append(list, item(id, "removed "+date(at)+", after the last rekey began", "meridian cluster rekey"))
 		}
 	}
 	return list
@@ -117,7 +119,11 @@ func oidc(s *policy.State, origin func(int64, string) string) []api.ExposedItem 
 	var last auditlog.Entry
 	visit := func(_ string, r auditlog.Record) bool {
 		var e auditlog.Entry
-		if bytes.Contains(r.Entry, []byte("oidc.put")) && json.Unmarshal(r.Entry, &e) == nil && e.Kind == "oidc.put" && e.Refused == "" {
+		if !bytes.Contains(r.Entry, []byte("oidc")) || json.Unmarshal(r.Entry, &e) != nil || e.Refused != "" {
+			return true
+		}
+
+		if e.Kind == "oidc.put" || slices.ContainsFunc(e.Edits, func(edit auditlog.Edit) bool { return edit.Object == impact.OIDCObject }) {
 			last = e
 		}
 		return true
@@ -195,9 +201,18 @@ func secrets(s *policy.State) (list []api.ExposedItem) {
 
 func passphrases(cluster policy.ClusterStatus) (list []api.ExposedItem) {
 	for _, m := range cluster.Members {
-		if b := m.Backups; b != nil && b.PassphraseFile != "" && b.Passphrase != policy.PassphraseCluster {
-			list = append(list, item(m.Node, "", "head -c 20 /dev/urandom | base64 | sudo tee "+wording.ShellQuote(b.PassphraseFile)))
+		b := m.Backups
+		if b == nil || (b.Passphrase != policy.PassphraseOwn && b.Passphrase != policy.PassphraseRetired) {
+			continue
 		}
+
+		detail := "the thief can open its new backups too"
+		if b.Passphrase == policy.PassphraseRetired {
+			detail = "it takes no backups until then"
+		}
+
+		file := wording.ShellQuote(b.PassphraseFile)
+		list = append(list, item(m.Node, detail+"; with Helm, change the Secret instead", "sudo cp -p "+file+" "+file+".old", "sudo tee "+file+" < NEW-PASSPHRASE-FILE"))
 	}
 	return list
 }

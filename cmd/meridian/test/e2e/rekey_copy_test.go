@@ -100,6 +100,7 @@ func (d *diskCopy) assertShutOut(l *rekeyLab, result rekeyOutput) {
 
 // assertStartsInVain starts a node from the copy, which must get neither the new state nor the new key.
 func (d *diskCopy) assertStartsInVain(l *rekeyLab) {
+	l.lost.Kill()
 	l.Must(errors.Join(os.RemoveAll(l.lost.DataDir), os.Rename(d.dir, l.lost.DataDir)))
 	l.all.Start(0)
 	harness.Eventually(l.T, time.Minute, "the copy is told of its removal", func() error {

@@ -260,7 +260,7 @@ func (l *rekeyLab) startValidator() {
 
 	file := filepath.Join(l.Dir, "unbound.conf")
 	harness.WriteFile(l.T, file, validating.Replace(harness.UnboundConfig(l.Dir, host, port, servers)))
-	harness.StartDNSServer(l.T, "unbound", l.resolver, "www.example.com.", exec.Command(unbound, "-c", file))
+	harness.StartDNSServer(l.T, "unbound", l.resolver, "www.example.com", exec.Command(unbound, "-c", file))
 }
 
 // validate fails the test unless unbound finds the zone secure.

@@ -50,7 +50,6 @@ func testRekey(t *testing.T, fault func(*rekeyLab), steps []string) {
 		_, err := harness.ReadFileContaining(l.lost.Log.Name(), "no longer serves DNS")
 		return err
 	})
-	l.lost.Kill()
 
 	// A busy machine may keep the test from seeing a step. That step then gets its fault in another rekey.
 	var result rekeyOutput
@@ -79,6 +78,12 @@ func testRekey(t *testing.T, fault func(*rekeyLab), steps []string) {
 	harness.Eventually(t, time.Minute, "the failed region is served again", func() error { return l.checkServed(1, true) })
 	l.awaitProbes()
 	l.validate()
+
+	for _, p := range l.all.Nodes {
+		if bytes.Contains(l.read(p.Log.Name()), []byte("cannot be decrypted")) {
+			t.Errorf("%s was unable to decrypt a value at some time", p.Name)
+		}
+	}
 }
 
 // rekeyOutput is what meridian cluster rekey -o json prints.

@@ -80,7 +80,7 @@ var libraryImports = importRules{
 	"web/internal/origin":       {},
 	"web/internal/limits":       {"web/internal/origin"},
 	"web/internal/apidocs":      {"web/api"},
-	"web/internal/exposure":     {"policy", "policy/assess", "policy/wording", "web/api"},
+	"web/internal/exposure":     {"policy", "policy/assess", "policy/impact", "policy/wording", "web/api"},
 	"web/internal/passwords":    {"policy"},
 	"web/internal/oidcclaims":   {"policy"},
 	"web/internal/auditedits":   {"policy", "policy/change", "policy/document", "policy/zonefile"},

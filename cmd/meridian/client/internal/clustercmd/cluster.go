@@ -85,6 +85,9 @@ func printCanaryWarnings(ctx context.Context, out io.Writer, conn *cli.Connectio
 	}
 }
 
+const evictionCaveat = "A node that is cut off or in other hands may keep answering, and drains no longer wait for it.\n" +
+	"Take it out of your NS records, the delegation and your lists of API addresses now"
+
 func clusterRemoveCommand(g *cli.GlobalFlags) *cobra.Command {
 	var yes, force, evict bool
 	var dryRun *cli.DryRunner
@@ -128,6 +131,9 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 			}
 
 			if impact := memberRemovalImpact(status, args[0]); impact != "" { // for an unknown member, the API's error is better
+				if evict {
+					impact += ". " + evictionCaveat
+				}
 				if done, err := dryRun.Preview(cmd, g, conn, call, impact); done || err != nil {
 					return err
 				}
@@ -140,6 +146,9 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 
 			return cli.SendWrite(cmd, g, call, "Removed "+args[0]+" from the cluster.", func(out io.Writer) {
 				printAfterRemoval(out, status, args[0])
+				if evict {
+					fmt.Fprintln(out, evictionCaveat+".")
+				}
 				cli.PrintNoUndo(out,
 					"to rejoin as a new member, empty its data directory and start it with MERIDIAN_TOKEN")
 			})
@@ -157,7 +166,11 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 // printAfterRemoval says what is left to do about a removed node. s is the status from before its removal.
 func printAfterRemoval(out io.Writer, s api.ClusterStatus, name string) {
 	i := slices.IndexFunc(s.Members, func(m api.MemberStatus) bool { return m.Node == name || m.Id == name })
-	if i < 0 || s.Members[i].Agent {
+	if i < 0 {
+		return
+	}
+	if s.Members[i].Agent {
+		fmt.Fprintln(out, "If it may be in other hands, revoke its token, and change the secrets of its probes.")
 		return
 	}
 

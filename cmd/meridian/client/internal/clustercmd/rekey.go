@@ -37,7 +37,9 @@ DNS, failovers and drains go on. Every member gets the new keys, so first remove
 with meridian cluster remove --evict. The command refuses while a voter is silent.
 
 All sessions end, and existing tokens no longer admit members. The admin token bootstrap is
-replaced. The new one is shown once, and saved in your contexts that had the old one.
+replaced. The new one is shown once, and saved in your contexts that had the old one. With
+-o json it is printed at the end, also after an error or an interrupt. If you lose it, run
+sudo meridian token create on a node.
 
 Nodes with scheduled backups then take one. If none does, the command writes a backup to the
 current directory. It ends by listing what a thief still knows, which --dry-run shows too.
@@ -139,6 +141,7 @@ func (r *rekey) preview() error {
 		fmt.Fprintf(r.out, "A rekey is in the step %q. Without --dry-run, this command would follow it.\n", r.Step)
 	default:
 		printRekeyMembers(r.out, r.RekeyStatus)
+		printRekeyRisks(r.out, r.conn, r.Exposed)
 		fmt.Fprintln(r.out, rekeyImpact)
 		for i := range rekeySteps {
 			printRekeyStep(r.out, i)
@@ -161,6 +164,8 @@ func (r *rekey) run(yes bool) error {
 		if r.Refusal != "" {
 			return errors.New(r.Refusal)
 		}
+
+		printRekeyRisks(r.out, r.conn, r.Exposed)
 		if err := cli.Confirm(r.cmd, yes, rekeyImpact); err != nil {
 			return err
 		}
@@ -172,7 +177,7 @@ func (r *rekey) run(yes bool) error {
 	context.AfterFunc(ctx, stop)
 
 	if r.Running {
-		fmt.Fprintf(r.out, "Following the rekey that began at %s.\n", cli.FormatTime(r.StartedAt))
+		fmt.Fprintf(r.out, "Following the rekey that %s began at %s.\n", r.StartedBy, cli.FormatTime(r.StartedAt))
 	} else if err := r.start(context.WithoutCancel(ctx)); err != nil {
 		return err
 	}
@@ -225,7 +230,8 @@ func (r *rekey) start(ctx context.Context) error {
 	for _, line := range r.conn.ReplaceSavedTokens(replaced, r.Token) {
 		fmt.Fprintln(r.out, line)
 	}
-	fmt.Fprintln(r.out, "With Helm, put the new token into the chart's Secret, or new pods cannot join.")
+	fmt.Fprintln(r.out, "The token in the first node's admin.token no longer works.\n"+
+		"With Helm, put the new one into the chart's Secret, or new pods cannot join. Restart the pods afterwards.")
 	return nil
 }
 

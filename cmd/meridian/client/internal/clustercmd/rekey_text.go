@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
@@ -53,6 +54,28 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 		}
 	}
 	fmt.Fprintln(out)
+}
+
+// printRekeyRisks warns of the ways in which a thief could get the new keys too.
+func printRekeyRisks(out io.Writer, conn *cli.Connection, exposed []api.Exposure) {
+	var admins, addresses []string
+	for _, e := range exposed {
+		for _, item := range e.Items {
+			if (e.Kind == "token" || e.Kind == "user") && strings.HasPrefix(item.Detail, policy.RoleAdmin) {
+				admins = append(admins, e.Kind+" "+item.Name)
+			}
+		}
+	}
+	if len(admins) > 0 {
+		fmt.Fprintf(out, "warning: these admins can still admit a node afterwards, so first replace any that a thief may have: %s\n", strings.Join(admins, ", "))
+	}
+
+	for _, u := range conn.Addresses() {
+		addresses = append(addresses, u.Redacted())
+	}
+	if len(addresses) > 1 {
+		fmt.Fprintf(out, "warning: the new token may be sent to each of these addresses, so none may be a lost node's: %s\n", strings.Join(addresses, ", "))
+	}
 }
 
 // printRekeyBackups says where the new passphrase and the nodes' new backups are.

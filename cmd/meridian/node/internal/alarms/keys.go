@@ -55,6 +55,6 @@ func AddRemovedCallers(s *policy.State, clock int64, callers []peer.RemovedCalle
 		if r := s.Cluster.Rekey; r != nil && r.StartedAt >= removedAt {
 			advice = "the keys that it holds have been replaced"
 		}
-		a.RaiseWarning("removed-calling", "the removed member %s still calls from %s, and is refused. Shut it down and wipe its disk; %s", c.ID, c.From, advice)
+		a.RaiseWarning("removed-calling", "the removed member %s still calls from %s, and is refused. Shut it down and wipe its disk, or block that address; %s", c.ID, c.From, advice)
 	}
 }
