@@ -24,17 +24,17 @@ func recordMemberKeys(r *rig) {
 func TestRekeyRefusals(t *testing.T) {
 	r := newRig(t)
 	recordMemberKeys(r)
-	r.call("POST", "/cluster/rekey", strings.Replace(rekeyRequest, rekeyToken, "short", 1)).wantProblem(422, "invalid")
-	r.call("POST", "/cluster/rekey", strings.Replace(rekeyRequest, `,"id-3"`, "", 1)).wantProblem(409, "conflict")
+	r.send("POST", "/cluster/rekey", strings.Replace(rekeyRequest, rekeyToken, "short", 1)).wantProblem(422, "invalid")
+	r.send("POST", "/cluster/rekey", strings.Replace(rekeyRequest, `,"id-3"`, "", 1)).wantProblem(409, "conflict")
 
 	r.node.SetUnreachable("ns3", true)
-	if p := r.call("POST", "/cluster/rekey", rekeyRequest).wantProblem(409, "conflict"); !strings.Contains(p.Detail, "cluster remove ns3") {
+	if p := r.send("POST", "/cluster/rekey", rekeyRequest).wantProblem(409, "conflict"); !strings.Contains(p.Detail, "cluster remove ns3") {
 		t.Errorf("refusal = %q, want advice to remove ns3", p.Detail)
 	}
 
 	r.node.SetUnreachable("ns3", false)
 	r.node.SetFeature(feature.MemberKeys - 1)
-	r.call("POST", "/cluster/rekey", rekeyRequest)
+	r.send("POST", "/cluster/rekey", rekeyRequest)
 	if got := r.node.State().Cluster.Rekey; got != nil {
 		t.Errorf("rekey = %+v, want none", got)
 	}

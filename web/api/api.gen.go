@@ -4247,7 +4247,7 @@ type Exposure struct {
 	// Items Those that the cluster knows of.
 	Items []ExposedItem `json:"items"`
 
-	// Kind `member`, `token`, `user`, `oidc`, `nameserver`, `dnssec`, `tsig`, `secret`, `passphrase`, `certificate` or `change`.
+	// Kind `member`, `address`, `token`, `user`, `oidc`, `nameserver`, `dnssec`, `tsig`, `secret`, `passphrase`, `certificate` or `change`.
 	Kind string `json:"kind"`
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"encoding/hex"
 	"encoding/json"
 	"log/slog"
 	"net/http"
@@ -27,6 +28,13 @@ func rekeyServer(t *testing.T) (*webtest.Node, string) {
 			t.Fatal(err)
 		}
 	}
+
+	s := node.State().Clone()
+	token, _ := s.Tokens.Get("testtoke")
+	s.Tokens.Delete(token.ID)
+	token.ID = hex.EncodeToString(token.Hash[:4]) // as on a real node
+	s.Tokens.Set(token.ID, token)
+	node.SetState(s)
 
 	api := web.New(web.Config{Node: node, Log: slog.New(slog.DiscardHandler)})
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

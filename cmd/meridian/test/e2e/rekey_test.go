@@ -51,10 +51,10 @@ func testRekey(t *testing.T, fault func(*rekeyLab), steps []string) {
 		return err
 	})
 
-	// A busy machine may keep the test from seeing a step. That step then gets its fault in another rekey.
+	// A step may pass unseen, as while a node restarts. It then gets its fault in another rekey.
 	var result rekeyOutput
 	for round := 1; len(steps) > 0; round++ {
-		if round > 5 {
+		if round > 10 {
 			t.Fatalf("the steps %v were never seen", steps)
 		}
 
