@@ -53,8 +53,10 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 		all.Go(func() {
 			r := &replies[i]
 			r.Member, r.SentAt = m, time.Now()
-			switch silence := c.Silence(m.ID); {
-			case m.ID == c.Self():
+			switch silence, self := c.Silence(m.ID), m.ID == c.Self(); {
+			case self && local == nil: // the caller listed the others before this node had loaded its ID
+				r.Err = apierr.Errorf(apierr.Unavailable, "this node is starting")
+			case self:
 				r.Value, r.Err = local(ctx)
 			case silence > 0 && name != "status":
 				r.Err = apierr.Errorf(apierr.Unavailable, "no contact for %s", units.Duration(silence).Brief())

@@ -162,3 +162,10 @@ func TestStatusWaitsLessForSilentMembers(t *testing.T) {
 		}
 	})
 }
+
+func TestBroadcastToSelfWithoutLocalAnswer(t *testing.T) {
+	c := &Client{Self: func() string { return "m1" }, Silence: func(string) time.Duration { return 0 }}
+	if r := Broadcast[StatusReply](t.Context(), c, []policy.Member{{ID: "m1"}}, time.Second, "status", nil, nil)[0]; r.Err == nil {
+		t.Errorf("reply = %+v, want an error", r)
+	}
+}
