@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // Evict is like RemoveMember, but the member may still run. following has the IDs of the nodes that have just been seen
@@ -44,7 +45,7 @@ func checkMajorityWithout(s *policy.State, leaving policy.Member, following []st
 		}
 	}
 
-	if !leaving.Voter || working > len(missing) {
+	if !leaving.Voter || working >= health.Quorum(working+len(missing)) {
 		return nil
 	}
 	if len(missing) == 0 {
