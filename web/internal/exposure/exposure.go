@@ -206,13 +206,9 @@ func passphrases(cluster policy.ClusterStatus) (list []api.ExposedItem) {
 			continue
 		}
 
-		detail := "the thief can open its new backups too"
-		if b.Passphrase == policy.PassphraseRetired {
-			detail = "it takes no backups until then"
-		}
-
+		const detail = "the thief can open its new backups too; with Helm, change the Secret instead"
 		file := wording.ShellQuote(b.PassphraseFile)
-		list = append(list, item(m.Node, detail+"; with Helm, change the Secret instead", "sudo cp -p "+file+" "+file+".old", "sudo tee "+file+" < NEW-PASSPHRASE-FILE"))
+		list = append(list, item(m.Node, detail, "sudo cp -p "+file+" "+file+".old", "sudo tee "+file+" < NEW-PASSPHRASE-FILE"))
 	}
 	return list
 }
