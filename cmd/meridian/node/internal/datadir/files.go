@@ -1,6 +1,7 @@
 package datadir
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
@@ -121,6 +122,18 @@ func (d *Dir) SetAside(name, suffix string) error {
 func (d *Dir) ReplaceDamaged(name string, data []byte) error {
 	if err := d.SetAside(name, DamagedSuffix); err != nil {
 		return err
+	}
+	return d.Write(name, data)
+}
+
+// Update writes a file unless it has that content already. It sets aside a file that cannot be read.
+func (d *Dir) Update(name string, data []byte) error {
+	saved, err := d.Read(name)
+	if err != nil {
+		return d.ReplaceDamaged(name, data)
+	}
+	if bytes.Equal(saved, data) {
+		return nil
 	}
 	return d.Write(name, data)
 }

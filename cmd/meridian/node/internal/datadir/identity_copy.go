@@ -1,7 +1,6 @@
 package datadir
 
 import (
-	"bytes"
 	"encoding/json"
 
 	"github.com/meridian-gtm/meridian/raftstore/peer"
@@ -32,11 +31,7 @@ func (d *Dir) CopyIdentity(id *peer.Identity) error {
 	if err != nil {
 		return err
 	}
-
-	if saved, _ := d.Read(identityFile); bytes.Equal(saved, data) {
-		return nil
-	}
-	return d.Write(identityFile, data)
+	return d.Update(identityFile, data)
 }
 
 // CopiedIdentity returns the identity in the copy, or nil if that is missing or damaged.

@@ -82,7 +82,7 @@ func (d *Dir) AddKey(key []byte) error {
 func (d *Dir) addKey(key []byte) error {
 	saved, _ := d.Read(spareKeysFile) // an unreadable file is replaced
 	if !bytes.Contains(saved, key) {
-		if err := d.Write(spareKeysFile, slices.Concat(key, saved)); err != nil {
+		if err := d.Update(spareKeysFile, slices.Concat(key, saved)); err != nil {
 			return err
 		}
 	}

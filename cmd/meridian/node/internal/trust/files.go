@@ -33,7 +33,7 @@ func saveRoster(dir *datadir.Dir, r *Roster) error {
 	if err != nil {
 		return err
 	}
-	return dir.Write(datadir.RosterFile, data)
+	return dir.Update(datadir.RosterFile, data)
 }
 
 // SaveJoin saves what the member with the given ID and private key has received by joining.
