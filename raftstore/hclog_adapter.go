@@ -2,9 +2,11 @@ package raftstore
 
 import (
 	"context"
+	"fmt"
 	"io"
 	"log"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -71,8 +73,25 @@ func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
 	}
 	at := l.throttle.level(slogLevel(level), msg)
 	if l.Logger.Enabled(context.Background(), at) {
-		l.Logger.Log(context.Background(), at, "raft: "+msg, args...)
+		l.Logger.Log(context.Background(), at, "raft: "+msg, plainFields(args)...)
 	}
+}
+
+// plainFields makes Raft's keys and values fit a node's log. Log stores reject a line in which a field appears twice, or
+// is an object where other lines have text.
+func plainFields(args []any) []any {
+	args = slices.Clone(args)
+	for i := 0; i+1 < len(args); i += 2 {
+		switch args[i] {
+		case slog.TimeKey, slog.LevelKey, slog.MessageKey, "node":
+			args[i] = fmt.Sprint("raft-", args[i])
+		}
+
+		if v := args[i+1]; slog.AnyValue(v).Kind() == slog.KindAny {
+			args[i+1] = fmt.Sprintf("%+v", v)
+		}
+	}
+	return args
 }
 
 func (l *raftLogger) Trace(msg string, args ...any) { l.Log(hclog.Trace, msg, args...) }

@@ -24,3 +24,14 @@ func TestRepeatedWarningsAreThrottled(t *testing.T) {
 		t.Errorf("logged:\n%s", out.String())
 	}
 }
+
+func TestRaftFieldsFitAJSONLog(t *testing.T) {
+	var out strings.Builder
+	log := newRaftLogger(slog.New(slog.NewJSONHandler(&out, nil)).With("node", "ns1"))
+	log.Warn("failed to contact", "time", "1s", "node", "n1", "peer", struct{ ID string }{"n2"}, "next", 7)
+
+	want := `"node":"ns1","raft-time":"1s","raft-node":"n1","peer":"{ID:n2}","next":7}`
+	if !strings.Contains(out.String(), want) {
+		t.Errorf("the line is %s, want %s", &out, want)
+	}
+}
