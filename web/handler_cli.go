@@ -22,6 +22,9 @@ import (
 // cliSecretPrefix begins the secret of a command line's session.
 const cliSecretPrefix = "mers_"
 
+// electionTime is how long a node without a leader still issues codes, because an election ends before one is typed.
+const electionTime = 5 * time.Second
+
 // cliSessionID returns the ID of the session with a command line's secret. No cookie can hold a zero byte, so that secret
 // never passes for a browser's.
 func cliSessionID(secret string) string { return sessionID("\x00" + secret) }
@@ -50,6 +53,10 @@ func (s *server) BeginCLILogin(c *gin.Context) {
 	}
 	if state.Feature < feature.Leavers {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "meridian login needs feature level %d; use a token until every node is upgraded and an admin has run meridian cluster upgrade", feature.Leavers))
+		return
+	}
+	if s.cfg.Leaderless != nil && s.cfg.Leaderless() > electionTime {
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node has no leader, which logging in needs; use another node, or run sudo meridian status on a node, which needs no login"))
 		return
 	}
 	if !s.logins.newCodes.Allow(origin.LimitKey(c.Request)) {

@@ -210,3 +210,11 @@ func TestCLILoginIsLogged(t *testing.T) {
 		}
 	}
 }
+
+func TestCLILoginWithoutLeader(t *testing.T) {
+	s := newServerWithUser(t)
+	for since, want := range map[time.Duration]int{0: 201, time.Second: 201, time.Minute: 503} {
+		s.cfg.Leaderless = func() time.Duration { return since }
+		newBrowser(t, s).expect(want, "POST", "/auth/cli", "")
+	}
+}

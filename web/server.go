@@ -52,6 +52,8 @@ type Config struct {
 	// names of those that gave none. It may be nil.
 	CallLoginCodes func(ctx context.Context, call any) (replies []json.RawMessage, silent []string)
 
+	Leaderless func() time.Duration // returns for how long the node has had no leader, or 0; may be nil
+
 	BackupKeys BackupKeys // nil if no key or passphrase counts as retired
 
 	Manual http.Handler // serves /docs and the paths below it; may be nil
