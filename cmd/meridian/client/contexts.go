@@ -157,6 +157,8 @@ func viewContext(c cli.Contexts, name string) contextView {
 	v := c.Contexts[name]
 	s := contextView{Name: name, Current: name == c.Current, SavedContext: v, TokenFrom: "nowhere"}
 	switch {
+	case c.HasSession(name):
+		s.TokenFrom = "meridian login"
 	case v.TokenEnv != "":
 		s.TokenFrom = "$" + v.TokenEnv
 	case v.TokenFile != "":

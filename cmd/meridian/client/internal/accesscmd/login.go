@@ -138,7 +138,10 @@ in. If the cluster cannot end it, the command fails, but still deletes it here.`
 			if login.HasSession() {
 				fmt.Fprintf(out, "Logged out of %s.\n", login.Addr())
 			} else {
-				fmt.Fprintf(out, "You are not logged in to %s. For another address, pass --addr or --context.\n", login.Addr())
+				fmt.Fprintf(out, "You are not logged in to %s.\n", login.Addr())
+			}
+			if hint := cli.SessionsHint(); hint != "" {
+				fmt.Fprintln(out, hint)
 			}
 			return nil
 		},

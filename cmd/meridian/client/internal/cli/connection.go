@@ -68,8 +68,7 @@ func (g *GlobalFlags) Connect() (*Connection, error) {
 		return nil, errors.New("--reason must be a single line")
 	}
 	if s.token == "" {
-		return nil, errors.New("no API token: run meridian login, set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint +
-			"\nOn a node, sudo meridian needs no token, unless you give it a network address. meridian demo prints its token at startup")
+		return nil, s.missingToken()
 	}
 
 	g.conn, err = g.newConnection(s)

@@ -89,6 +89,30 @@ func findSession(s connectionSettings) (savedSession, error) {
 	return savedSession{}, nil
 }
 
+// SessionsHint returns a sentence with the flags that select the saved sessions, or "" if there are none.
+func SessionsHint() string {
+	list, _ := readSessions() // it is only a hint
+	if len(list) == 0 {
+		return ""
+	}
+
+	var flags []string
+	for _, v := range list {
+		if v.Context != "" {
+			flags = append(flags, "--context "+ShellQuote(v.Context))
+		} else {
+			flags = append(flags, "--addr "+ShellQuote(v.Addr))
+		}
+	}
+	return "You have a session elsewhere. To select it, add " + strings.Join(flags, " or ")
+}
+
+// HasSession reports whether commands in the named context use a saved session.
+func (c Contexts) HasSession(name string) bool {
+	v, _ := findSession(connectionSettings{context: name, addr: c.Contexts[name].Addr}) // those commands report the error
+	return v.Secret != ""
+}
+
 // editSessions replaces the file of sessions atomically, with mode 0600. It deletes the file if no session is left.
 func editSessions(edit func([]savedSession) []savedSession) error {
 	file, err := sessionsPath()

@@ -48,6 +48,20 @@ func TestSavedSession(t *testing.T) {
 	check("another path", GlobalFlags{Addr: "https://a.test/lab"}, "static")
 	check("a foreign address too", GlobalFlags{Addr: "https://a.test,https://c.test"}, "")
 
+	checkAdvice := func(want string) {
+		t.Helper()
+		if _, err := (&GlobalFlags{Output: "table", context: "lab"}).Connect(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("a context without a token: error %v, want %q", err, want)
+		}
+	}
+	checkAdvice("add --context prod")
+
+	contexts, _, err := ReadContexts()
+	must(err)
+	if prod, lab := contexts.HasSession("prod"), contexts.HasSession("lab"); !prod || lab {
+		t.Errorf("prod has a session: %v, and lab: %v, want only prod", prod, lab)
+	}
+
 	t.Setenv("MERIDIAN_TOKEN", "variable")
 	check("MERIDIAN_TOKEN", GlobalFlags{}, "variable")
 	t.Setenv("MERIDIAN_TOKEN", "")
@@ -64,6 +78,7 @@ func TestSavedSession(t *testing.T) {
 
 	t.Setenv("SUDO_USER", "anna")
 	check("sudo", GlobalFlags{}, "static")
+	checkAdvice("api.sock")
 	if _, err := (&GlobalFlags{Output: "table"}).Login(); err == nil {
 		t.Error("logging in under sudo succeeds, want an error")
 	}

@@ -2,6 +2,7 @@ package cli
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"net/url"
 	"os"
@@ -22,12 +23,17 @@ type connectionSettings struct {
 	contextsFile string
 }
 
+// localNodeAddr returns the address of the socket of this machine's node.
+func localNodeAddr() string {
+	socket := filepath.Join(localadmin.DataDir(localadmin.DefaultConfig), policy.SocketName)
+	return (&url.URL{Scheme: "unix", Path: socket, OmitHost: true}).String()
+}
+
 // useLocalNode makes the caller an admin if it can read a node's data directory. addr is the address that was asked
 // for: a socket, or none for this machine's node. A network address may lead to any cluster, even on loopback.
 func (s *connectionSettings) useLocalNode(addr string) {
 	if addr == "" {
-		socket := filepath.Join(localadmin.DataDir(localadmin.DefaultConfig), policy.SocketName)
-		addr = (&url.URL{Scheme: "unix", Path: socket, OmitHost: true}).String()
+		addr = localNodeAddr()
 	}
 
 	list, err := ParseAddresses(addr)
@@ -105,4 +111,15 @@ func (g *GlobalFlags) resolveSettings() (connectionSettings, error) {
 		s.tokenHint = fmt.Sprintf(" Context %s reads its token from %s, which is empty", s.context, s.saved.TokenEnv)
 	}
 	return s, nil
+}
+
+// missingToken returns the error for settings without a token.
+func (s *connectionSettings) missingToken() error {
+	if underSudo() && s.context != "" && !s.saved.hasToken() {
+		return fmt.Errorf("no API token: context %s has none, and sudo meridian never uses a session; on a node, add --addr %s",
+			s.context, ShellQuote(localNodeAddr()))
+	}
+
+	return errors.New("no API token: run meridian login, set MERIDIAN_TOKEN, pass --token, or save one in a context (meridian context add --help)." + s.tokenHint + "\n" +
+		cmp.Or(SessionsHint(), "On a node, sudo meridian needs no token, unless you give it a network address. meridian demo prints its token at startup"))
 }
