@@ -87,6 +87,16 @@ func TestAccessNotices(t *testing.T) {
 	if !slices.EqualFunc(got, all, func(a, b notification.Notice) bool { return a.ID == b.ID }) {
 		t.Errorf("a node that skips the states between has %+v, want %+v", got, all)
 	}
+
+	s.Cluster.Rekey = &policy.Rekey{Generation: 1, Step: policy.RekeyReseal}
+	old := s
+	apply(change.NextReseal(s, func(string, []byte) []byte { return []byte("resealed") }))
+	apply(change.StepRekey{Generation: 1, To: policy.RekeyDone})
+
+	v, _ := s.Secrets.Get("sso")
+	if got := diffNotices(old, s, nil, nil); len(got) > 0 || string(v.Sealed) != "resealed" {
+		t.Errorf("a rekey leaves the client secret as %q with the notices %+v, want it resealed without any", v.Sealed, got)
+	}
 }
 
 func TestAccessRoutes(t *testing.T) {
