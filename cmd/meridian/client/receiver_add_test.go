@@ -56,6 +56,7 @@ func TestNotifyAddStoresWhatItsDryRunPrints(t *testing.T) {
 	expectLine(t, addr, "secret bind email-password --to other.example.com", "", 1, "smtp.example.com:465")
 	expectLine(t, addr, "notify add slack second --stored-secret slack-url --no-test", "", 0, "Added")
 	expectLine(t, addr, "notify add slack third --stored-secret slack-url --no-test --severity warning", "", 0, "gets no critical events")
+	expectLine(t, addr, "notify add slack security --stored-secret slack-url --no-test --event access", "", 0, "for info notifications")
 }
 
 func TestRefusedNotifyAddLeavesNothing(t *testing.T) {
@@ -84,6 +85,8 @@ func TestRefusedNotifyAddLeavesNothing(t *testing.T) {
 		{"slack --url https://example.com/hunter2", "", "is a secret"},
 		{"slack --to a@example.com", "", "does not apply"},
 		{"slack --severity high", "", "unknown severity"},
+		{"slack --event access,pool", "", "use --severity critical,warning,info"},
+		{"pagerduty --event access", "", "never gets them"},
 		{"slack taken", "https://example.com/hunter2", "already a secret"},
 		{"slack", "https://example.com/hunter2", "with --dry-run"},
 		{email, "", "needs --to"},

@@ -66,7 +66,7 @@ Exits with 2 if the receiver was added but the test failed.`,
 				return err
 			}
 
-			if !slices.Contains(r.Route.Severities, notification.Critical) {
+			if !slices.Contains(r.Route.Severities, notification.Critical) && !r.onlyAccess() {
 				fmt.Fprintf(cmd.ErrOrStderr(), "Warning: %s gets no critical events, such as a failed pool. To include them, use --severity critical,%s\n",
 					r.Name, strings.Join(r.Route.Severities, ","))
 			}

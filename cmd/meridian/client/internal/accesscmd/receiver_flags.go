@@ -83,7 +83,7 @@ func (f *receiverFlags) add(c *cobra.Command) {
 	flags.StringVar(&f.url, "url", "", "URL of a webhook or Alertmanager, or another events URL for PagerDuty")
 	flags.StringVar(&f.secretFile, "secret-file", "", "read the secret from this file (- for standard input)")
 	flags.StringVar(&f.stored, "stored-secret", "", "use the secret that the cluster already has under this name")
-	flags.StringSliceVar(&f.route.Severities, "severity", nil, "any of critical, warning and info (default: critical,warning; pagerduty: critical)")
+	flags.StringSliceVar(&f.route.Severities, "severity", nil, "any of critical, warning and info (default: critical,warning; pagerduty: critical; --event access: info)")
 	flags.StringSliceVar(&f.route.Events, "event", nil, "send only these events, such as region,service (default: all)")
 	c.MarkFlagsMutuallyExclusive("secret-file", "stored-secret")
 
@@ -154,10 +154,31 @@ func (f *receiverFlags) build(k receiverKind, name string) (r newReceiver, err e
 	}
 
 	r.Name, r.Route = name, &f.route
+	if r.onlyAccess() {
+		severities = []string{notification.Info}
+	}
 	if len(r.Route.Severities) == 0 {
 		r.Route.Severities = severities
 	}
-	return r, r.validate()
+	return r, cmp.Or(r.validate(), r.checkAccessRoute())
+}
+
+// onlyAccess reports whether the receiver asks for access events alone.
+func (r *newReceiver) onlyAccess() bool {
+	return slices.Equal(r.Route.Events, []string{notification.EventAccess})
+}
+
+// checkAccessRoute returns an error if the receiver asks for access events, but would never get one.
+func (r *newReceiver) checkAccessRoute() error {
+	switch {
+	case !slices.Contains(r.Route.Events, notification.EventAccess):
+	case r.PagerDuty != nil:
+		return errors.New("access events page nobody, so PagerDuty never gets them; send them to a chat, an email address or a webhook")
+	case !slices.Contains(r.Route.Severities, notification.Info):
+		return fmt.Errorf("access events have the severity info, so %s would get none; use --severity %s,info, or give them a receiver of their own",
+			r.Name, strings.Join(r.Route.Severities, ","))
+	}
+	return nil
 }
 
 // integrationKey matches PagerDuty's keys.
