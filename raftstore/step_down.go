@@ -27,6 +27,7 @@ const (
 	maxReportAge   = 10 * time.Second // of a successor's linkReport; few replies cross a bad link
 	lateHandover   = 10 * time.Second // for which a handover that timed out may still take effect
 	importPause    = 10 * time.Second // after a chunk of a large change, which may have filled the links
+	rekeyPause     = 30 * time.Second // after the start of a rekey, whose new connections make calls late
 )
 
 // successor is a voter that has caught up, and so could take over.
@@ -109,6 +110,12 @@ func importing(state *policy.State, now int64) bool {
 	return false
 }
 
+// reconnecting reports whether, at the given state clock, a rekey may be the cause of late calls.
+func reconnecting(state *policy.State, now int64) bool {
+	r := state.Cluster.Rekey
+	return r != nil && now-r.StartedAt < int64(rekeyPause)
+}
+
 // A failedHandover records an attempt to hand over to a voter. Raft refuses all changes for as long as a handover waits
 // for a stalled connection, so the voter is tried again only once its connections have recovered.
 type failedHandover struct {
@@ -155,7 +162,10 @@ func (s *Store) reasonToStepAside(inst *instance, failed map[string]failedHandov
 // betterLeader returns the voter that this leader should hand over to because its links lose packets, if there is
 // one. failed is keyed by server ID.
 func (s *Store) betterLeader(failed map[string]failedHandover) (successor, bool) {
-	if majorityLate(s.links.lateCalls()) < badLink || s.steppedAsideRecently() || importing(s.State(), s.Clock()) {
+	if majorityLate(s.links.lateCalls()) < badLink || s.steppedAsideRecently() {
+		return successor{}, false
+	}
+	if importing(s.State(), s.Clock()) || reconnecting(s.State(), s.Clock()) {
 		return successor{}, false
 	}
 

@@ -149,3 +149,19 @@ func TestStepDown(t *testing.T) {
 		}
 	})
 }
+
+func TestRekeyExcusesLateCallsBriefly(t *testing.T) {
+	const start = int64(time.Hour)
+	s := policy.NewState()
+	if reconnecting(s, start) {
+		t.Error("late calls are excused without a rekey")
+	}
+
+	s.Cluster.Rekey = &policy.Rekey{Step: policy.RekeyMembers, StartedAt: start}
+	if !reconnecting(s, start+int64(linkWindow*linkInterval)) {
+		t.Error("late calls count at the start of a rekey")
+	}
+	if reconnecting(s, start+int64(time.Minute)) {
+		t.Error("a stalled rekey keeps a leader with bad links")
+	}
+}

@@ -85,6 +85,7 @@ func New(cfg Config) (*Port, error) {
 	p.streams = newStreams(p)
 	p.calls.init(p)
 	p.join.init()
+	p.Handle(callClaim, p.streams.handleClaim)
 	return p, nil
 }
 

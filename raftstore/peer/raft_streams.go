@@ -134,12 +134,13 @@ func (s *Streams) offer(ctx context.Context, conn *tls.Conn) {
 // add registers a stream. If the streams are cut or the other end is now refused, it closes the connection and returns nil.
 func (s *Streams) add(conn *tls.Conn, accepted bool) *stream {
 	other, err := credentialsOf(conn.ConnectionState(), s.port.Identity().ClusterID)
-	c := &stream{Conn: withCompression(conn), socket: conn.NetConn(), owner: s, other: other, accepted: accepted}
+	binding, bindingErr := channelBinding(conn.ConnectionState())
+	c := &stream{Conn: withCompression(conn), socket: conn.NetConn(), owner: s, other: other, binding: binding, accepted: accepted}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if err != nil || s.connected.Err() != nil || s.port.verdict(other) == KeyRefused {
+	if err != nil || bindingErr != nil || s.connected.Err() != nil || s.port.verdict(other) == KeyRefused {
 		c.abort()
 		return nil
 	}
@@ -152,7 +153,8 @@ type stream struct {
 	net.Conn
 	socket    net.Conn // below TLS
 	owner     *Streams
-	other     Credentials
+	other     Credentials // guarded by owner.mu
+	binding   string
 	accepted  bool
 	inMessage bool // a request has begun and is unanswered; only for accepted streams, which one goroutine uses
 	timer     *time.Timer

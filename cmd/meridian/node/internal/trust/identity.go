@@ -76,8 +76,26 @@ func (k *Keeper) updateIdentity(ctx context.Context, source string) error {
 		return nil
 	}
 
+	if recorded.Public != nil && !bytes.Equal(recorded.Public, k.Port.Identity().PublicKey()) {
+		k.claimStreams(ctx, r)
+	}
+
 	k.polls.urgent.Store(true) // to see the result
 	return k.call(ctx, source, CallRecord, progress, nil)
+}
+
+// claimStreams keeps the member's Raft streams from being closed when its new key is recorded.
+func (k *Keeper) claimStreams(ctx context.Context, r *Roster) {
+	var addrs []string
+	for id, e := range r.Members {
+		if e.Address != "" && id != k.Port.Identity().NodeID {
+			addrs = append(addrs, e.Address)
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	k.Port.Streams().Claim(ctx, addrs)
 }
 
 // progress returns the recorded progress with what the member has done since.
