@@ -208,7 +208,7 @@ func passphrases(cluster policy.ClusterStatus) (list []api.ExposedItem) {
 
 		const detail = "the thief can open its new backups too; with Helm, change the Secret instead"
 		file := wording.ShellQuote(b.PassphraseFile)
-		list = append(list, item(m.Node, detail, "sudo cp -p "+file+" "+file+".old", "sudo tee "+file+" < NEW-PASSPHRASE-FILE"))
+		list = append(list, item(m.Node, detail, "sudo cp -p "+file+" "+file+".old", "sudo tee "+file+" < NEW-PASSPHRASE-FILE > /dev/null"))
 	}
 	return list
 }

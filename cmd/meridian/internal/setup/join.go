@@ -222,7 +222,7 @@ func (m *machine) explainJoin(err error, token joinToken) error {
 	case errors.Is(err, node.ErrNotCalled):
 		return fmt.Errorf("%w\nOpen %s (TCP) to them, or check --public-address, and run this again", err, m.cfg.Cluster.Advertise)
 	case apierr.KindOf(err) == apierr.Invalid:
-		return fmt.Errorf("%w\nIf the token has expired or was revoked, %s", err, newTokenHint)
+		return fmt.Errorf("%w\nIf the token has expired, was revoked or is from before a rekey, %s", err, newTokenHint)
 	case apierr.KindOf(err) == apierr.Conflict && m.cfg.Witness: // the cause may be the feature level
 		return fmt.Errorf("%w\nIf the name %s is taken, pass another with --name", err, m.cfg.Node)
 	case apierr.KindOf(err) == apierr.Conflict:

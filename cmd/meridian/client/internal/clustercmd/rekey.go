@@ -192,6 +192,9 @@ func (r *rekey) run(yes bool) error {
 	if !r.structured {
 		printExposures(r.out, r.Exposed)
 	}
+	if !r.structured && r.Token != "" { // the list may fill many screens
+		fmt.Fprintln(r.out, "\nFirst store the new admin token and copy the backup passphrase; see above this list.")
+	}
 	return nil
 }
 
