@@ -163,6 +163,23 @@ type forceExpeller interface {
 type evicter interface {
 	// Evict is like Expel, but the member may still run. With force, it may be the last one that serves DNS.
 	Evict(ctx context.Context, label string, force bool, c change.Change) (policy.Outcome, error)
+	// CheckEviction returns the error with which Evict would refuse now.
+	CheckEviction(ctx context.Context, label string, force bool) error
+}
+
+// previewEviction responds with whether a member could be evicted now.
+func (s *server) previewEviction(c *gin.Context, label string, evict, force bool) {
+	node, ok := s.cfg.Node.(evicter)
+	if !ok || !evict {
+		s.writeError(c, apierr.Errorf(apierr.Invalid, "this node cannot check that removal in advance; dryRun needs evict"))
+		return
+	}
+
+	if err := node.CheckEviction(c.Request.Context(), label, force); err != nil {
+		s.writeError(c, err)
+		return
+	}
+	c.Status(http.StatusNoContent)
 }
 
 // RemoveMember permanently removes a member from the cluster.
@@ -173,12 +190,18 @@ func (s *server) RemoveMember(c *gin.Context, label string, params api.RemoveMem
 		return
 	}
 
-	expel := s.cfg.Node.Expel
 	force := params.Force != nil && *params.Force
+	evict := params.Evict != nil && *params.Evict
+	if params.DryRun != nil && *params.DryRun {
+		s.previewEviction(c, label, evict, force)
+		return
+	}
+
+	expel := s.cfg.Node.Expel
 	if node, ok := s.cfg.Node.(forceExpeller); ok && force {
 		expel = node.ForceExpel
 	}
-	if node, ok := s.cfg.Node.(evicter); ok && params.Evict != nil && *params.Evict {
+	if node, ok := s.cfg.Node.(evicter); ok && evict {
 		expel = func(ctx context.Context, label string, ch change.Change) (policy.Outcome, error) {
 			return node.Evict(ctx, label, force, ch)
 		}

@@ -35,6 +35,7 @@ func (s *server) GetRekey(c *gin.Context) {
 
 	cluster := s.cfg.Node.Cluster(c.Request.Context())
 	status.Members = rekeyMembers(state, cluster)
+	status.LeftOut = countLeftOut(state)
 	status.Exposed = exposure.List(state, cluster, s.actorName)
 
 	var err error
@@ -195,4 +196,17 @@ func rekeyMembers(state *policy.State, cluster policy.ClusterStatus) (list []api
 
 	slices.SortFunc(list, func(a, b api.RekeyMember) int { return strings.Compare(a.Node, b.Node) })
 	return list
+}
+
+// countLeftOut returns how many nodes may still rejoin after a recovery. One that has rejoined has kept its key.
+func countLeftOut(state *policy.State) int {
+	keys := map[string]bool{}
+	for _, key := range state.Cluster.MemberKeys {
+		keys[string(key.Public)] = true
+	}
+
+	for id := range state.Members.Refs {
+		delete(keys, string(state.Cluster.MemberKeys[id].Public))
+	}
+	return len(keys)
 }

@@ -39,3 +39,12 @@ func TestRekeyRefusals(t *testing.T) {
 		t.Errorf("rekey = %+v, want none", got)
 	}
 }
+
+func TestDryRunRemovesNoMember(t *testing.T) {
+	r := newRig(t)
+	r.node.SetUnreachable("ns3", true)
+	r.send("DELETE", "/cluster/members/ns3?dryRun=true", "").wantProblem(422, "invalid")
+	if !r.node.State().Members.Has("id-3") {
+		t.Error("ns3 was removed")
+	}
+}

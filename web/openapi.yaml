@@ -3024,12 +3024,14 @@ paths:
         Its ID can never rejoin, but the machine can join again with an empty data directory.
       parameters:
         - {name: node, in: path, required: true, description: The member's label or ID., schema: {type: string}, example: ns3}
+        - {name: dryRun, in: query, description: 'With `evict`, only check whether the member could be removed now.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
         - {name: evict, in: query, description: 'Remove the node although it still runs, unless the other voters would have no working majority.', schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
         - {name: force, in: query, description: Remove the node although its DNS address still answers., schema: {type: boolean, default: false, x-go-type-skip-optional-pointer: false}, example: false}
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
       responses:
         '200': {$ref: '#/components/responses/Written'}
+        '204': {description: The dry run found no obstacle.}
         default: {$ref: '#/components/responses/Refused'}
   /events:
     get:
@@ -6574,6 +6576,7 @@ components:
         finishedAt: {type: string, format: date-time, description: When it finished.}
         pending: {type: array, items: {type: string}, description: The members that have not done their part yet. A silent one gets the new keys when it returns.}
         members: {type: array, items: {$ref: '#/components/schemas/RekeyMember'}, description: The members that get the new keys.}
+        leftOut: {type: integer, description: How many nodes have not rejoined since a recovery. The next rekey removes them.}
         refusal: {type: string, description: Why no rekey can start now.}
         replaces: {type: array, items: {type: string}, description: The IDs of the tokens that the next rekey would delete.}
         exposed: {type: array, items: {$ref: '#/components/schemas/Exposure'}, description: What the holder of a lost node still knows or may have made.}

@@ -134,7 +134,7 @@ var queryParameters = map[string][]string{
 	"GET /revisions/:revision":           {"from"},
 	"POST /revisions/:revision/rollback": {"dryRun", "force"},
 	"POST /revisions/:revision/undo":     {"dryRun", "force"},
-	"DELETE /cluster/members/:node":      {"evict", "force"},
+	"DELETE /cluster/members/:node":      {"dryRun", "evict", "force"},
 	"POST /backup":                       {"history"},
 	"POST /restore":                      {"dryRun", "access", "skipAccess", "controls", "force"},
 	"GET /audit":                         {"actor", "object", "kind", "request", "since", "until", "refused", "before", "limit"},

@@ -7477,6 +7477,9 @@ type RekeyStatus struct {
 	// Generation How many rekeys have been started.
 	Generation int `json:"generation"`
 
+	// LeftOut How many nodes have not rejoined since a recovery. The next rekey removes them.
+	LeftOut int `json:"leftOut,omitempty,omitzero"`
+
 	// Members The members that get the new keys.
 	Members []RekeyMember `json:"members,omitempty,omitzero"`
 
@@ -11461,6 +11464,9 @@ type KeepFormerAddressParams struct {
 
 // RemoveMemberParams defines parameters for RemoveMember.
 type RemoveMemberParams struct {
+	// DryRun With `evict`, only check whether the member could be removed now.
+	DryRun *bool `form:"dryRun,omitempty" json:"dryRun,omitempty"`
+
 	// Evict Remove the node although it still runs, unless the other voters would have no working majority.
 	Evict *bool `form:"evict,omitempty" json:"evict,omitempty"`
 
@@ -23433,6 +23439,18 @@ func NewRemoveMemberRequest(server string, node string, params *RemoveMemberPara
 		// styled parameters, preserving literal commas as delimiters
 		// per the OpenAPI spec (e.g. "color=blue,black,brown").
 		var rawQueryFragments []string
+
+		if params.DryRun != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "dryRun", *params.DryRun, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
+			}
+
+		}
 
 		if params.Evict != nil {
 

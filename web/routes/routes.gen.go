@@ -1573,6 +1573,14 @@ func (siw *ServerInterfaceWrapper) RemoveMember(c *gin.Context) {
 	// Parameter object where we will unmarshal all parameters from the context
 	var params RemoveMemberParams
 
+	// ------------- Optional query parameter "dryRun" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "dryRun", c.Request.URL.Query(), &params.DryRun, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter dryRun: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	// ------------- Optional query parameter "evict" -------------
 
 	err = runtime.BindQueryParameterWithOptions("form", true, false, "evict", c.Request.URL.Query(), &params.Evict, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})

@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"log/slog"
+	"maps"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -119,5 +120,18 @@ func TestRekeyListsWorkingCommands(t *testing.T) {
 
 	for _, m := range regexp.MustCompile(`(?m)^ +meridian (.*)`).FindAllStringSubmatch(out, -1) {
 		run(m[1] + " -y")
+	}
+}
+
+func TestRekeyWarnsOfNodesLeftOut(t *testing.T) {
+	node, addr := rekeyServer(t)
+	s := node.State().Clone()
+	s.Cluster.MemberKeys = maps.Clone(s.Cluster.MemberKeys)
+	s.Cluster.MemberKeys["rejoined"] = s.Cluster.MemberKeys["id-2"]
+	s.Cluster.MemberKeys["absent"] = policy.MemberKey{Public: []byte("absent")}
+	node.SetState(s)
+
+	if out, _ := runLine(t, addr, "cluster rekey --dry-run", ""); !strings.Contains(out, "removes 1 node that") {
+		t.Errorf("want a warning about one node:\n%s", out)
 	}
 }

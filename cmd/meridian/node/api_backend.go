@@ -127,6 +127,11 @@ func (n *Node) Evict(ctx context.Context, label string, force bool, c change.Cha
 	return n.members.Evict(ctx, label, force, n.status.Following(ctx), c)
 }
 
+// CheckEviction returns the error with which Evict would refuse now.
+func (n *Node) CheckEviction(ctx context.Context, label string, force bool) error {
+	return n.members.CheckEviction(label, force, n.status.Following(ctx))
+}
+
 // StopConfirmation returns the change which states that some nodes are off, or an error if one of them is seen to run.
 func (n *Node) StopConfirmation(ctx context.Context, names []string) (change.ConfirmStopped, error) {
 	return n.stops.Confirmation(ctx, names)

@@ -45,6 +45,7 @@ func testRekey(t *testing.T, fault func(*rekeyLab), steps []string) {
 	disk := l.copyDisk()
 	l.startQueries()
 
+	l.must("cluster", "remove", l.lost.Name, "--evict", "--dry-run") // if it removed the node, the next line would fail
 	l.must("cluster", "remove", l.lost.Name, "--evict", "--yes")
 	harness.Eventually(t, time.Minute, "the evicted node stops serving", func() error {
 		_, err := harness.ReadFileContaining(l.lost.Log.Name(), "no longer serves DNS")

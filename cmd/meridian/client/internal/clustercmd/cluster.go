@@ -122,6 +122,12 @@ A removed node's disk still holds the cluster's keys. Wipe it, or run meridian c
 			}
 			if evict {
 				params.Evict = &evict
+				dryRun.Validate = func() error {
+					preview := params
+					preview.DryRun = new(true)
+					_, err := cli.ReadResponse(conn.RemoveMember(cmd.Context(), args[0], &preview))
+					return err
+				}
 			}
 
 			call := func() (*http.Response, error) { return conn.RemoveMember(cmd.Context(), args[0], &params) }

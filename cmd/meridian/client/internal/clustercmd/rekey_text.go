@@ -53,6 +53,11 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 				"first run meridian cluster remove %[1]s\n", m.Node)
 		}
 	}
+
+	if s.LeftOut > 0 {
+		fmt.Fprintf(out, "warning: the rekey removes %s that did not rejoin after meridian recover. Such a node stops serving DNS\n"+
+			"when it returns, and must join with an empty data directory. First wait for any that you want to keep.\n", cli.CountText(s.LeftOut, "node"))
+	}
 	fmt.Fprintln(out)
 }
 

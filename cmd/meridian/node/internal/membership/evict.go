@@ -14,11 +14,8 @@ import (
 // Evict is like RemoveMember, but the member may still run. following has the IDs of the nodes that have just been seen
 // to follow a leader.
 func (m *Manager) Evict(ctx context.Context, label string, force bool, following []string, c change.Change) (policy.Outcome, error) {
-	member, err := m.removable(label, force)
+	member, err := m.evictable(label, force, following)
 	if err != nil {
-		return policy.Outcome{}, err
-	}
-	if err := checkMajorityWithout(m.State(), member, following); err != nil {
 		return policy.Outcome{}, err
 	}
 
@@ -29,6 +26,24 @@ func (m *Manager) Evict(ctx context.Context, label string, force bool, following
 		}
 	}
 	return m.remove(ctx, member, c)
+}
+
+// CheckEviction returns the error with which Evict would refuse now.
+func (m *Manager) CheckEviction(label string, force bool, following []string) error {
+	_, err := m.evictable(label, force, following)
+	if err == nil && len(following) == 0 {
+		return apierr.Errorf(apierr.Conflict, "cannot remove %s while there is no leader; see meridian cluster status", label)
+	}
+	return err
+}
+
+// evictable returns the member with the given label or ID, unless it may not be evicted.
+func (m *Manager) evictable(label string, force bool, following []string) (policy.Member, error) {
+	member, err := m.removable(label, force)
+	if err != nil {
+		return member, err
+	}
+	return member, checkMajorityWithout(m.State(), member, following)
 }
 
 // checkMajorityWithout returns an error if a voter may not leave, because too few of the others are following.
