@@ -17,6 +17,9 @@ const (
 	tokenUseInterval      = 12 * time.Hour
 )
 
+// FirstTokenName names the admin token with which a cluster starts. A node's disk may hold it, so a rekey replaces it.
+const FirstTokenName = "bootstrap"
+
 // Token is an API credential. Only a hash of its 256 random bits is kept.
 type Token struct {
 	ID        string `json:"id"`             // the first characters of the hash

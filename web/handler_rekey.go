@@ -18,9 +18,6 @@ import (
 	"github.com/meridian-gtm/meridian/web/internal/exposure"
 )
 
-// firstTokenName names the admin token that a node's disk may hold, and so the one that a rekey replaces.
-const firstTokenName = "bootstrap"
-
 // chosenTokenPattern matches text that is long enough to hold 256 bits.
 var chosenTokenPattern = regexp.MustCompile(`^[!-~]{43,200}$`)
 
@@ -81,7 +78,7 @@ func (s *server) readRekey(c *gin.Context, key string) (ch change.Change, err er
 func (s *server) rekeyBody(c *gin.Context, in api.RekeyStart) (change.StartRekey, error) {
 	hash := sha256Sum([]byte(in.Token))
 	token := policy.Token{
-		ID: hex.EncodeToString(hash[:4]), Name: firstTokenName, Hash: hash, Role: policy.RoleAdmin, CreatedBy: c.GetString(actorKey),
+		ID: hex.EncodeToString(hash[:4]), Name: policy.FirstTokenName, Hash: hash, Role: policy.RoleAdmin, CreatedBy: c.GetString(actorKey),
 	}
 
 	joinKey, err := s.cfg.Node.SealJoinKey(token.ID, in.Token)

@@ -9,7 +9,6 @@ import (
 )
 
 const (
-	firstTokenName = "bootstrap"
 	restoredSuffix = "-restored"
 	maxRenamedStem = 48 // leaves room in a label for the suffix and a number
 )
@@ -32,7 +31,7 @@ func (tx *txn) restoreTokens(from *policy.State) {
 		if tx.Tokens.Has(id) || t.Forgotten(tx.Clock) {
 			continue
 		}
-		if rekeyed && wasNamed(t, firstTokenName) {
+		if rekeyed && wasNamed(t, policy.FirstTokenName) {
 			tx.warnf("the backup's token %s is not restored, because a rekey has replaced it", t.Name)
 			continue
 		}

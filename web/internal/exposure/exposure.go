@@ -91,7 +91,7 @@ func members(s *policy.State) (list []api.ExposedItem) {
 func tokens(s *policy.State, origin func(int64, string) string) (list []api.ExposedItem) {
 	for id, t := range s.Tokens.All {
 		r := s.Cluster.Rekey
-		replaced := t.Name == "bootstrap" && (r == nil || t.CreatedAt == r.StartedAt)
+		replaced := t.Name == policy.FirstTokenName && (r == nil || t.CreatedAt == r.StartedAt)
 		if !replaced && !t.Expired(s.Clock) {
 			list = append(list, item(t.Name, t.Role+", created "+origin(t.CreatedAt, t.CreatedBy), command("token revoke", id)))
 		}

@@ -224,5 +224,5 @@ func newAdminToken(given string) (token string, record policy.Token, err error) 
 		return "", policy.Token{}, fmt.Errorf("MERIDIAN_TOKEN is too short (%d characters) or contains whitespace; use at least 8 characters, ideally 32 random ones (openssl rand -hex 32)", len(token))
 	}
 	hash := sha256.Sum256([]byte(token))
-	return token, policy.Token{ID: hex.EncodeToString(hash[:4]), Name: "bootstrap", Hash: hash[:], Role: policy.RoleAdmin}, nil
+	return token, policy.Token{ID: hex.EncodeToString(hash[:4]), Name: policy.FirstTokenName, Hash: hash[:], Role: policy.RoleAdmin}, nil
 }
