@@ -19,6 +19,8 @@ type Credentials struct {
 	// Keys holds its public key, and then the keys that it has replaced, each of which has endorsed the one before it in
 	// this list. They are in DER, as SubjectPublicKeyInfo.
 	Keys [][]byte
+	// Sponsors vouch for it to members that have not heard of its admission.
+	Sponsors []Sponsor
 
 	certificate *x509.Certificate
 }
@@ -51,7 +53,9 @@ func credentialsOf(cs tls.ConnectionState, clusterID string) (Credentials, error
 	if err != nil {
 		return Credentials{}, err
 	}
-	return Credentials{ID: id, Agent: agent, Keys: endorsedKeys(leaf, cs.PeerCertificates[1:]), certificate: leaf}, nil
+
+	keys, sponsors := readChain(leaf, cs.PeerCertificates[1:])
+	return Credentials{ID: id, Agent: agent, Keys: keys, Sponsors: sponsors, certificate: leaf}, nil
 }
 
 // KeyVerdict is the result of comparing credentials with the members' recorded keys.

@@ -1,6 +1,8 @@
 package peer
 
 import (
+	"crypto/x509"
+	"reflect"
 	"slices"
 	"sync/atomic"
 	"testing"
@@ -121,5 +123,29 @@ func TestRemovedKeyIsTold(t *testing.T) {
 	}
 	if got := judge.RemovedCallers(); len(got) != 1 || got[0].ID != "n2" || !got[0].From.IsLoopback() {
 		t.Errorf("RemovedCallers = %v, want n2 from loopback", got)
+	}
+}
+
+// A node can neither pass for its sponsor, nor move the time of its own admission by sponsoring another.
+func TestSponsoredChain(t *testing.T) {
+	a := must(NewAuthority("c1"))
+	admit := func(by *Identity, at int64) *Identity {
+		id := newTestIdentity(t, a, "new")
+		id.SetEndorsements(must(by.Sponsor(id.Certificate.Leaf.Raw, at)))
+		return id
+	}
+
+	first := newTestIdentity(t, a, "n1")
+	rekeyed := successor(t, a, first)
+	second := admit(rekeyed, 10)
+	third := admit(second, 99)
+	last := successor(t, a, third)
+
+	keys, sponsors := readChain(last.Certificate.Leaf, must(x509.ParseCertificates(slices.Concat(last.Endorsements()...))))
+	if want := [][]byte{last.PublicKey(), third.PublicKey()}; !reflect.DeepEqual(keys, want) {
+		t.Errorf("got %d keys, want its own two", len(keys))
+	}
+	if want := []Sponsor{{second.PublicKey(), 99}, {rekeyed.PublicKey(), 10}, {first.PublicKey(), 10}}; !reflect.DeepEqual(sponsors, want) {
+		t.Errorf("sponsors = %x, want %x", sponsors, want)
 	}
 }

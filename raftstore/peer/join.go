@@ -54,8 +54,9 @@ type JoinReply struct {
 	Members     []policy.Member `json:"members"`
 
 	// From feature.MemberKeys.
-	Roster  json.RawMessage `json:"roster,omitempty"`  // the members' public keys
-	OldKeys [][]byte        `json:"oldKeys,omitempty"` // as in policy.Cluster; not sent to agents
+	Roster       json.RawMessage `json:"roster,omitempty"`       // the members' public keys
+	OldKeys      [][]byte        `json:"oldKeys,omitempty"`      // as in policy.Cluster; not sent to agents
+	Endorsements [][]byte        `json:"endorsements,omitempty"` // from Identity.Sponsor; only for a node that joins with a token
 }
 
 // JoinKey returns the verifier of a join token, which the cluster stores, sealed, instead of the token. Tokens should

@@ -161,49 +161,29 @@ func TestRecoverDuringRekey(t *testing.T) {
 	}
 }
 
-// A node that was off while the present leader joined learns that leader's key from another node.
-func TestUnknownLeaderIsLearned(t *testing.T) {
+// A node that was off while all the others were replaced catches up without a token.
+func TestAllKnownNodesAreReplaced(t *testing.T) {
 	t.Parallel()
 	nodes, cfgs, stops := startThreeNodes(t)
 	stops[2]()
 
-	n4 := joinFourthNode(t, nodes[0])
-	nodetest.Eventually(t, "it leads", func() bool {
-		_, _, _ = nodes[0].members.StepDown(t.Context(), nodes[0].leaders.LeaderID(), n4.id.Get()) // repeated if it fails
-		return n4.leaders.LeaderID() == n4.id.Get()
-	})
+	newest := nodes[0]
+	for _, name := range []string{"ns4", "ns5"} {
+		cfg := nodetest.NodeConfig(t, name)
+		cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{newest.cfg.Cluster.Listen}
+		newest, _ = startNode(t, cfg)
+		nodetest.Eventually(t, name+" votes", isVoter(newest, name))
+	}
+
+	for i, old := range nodes[:2] {
+		member, _ := nodetest.MemberOf(newest, old.cfg.Node)
+		nodetest.Eventually(t, member.Node+" is removed", func() bool {
+			_, _ = newest.members.ForceRemove(t.Context(), member, change.Change{Actor: "test"}) // repeated after an election
+			return newest.State().Removed.Has(member.ID)
+		})
+		stops[i]()
+	}
 
 	n3, _ := restartNode(t, cfgs[2])
-	nodetest.Eventually(t, "the returning node follows it", isVoter(n3, "ns4"))
-}
-
-// A node that knows none of the running nodes forms a majority with one of them once it has that node's roster.
-func TestCopiedRosterRestoresTheMajority(t *testing.T) {
-	t.Parallel()
-	nodes, cfgs, stops := startThreeNodes(t)
-	stops[2]()
-
-	n4 := joinFourthNode(t, nodes[0])
-	replaced, _ := nodetest.MemberOf(nodes[0], "ns2")
-	_, err := nodes[0].members.ForceRemove(t.Context(), replaced, change.Change{Actor: "test"})
-	nodetest.Must(t, err)
-	stops[1]()
-	stops[0]()
-
-	roster, err := n4.dir.Read(datadir.RosterFile)
-	nodetest.Must(t, err)
-	nodetest.Must(t, nodes[2].dir.Write(datadir.RosterFile, roster))
-
-	n3, _ := restartNode(t, cfgs[2])
-	nodetest.Eventually(t, "the two elect a leader", isVoter(n3, "ns4"))
-}
-
-func joinFourthNode(t *testing.T, first *Node) *Node {
-	t.Helper()
-	cfg := nodetest.NodeConfig(t, "ns4")
-	cfg.Cluster.Bootstrap, cfg.Cluster.Join = false, []string{first.cfg.Cluster.Listen}
-
-	n, _ := startNode(t, cfg)
-	nodetest.Eventually(t, "the new node votes", isVoter(first, "ns4"))
-	return n
+	nodetest.Eventually(t, "the returning node follows the new ones", isVoter(n3, "ns5"))
 }

@@ -31,8 +31,9 @@ func (d *Dir) LoadIdentity(id string) (*peer.Identity, error) {
 	return identity, nil
 }
 
-// SaveIdentity saves a member's certificates and key, and the cluster key unless seal is nil.
-func (d *Dir) SaveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte) error {
+// SaveIdentity saves a member's certificates and key, and the cluster key unless seal is nil. If the key is the saved
+// one, its endorsements need not be given.
+func (d *Dir) SaveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte, endorsements ...[]byte) error {
 	id, err := peer.NewIdentity(nodeID, clusterID, ca, cert, key)
 	if err != nil {
 		return err
@@ -44,7 +45,11 @@ func (d *Dir) SaveIdentity(nodeID, clusterID string, ca, cert, key, seal []byte)
 		}
 	}
 
-	id.SetEndorsements(d.readCopy().Endorsements)
+	if len(endorsements) == 0 {
+		endorsements = d.readCopy().Endorsements
+	}
+
+	id.SetEndorsements(endorsements)
 	return d.StoreIdentity(id)
 }
 

@@ -143,13 +143,20 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 		return peer.JoinReply{}, err
 	}
 
-	m.Trust.Update(trust.RosterOf(store.State()))
+	admitted := store.State()
+	m.Trust.Update(trust.RosterOf(admitted))
 	reply := peer.JoinReply{ClusterID: s.Cluster.ID, CA: cert.CA, Certificate: cert.Leaf, Roster: m.Trust.Roster().Encode()}
 	if r.Agent {
 		return reply, nil
 	}
 	if err := store.AddNonvoter(ctx, next.ID, next.Cluster); err != nil {
 		return peer.JoinReply{}, err
+	}
+
+	if proof != nil && former.ID == "" { // a node that rejoins keeps its key, and so its endorsements
+		if reply.Endorsements, err = m.Port.Identity().Sponsor(cert.Leaf, admitted.Clock); err != nil {
+			return peer.JoinReply{}, err
+		}
 	}
 
 	reply.ClusterKey = m.Dir.KeyFor(s.Cluster.CAKey)

@@ -69,7 +69,7 @@ func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
 }
 
 // HandleRefusal joins again under the same ID if the node has a token. It is for a node that cannot authenticate with any
-// other: its disk went back to before a rekey, or all nodes that it knew have been replaced.
+// other, as when its disk has gone back to before a rekey.
 func (m *Manager) HandleRefusal(ctx context.Context) {
 	m.Log.Error(refusalAdvice)
 	if m.Token == "" || m.store.Load() == nil { // without Raft, it is joining anyway
@@ -94,4 +94,4 @@ func (m *Manager) AddRefusalAlarm(a *policy.Alarms) {
 
 const refusalAdvice = "this node and the nodes that it reaches do not accept each other's keys, so it receives no changes; " +
 	"restart it with a new token in MERIDIAN_TOKEN (meridian token create join --role node --expires-in 1h). " +
-	"If the others have no leader, see /docs/operate/emergencies#when-nodes-refuse-each-others-keys"
+	"For the causes, see /docs/operate/emergencies#when-nodes-refuse-each-others-keys"

@@ -48,5 +48,5 @@ func SaveJoin(dir *datadir.Dir, id string, key []byte, reply peer.JoinReply) err
 	if err := saveRoster(dir, r); err != nil {
 		return err
 	}
-	return dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey)
+	return dir.SaveIdentity(id, reply.ClusterID, reply.CA, reply.Certificate, key, reply.ClusterKey, reply.Endorsements...)
 }

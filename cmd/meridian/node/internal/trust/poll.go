@@ -77,9 +77,8 @@ func (k *Keeper) findSource(ctx context.Context) string {
 		if r.err != nil {
 			continue
 		}
-		if r.roster.Members != nil {
-			k.Update(r.roster)
-		}
+
+		k.Update(r.roster)
 		if newest.before(r.roster.At) {
 			newest, p.source = r.roster.At, r.addr
 		}
@@ -119,7 +118,8 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	digest := k.Roster().digest()
+	own := k.Roster()
+	digest := own.digest()
 	addrs := k.NodeAddrs()
 	replies := make([]reply, len(addrs))
 
@@ -129,9 +129,16 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 			r := &replies[i]
 			r.addr = addr
 			r.err = rpc.CallJSON(ctx, k.Port, addr, CallRoster, digest, &r.roster)
-			if r.roster != nil {
-				time.AfterFunc(lateReplies, cancel)
+			if r.roster == nil {
+				return
 			}
+
+			if r.roster.Members == nil && own != nil { // only the version was sent
+				same := *own
+				same.At = r.roster.At
+				r.roster = &same
+			}
+			time.AfterFunc(lateReplies, cancel)
 		})
 	}
 

@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
@@ -74,6 +75,9 @@ func (r *Roster) Verify(c peer.Credentials) peer.KeyVerdict {
 	if c.Agent {
 		return peer.KeyRefused
 	}
+	if slices.ContainsFunc(c.Sponsors, r.believes) {
+		return peer.KeyProven
+	}
 
 	// A node keeps its key when it rejoins or recovers the cluster under a new ID.
 	verdict := peer.KeyRefused
@@ -86,6 +90,17 @@ func (r *Roster) Verify(c peer.Credentials) peer.KeyVerdict {
 		}
 	}
 	return verdict
+}
+
+// believes reports whether a node in the roster has made an admission since. A node that was admitted earlier and is not
+// listed has been removed.
+func (r *Roster) believes(s peer.Sponsor) bool {
+	for _, e := range r.Members {
+		if !e.Agent && bytes.Equal(e.Public, s.Key) {
+			return s.At > r.At.Clock
+		}
+	}
+	return false
 }
 
 // verifyAs compares credentials with one entry.
@@ -101,7 +116,7 @@ func (r *Roster) verifyAs(e Entry, c peer.Credentials) peer.KeyVerdict {
 	return peer.KeyRefused
 }
 
-// revokes reports whether r may refuse credentials that an earlier roster accepted.
+// revokes reports whether r lacks a key that an earlier roster listed.
 func (r *Roster) revokes(earlier *Roster) bool {
 	if r == nil || earlier == nil {
 		return r != nil

@@ -101,3 +101,25 @@ func TestCommittedStateOutranksFetchedRoster(t *testing.T) {
 		t.Errorf("roster = %+v, want that of the state", k.Roster())
 	}
 }
+
+func TestSponsors(t *testing.T) {
+	r := RosterOf(keyedState())
+	later := r.At.Clock + 1
+
+	for name, tt := range map[string]struct {
+		id, sponsor string
+		at          int64
+		want        peer.KeyVerdict
+	}{
+		"admitted since":              {"new", "m1", later, peer.KeyProven},
+		"admitted before, so removed": {"new", "m1", r.At.Clock, peer.KeyRefused},
+		"admitted by a removed node":  {"new", "gone", later, peer.KeyRefused},
+		"admitted by an agent":        {"new", "a1", later, peer.KeyRefused},
+		"in the name of its sponsor":  {"m1", "m1", later, peer.KeyRefused},
+	} {
+		c := peer.Credentials{ID: tt.id, Keys: [][]byte{[]byte("x")}, Sponsors: []peer.Sponsor{{Key: []byte(tt.sponsor), At: tt.at}}}
+		if got := r.Verify(c); got != tt.want {
+			t.Errorf("%s: verdict = %d, want %d", name, got, tt.want)
+		}
+	}
+}
