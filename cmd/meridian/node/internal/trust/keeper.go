@@ -46,8 +46,7 @@ type Keeper struct {
 	files    sync.Mutex // held while the identity or the saved roster is replaced
 	saved    string     // the digest of the saved roster
 
-	unlisted atomic.Bool // a node was accepted that the roster does not list, so any later one may refuse it
-	polls    poller
+	polls poller
 }
 
 // Load starts with the newer of the saved roster and that of a state, which may be nil.
@@ -65,12 +64,9 @@ func (k *Keeper) Roster() *Roster { return k.roster.Load() }
 
 // Verify implements [peer.Config.Verify].
 func (k *Keeper) Verify(c peer.Credentials) peer.KeyVerdict {
-	r := k.Roster()
-	verdict := r.Verify(c)
+	verdict := k.Roster().Verify(c)
 	if verdict == peer.KeyRefused {
 		k.polls.urgent.Store(true) // it may be a new member
-	} else if verdict == peer.KeyProven && r.Members[c.ID].Public == nil {
-		k.unlisted.Store(true)
 	}
 	return verdict
 }
@@ -95,7 +91,7 @@ func (k *Keeper) followState() {
 
 // replace puts a roster in force. The caller must hold k.updating.
 func (k *Keeper) replace(r *Roster) {
-	if was := k.roster.Swap(r); k.unlisted.Swap(false) || r.revokes(was) {
+	if was := k.roster.Swap(r); r.revokes(was) {
 		k.Port.Reverify()
 	}
 }

@@ -77,8 +77,9 @@ func (k *Keeper) findSource(ctx context.Context) string {
 		if r.err != nil {
 			continue
 		}
-
-		k.Update(r.roster)
+		if r.roster.Members != nil {
+			k.Update(r.roster)
+		}
 		if newest.before(r.roster.At) {
 			newest, p.source = r.roster.At, r.addr
 		}
@@ -118,8 +119,7 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 
-	own := k.Roster()
-	digest := own.digest()
+	digest := k.Roster().digest()
 	addrs := k.NodeAddrs()
 	replies := make([]reply, len(addrs))
 
@@ -129,16 +129,9 @@ func (k *Keeper) askNodes(ctx context.Context) []reply {
 			r := &replies[i]
 			r.addr = addr
 			r.err = rpc.CallJSON(ctx, k.Port, addr, CallRoster, digest, &r.roster)
-			if r.roster == nil {
-				return
+			if r.roster != nil {
+				time.AfterFunc(lateReplies, cancel)
 			}
-
-			if r.roster.Members == nil && own != nil { // only the version was sent
-				same := *own
-				same.At = r.roster.At
-				r.roster = &same
-			}
-			time.AfterFunc(lateReplies, cancel)
 		})
 	}
 

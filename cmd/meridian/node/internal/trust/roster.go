@@ -19,6 +19,7 @@ type Roster struct {
 	At         Version          `json:"at"`
 	Generation int              `json:"generation,omitempty"` // as in policy.Rekey
 	Authority  string           `json:"authority,omitempty"`  // a policy.AuthorityID
+	Removals   int              `json:"removals,omitempty"`   // makes the content differ if a node has both joined and left
 	Members    map[string]Entry `json:"members,omitempty"`    // by ID; includes the nodes that may rejoin after a recovery
 }
 
@@ -48,7 +49,7 @@ func RosterOf(s *policy.State) *Roster {
 
 	r := &Roster{
 		At: Version{s.Epoch, s.Clock, s.Index}, Generation: s.Cluster.Generation(),
-		Authority: policy.AuthorityID(s.Cluster.CA), Members: map[string]Entry{},
+		Authority: policy.AuthorityID(s.Cluster.CA), Removals: s.Removed.Len(), Members: map[string]Entry{},
 	}
 	for id, key := range s.Cluster.MemberKeys {
 		r.Members[id] = Entry{MemberKey: key}
@@ -116,7 +117,7 @@ func (r *Roster) verifyAs(e Entry, c peer.Credentials) peer.KeyVerdict {
 	return peer.KeyRefused
 }
 
-// revokes reports whether r lacks a key that an earlier roster listed.
+// revokes reports whether r may refuse credentials that an earlier roster accepted.
 func (r *Roster) revokes(earlier *Roster) bool {
 	if r == nil || earlier == nil {
 		return r != nil
@@ -127,7 +128,7 @@ func (r *Roster) revokes(earlier *Roster) bool {
 			return true
 		}
 	}
-	return false
+	return r.Removals != earlier.Removals
 }
 
 // digest identifies a roster's content, without its version. It is "" for nil.

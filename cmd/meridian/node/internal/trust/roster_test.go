@@ -123,3 +123,14 @@ func TestSponsors(t *testing.T) {
 		}
 	}
 }
+
+// A member that missed both a node's admission and its removal must save the newer roster, and close that node's streams.
+func TestUnseenRemovalChangesTheRoster(t *testing.T) {
+	s := keyedState()
+	before := RosterOf(s)
+	s.Removed.Set("new", s.Clock)
+
+	if after := RosterOf(s); after.digest() == before.digest() || !after.revokes(before) {
+		t.Error("the roster after the removal counts as unchanged")
+	}
+}
