@@ -52,12 +52,8 @@ func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
 	if c.Rekey == nil || c.ID != reply.ClusterID { // the caller refuses another cluster
 		return nil
 	}
-
-	hash := sha256.Sum256([]byte(m.Token))
-	for id := range c.JoinKeys {
-		if t, _ := s.Tokens.Get(id); bytes.Equal(t.Hash, hash[:]) {
-			return nil
-		}
+	if m.tokenAdmits(s) {
+		return nil
 	}
 
 	theirs := datadir.WithKey(reply.ClusterKey, datadir.WithKey(reply.ClusterKey).UnsealKeys(reply.OldKeys)...)
@@ -68,11 +64,27 @@ func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
 		"that the rekey showed. If that fails too, the other node is the lost one, or its disk has gone back to a snapshot", addr)
 }
 
-// HandleRefusal joins again under the same ID if the node has a token. It is for a node that cannot authenticate with any
-// other, as when its disk has gone back to before a rekey.
+// tokenAdmits reports whether a state has the verifier of this node's token.
+func (m *Manager) tokenAdmits(s *policy.State) bool {
+	hash := sha256.Sum256([]byte(m.Token))
+	for id := range s.Cluster.JoinKeys {
+		if t, _ := s.Tokens.Get(id); bytes.Equal(t.Hash, hash[:]) {
+			return true
+		}
+	}
+	return false
+}
+
+// HandleRefusal joins again under the same ID if the node has a new token. It is for a node that cannot authenticate with
+// any other, as when its disk has gone back to before a rekey.
 func (m *Manager) HandleRefusal(ctx context.Context) {
 	m.Log.Error(refusalAdvice)
 	if m.Token == "" || m.store.Load() == nil { // without Raft, it is joining anyway
+		return
+	}
+
+	// A stolen disk has the verifiers that this one has, and its holder may be the one who refuses this node.
+	if s := m.State(); m.tokenAdmits(s) && !s.Cluster.Rekey.Running() {
 		return
 	}
 
