@@ -25,6 +25,6 @@ func (m *machine) describeBackups() {
 		}
 
 		m.say("Backups go to %s %s, and their passphrase is in %s.", b.Dir, when, b.PassphraseFile)
-		m.say("When the node runs, copy both elsewhere, and keep them apart: the backups regularly, and the passphrase once for all nodes.")
+		m.say("Copy both elsewhere when the node runs, and keep them apart: the backups regularly, and the passphrase once for all nodes.")
 	}
 }
