@@ -27,7 +27,7 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	keeper := s.holder.timekeeper
 	var others []ClockReport
 	if !keeper.Report(s.holder.clocks()).InStep {
-		others = s.queryClocks(lt.ctx)
+		others = s.queryClocks(lt.ctx, s.Status().Servers)
 	}
 
 	lt.revision, lt.readyAt = s.State().Revision, time.Now()
@@ -37,14 +37,15 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	}
 }
 
-// queryClocks requests the clock estimates of all other members concurrently. It waits no longer than for a
-// heartbeat.
-func (s *Store) queryClocks(ctx context.Context) []ClockReport {
-	ctx, cancel := context.WithTimeout(ctx, s.cfg.HeartbeatTimeout)
+// queryClocks requests the clock estimates of the other servers concurrently. It waits for all of them no longer than for
+// a heartbeat. It waits longer for the first, because without any, a wrong wall clock here would end drains early.
+func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport {
+	heartbeat := time.Now().Add(s.cfg.HeartbeatTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*s.cfg.ElectionTimeout)
 	defer cancel()
 
 	var others []string
-	for _, server := range s.Status().Servers {
+	for _, server := range servers {
 		if server.ID != s.cfg.ServerID {
 			others = append(others, server.Addr)
 		}
@@ -53,7 +54,12 @@ func (s *Store) queryClocks(ctx context.Context) []ClockReport {
 	reports := make([]ClockReport, len(others))
 	var all sync.WaitGroup
 	for i, addr := range others {
-		all.Go(func() { reports[i] = s.queryClock(ctx, addr) })
+		all.Go(func() {
+			reports[i] = s.queryClock(ctx, addr)
+			if reports[i] != (ClockReport{}) {
+				time.AfterFunc(time.Until(heartbeat), cancel)
+			}
+		})
 	}
 
 	all.Wait()

@@ -1,12 +1,15 @@
 package raftstore
 
 import (
+	"context"
+	"encoding/json"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/change"
@@ -97,6 +100,40 @@ func TestClusterDowntimeIsCounted(t *testing.T) {
 			})
 			if !roughlyEqual(got, c.want) {
 				t.Errorf("the State clock went on by %v, want %v", got, c.want)
+			}
+		})
+	}
+}
+
+// delayedClocks answers clock queries after the delay that each address spells.
+type delayedClocks struct{ Calls }
+
+func (delayedClocks) Call(ctx context.Context, addr, _ string, _ []byte) ([]byte, error) {
+	select {
+	case <-time.After(must(time.ParseDuration(addr))):
+		return json.Marshal(ClockReport{Wall: 1})
+	case <-ctx.Done():
+		return nil, ctx.Err()
+	}
+}
+
+func TestLeaderWaitsForASecondClock(t *testing.T) {
+	for _, c := range []struct {
+		first, second string
+		want          int
+	}{
+		{"100ms", "900ms", 2},
+		{"100ms", "2s", 1},
+		{"2s", "2500ms", 1},
+		{"1h", "1h", 0},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			s := &Store{cfg: Config{ServerID: "a", Calls: delayedClocks{}}.withDefaults()}
+			reports := s.queryClocks(t.Context(), []Server{{ID: "a"}, {ID: "b", Addr: c.first}, {ID: "c", Addr: c.second}})
+
+			reports = slices.DeleteFunc(reports, func(r ClockReport) bool { return r.Wall == 0 })
+			if len(reports) != c.want {
+				t.Errorf("with replies after %s and %s, got %d reports, want %d", c.first, c.second, len(reports), c.want)
 			}
 		})
 	}
