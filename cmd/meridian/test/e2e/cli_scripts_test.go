@@ -85,6 +85,9 @@ func TestScripts(t *testing.T) {
 					ts.Fatalf("the token is shown:\n%s", text)
 				}
 
+				text, err = awaitLaggingNodes(c, text)
+				ts.Check(err)
+
 				_, err = ts.Stdout().Write([]byte(n.normalize(text, ts.Getenv("WORK"))))
 				ts.Check(err)
 			},
