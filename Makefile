@@ -24,7 +24,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build run ui docs site packages reproducible geo clean help
-.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-race test-unprivileged test-replay peers
+.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race test-unprivileged test-replay peers
 .PHONY: fuzz sim sim-clients e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills soak harm real-clients brownouts oceans roles
 
@@ -158,7 +158,11 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS) && exit $$first
 
-# CI calls this while its cores would otherwise be idle. It links and runs nothing.
+# CI calls these while its cores would otherwise be idle. They link and run nothing. A compiler would starve the nodes of
+# the black-box tests that start first.
+compile-black-box:
+	$(GO) list $(LAZY_GC) -export -test $(BLACK_BOX) ./cmd/terraform-provider-meridian >/dev/null
+
 compile-race:
 	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
 
