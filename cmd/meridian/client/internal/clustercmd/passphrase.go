@@ -36,8 +36,8 @@ Each node updates backup.passphrase in its data directory, and takes a backup. U
 give a passphrase, one is generated and printed. Requires the admin role.
 
 Old backups keep their passphrase. This cluster still opens them, but another needs the old
-passphrase. New backups cannot use it, so update every copy: a script or a node that reads
-it from another file takes no backups until you do.
+passphrase. Update every copy of it: meridian backup refuses it, and a node that reads it
+from another file goes on using it, with a warning.
 
 A hand-written passphrase in a node's file stays. To make that node follow the cluster, point
 backup.passphraseFile at backup.passphrase in its data directory, and move that file away.
@@ -66,7 +66,7 @@ Keep it for the backups that it opens.`,
 				result.Generated = text
 			}
 
-			const impact = "new backups get the new passphrase, and can never use the present one again"
+			const impact = "new backups get the new passphrase, and the cluster cannot go back to the present one"
 			send := func() (*http.Response, error) {
 				return conn.PutPassphrase(cmd.Context(), nil, api.PassphraseWrite{Passphrase: text})
 			}
