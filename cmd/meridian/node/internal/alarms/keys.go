@@ -55,6 +55,7 @@ func AddRemovedCallers(s *policy.State, clock int64, callers []peer.RemovedCalle
 		if r := s.Cluster.Rekey; r != nil && r.StartedAt >= removedAt {
 			advice = "the keys that it holds have been replaced"
 		}
-		a.RaiseWarning("removed-calling", "the removed member %s still calls from %s, and is refused. Shut it down and wipe its disk, or block that address; %s", c.ID, c.From, advice)
+		a.RaiseWarning("removed-calling", "%s still calls in the name of a removed member, and is refused (see meridian audit --object member/%s). "+
+			"Shut that member down and wipe its disk, or block the address; %s", c.From, c.ID, advice)
 	}
 }
