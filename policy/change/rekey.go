@@ -6,6 +6,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/health"
 )
 
 // StartRekey begins to replace the cluster's keys. It closes at once every way in that a node's disk holds: the join
@@ -154,5 +155,5 @@ func MajorityHoldsKey(s *policy.State) bool {
 			holders++
 		}
 	}
-	return holders > voters/2
+	return holders >= health.Quorum(voters)
 }
