@@ -1,6 +1,9 @@
 package policy
 
 import (
+	"crypto/sha256"
+	"encoding/base64"
+	"encoding/hex"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -48,6 +51,17 @@ func (t Token) UseIsNews(clock int64) bool {
 
 // Expired reports whether the token has expired at the given state clock.
 func (t Token) Expired(clock int64) bool { return t.ExpiresAt != 0 && clock >= t.ExpiresAt }
+
+// FormatToken returns the value of the token with the given random bits.
+func FormatToken(random [32]byte) string {
+	return "mer_" + base64.RawURLEncoding.EncodeToString(random[:])
+}
+
+// HashToken returns the ID and the hash under which a token's value is stored.
+func HashToken(value string) (id string, hash []byte) {
+	sum := sha256.Sum256([]byte(value))
+	return hex.EncodeToString(sum[:4]), sum[:]
+}
 
 // Forgotten reports whether the token expired so long ago that it is no longer listed.
 func (t Token) Forgotten(clock int64) bool {

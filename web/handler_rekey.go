@@ -2,7 +2,6 @@ package web
 
 import (
 	"crypto/rand"
-	"encoding/hex"
 	"net/http"
 	"regexp"
 	"slices"
@@ -76,10 +75,8 @@ func (s *server) readRekey(c *gin.Context, key string) (ch change.Change, err er
 }
 
 func (s *server) rekeyBody(c *gin.Context, in api.RekeyStart) (change.StartRekey, error) {
-	hash := sha256Sum([]byte(in.Token))
-	token := policy.Token{
-		ID: hex.EncodeToString(hash[:4]), Name: policy.FirstTokenName, Hash: hash, Role: policy.RoleAdmin, CreatedBy: c.GetString(actorKey),
-	}
+	id, hash := policy.HashToken(in.Token)
+	token := policy.Token{ID: id, Name: policy.FirstTokenName, Hash: hash, Role: policy.RoleAdmin, CreatedBy: c.GetString(actorKey)}
 
 	joinKey, err := s.cfg.Node.SealJoinKey(token.ID, in.Token)
 	return change.StartRekey{Members: in.Members, Token: change.PutToken{Token: token, JoinKey: joinKey}}, err

@@ -2,9 +2,6 @@ package web
 
 import (
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
 	"net/http"
 	"time"
 
@@ -68,13 +65,13 @@ func (s *server) CreateToken(c *gin.Context, params api.CreateTokenParams) {
 		return
 	}
 
-	random := make([]byte, 32)
-	rand.Read(random) // never fails (crypto/rand, Go 1.24)
-	secret := "mer_" + base64.RawURLEncoding.EncodeToString(random)
-	hash := sha256.Sum256([]byte(secret))
+	var random [32]byte
+	rand.Read(random[:]) // never fails (crypto/rand, Go 1.24)
+	secret := policy.FormatToken(random)
+	id, hash := policy.HashToken(secret)
 
 	body := change.PutToken{
-		Token:     policy.Token{ID: hex.EncodeToString(hash[:4]), Name: in.Name, Hash: hash[:], Role: in.Role, Scopes: scopes, CreatedBy: c.GetString(actorKey)},
+		Token:     policy.Token{ID: id, Name: in.Name, Hash: hash, Role: in.Role, Scopes: scopes, CreatedBy: c.GetString(actorKey)},
 		ExpiresIn: in.ExpiresIn,
 	}
 	if body.Token.AllowsJoin() {

@@ -1,8 +1,6 @@
 package cli
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"errors"
 	"fmt"
 	"maps"
@@ -13,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/atomicfile"
 	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localadmin"
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // UseToken makes all further requests carry another token.
@@ -21,10 +20,10 @@ func (c *Connection) UseToken(token string) {
 	c.transport.local = false
 }
 
-// tokenID returns the ID under which the cluster stores a token.
-func tokenID(token string) string {
-	hash := sha256.Sum256([]byte(token))
-	return hex.EncodeToString(hash[:4])
+// hasTokenID reports whether a token has one of the IDs.
+func hasTokenID(token string, ids []string) bool {
+	id, _ := policy.HashToken(token)
+	return slices.Contains(ids, id)
 }
 
 // ReplaceSavedTokens puts token into this cluster's contexts whose tokens have one of the IDs in old. Under sudo, it does
@@ -44,7 +43,7 @@ func (c *Connection) ReplaceSavedTokens(old []string, token string) (lines []str
 		lines = append(lines, fmt.Sprintf("Put the new token into your contexts yourself, because they could not be updated: %v", err))
 	}
 
-	if slices.Contains(old, tokenID(os.Getenv("MERIDIAN_TOKEN"))) {
+	if hasTokenID(os.Getenv("MERIDIAN_TOKEN"), old) {
 		lines = append(lines, "MERIDIAN_TOKEN has the old token, so set it to the new one.")
 	}
 	return lines
@@ -61,7 +60,7 @@ func (c *Connection) replaceInContexts(old []string, token string) (lines []stri
 
 	for _, name := range slices.Sorted(maps.Keys(saved.Contexts)) {
 		v := saved.Contexts[name]
-		if held, _ := v.readToken(file); !slices.Contains(old, tokenID(held)) {
+		if held, _ := v.readToken(file); !hasTokenID(held, old) {
 			continue
 		}
 

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/rand"
-	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
@@ -18,6 +17,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -201,9 +201,10 @@ func (r *rekey) run(yes bool) error {
 // start starts a rekey, and changes over to the new token. It makes and shows that token first, because the request
 // may delete the caller's own and then get no response.
 func (r *rekey) start(ctx context.Context) error {
-	random := make([]byte, 32)
-	rand.Read(random) // never fails
-	r.Token = "mer_" + base64.RawURLEncoding.EncodeToString(random)
+	var random [32]byte
+	rand.Read(random[:]) // never fails
+	r.Token = policy.FormatToken(random)
+
 	if !r.structured {
 		if _, err := fmt.Fprintf(r.out, "Store the new admin token, which replaces bootstrap and is shown only once:\n\n  %s\n\n", r.Token); err != nil {
 			return err

@@ -2,9 +2,6 @@ package membership
 
 import (
 	"context"
-	"crypto/sha256"
-	"encoding/base64"
-	"encoding/hex"
 	"fmt"
 	"os"
 	"slices"
@@ -218,11 +215,12 @@ func (m *Manager) awaitPeers(ctx context.Context) (exists bool, err error) {
 func newAdminToken(given string) (token string, record policy.Token, err error) {
 	token = given
 	if token == "" {
-		token = "mer_" + base64.RawURLEncoding.EncodeToString(datadir.RandomBytes(32))
+		token = policy.FormatToken([32]byte(datadir.RandomBytes(32)))
 	}
 	if len(token) < 8 || strings.ContainsAny(token, " \t\r\n") {
 		return "", policy.Token{}, fmt.Errorf("MERIDIAN_TOKEN is too short (%d characters) or contains whitespace; use at least 8 characters, ideally 32 random ones (openssl rand -hex 32)", len(token))
 	}
-	hash := sha256.Sum256([]byte(token))
-	return token, policy.Token{ID: hex.EncodeToString(hash[:4]), Name: policy.FirstTokenName, Hash: hash[:], Role: policy.RoleAdmin}, nil
+
+	id, hash := policy.HashToken(token)
+	return token, policy.Token{ID: id, Name: policy.FirstTokenName, Hash: hash, Role: policy.RoleAdmin}, nil
 }

@@ -3,7 +3,6 @@ package membership
 import (
 	"bytes"
 	"context"
-	"crypto/sha256"
 	"crypto/x509"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
@@ -66,13 +65,9 @@ func (m *Manager) checkSuccession(addr string, reply peer.JoinReply) error {
 
 // tokenAdmits reports whether a state has the verifier of this node's token.
 func (m *Manager) tokenAdmits(s *policy.State) bool {
-	hash := sha256.Sum256([]byte(m.Token))
-	for id := range s.Cluster.JoinKeys {
-		if t, _ := s.Tokens.Get(id); bytes.Equal(t.Hash, hash[:]) {
-			return true
-		}
-	}
-	return false
+	id, hash := policy.HashToken(m.Token)
+	token, _ := s.Tokens.Get(id)
+	return bytes.Equal(token.Hash, hash) && s.Cluster.JoinKeys[id] != nil
 }
 
 // HandleRefusal joins again under the same ID if the node has a new token. It is for a node that cannot authenticate with
