@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/units"
@@ -57,6 +58,11 @@ type MemberStatus struct {
 	Stopped string `json:"stopped,omitempty"`
 	// Backups is nil unless the member has said that it schedules backups.
 	Backups *BackupStatus `json:"backups,omitempty"`
+}
+
+// MissesChanges reports whether the member says that it does not keep up with the cluster's log.
+func (m *MemberStatus) MissesChanges() bool {
+	return slices.ContainsFunc(m.All(), func(a Alarm) bool { return a.Code == "not-following" || a.Code == "node-behind" })
 }
 
 // ClockDifference is how far a member's wall clock is ahead of the responding node's.

@@ -114,7 +114,8 @@ func (s *server) tryRekey(c *gin.Context, state *policy.State, cluster policy.Cl
 	return deleted, nil
 }
 
-// checkRekey returns an error if the feature level is too low, or a voter is silent. That voter may be the lost node.
+// checkRekey returns an error if the feature level is too low, or a voter is silent or behind. That voter may be the lost
+// node, or may not have heard of its removal.
 func checkRekey(state *policy.State, cluster policy.ClusterStatus) error {
 	if err := change.CheckFeatureLevel(state, change.StartRekey{}); err != nil {
 		return err
@@ -132,11 +133,22 @@ func checkRekey(state *policy.State, cluster policy.ClusterStatus) error {
 
 	switch {
 	case len(silent) == 0:
-		return nil
+		return checkVotersFollow(cluster)
 	case cluster.Leader == "":
 		return apierr.Errorf(apierr.Conflict, "cannot rekey while there is no leader and a voter is silent: %s. Wait until a majority is back, or remove the lost nodes with meridian recover", strings.Join(silent, ", "))
 	}
 	return apierr.Errorf(apierr.Conflict, "cannot rekey while a voter is silent: %s. Wait until it is back, or remove it with meridian cluster remove %s --evict", strings.Join(silent, ", "), silent[0])
+}
+
+// checkVotersFollow returns an error if a voter misses changes. It would hold up a rekey while the old keys still work.
+func checkVotersFollow(cluster policy.ClusterStatus) error {
+	for _, m := range cluster.Members {
+		if m.Voter && m.MissesChanges() {
+			return apierr.Errorf(apierr.Conflict, "cannot rekey while the voter %[1]s is behind the cluster; see meridian cluster status. "+
+				"Wait until it has caught up, or remove it with meridian cluster remove %[1]s --evict", m.Node)
+		}
+	}
+	return nil
 }
 
 // rekeyProgress returns the part of the status that describes the latest rekey.

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 )
@@ -37,6 +38,18 @@ func TestRekeyRefusals(t *testing.T) {
 	r.send("POST", "/cluster/rekey", rekeyRequest)
 	if got := r.node.State().Cluster.Rekey; got != nil {
 		t.Errorf("rekey = %+v, want none", got)
+	}
+}
+
+func TestRekeyWaitsForAVoterThatIsBehind(t *testing.T) {
+	r := newRig(t)
+	recordMemberKeys(r)
+	r.serveAltered(alteredNode{cluster: func(c *policy.ClusterStatus) {
+		c.Members[2].RaiseCritical("node-behind", "has been behind the cluster for 1m")
+	}})
+
+	if p := r.send("POST", "/cluster/rekey", rekeyRequest).wantProblem(409, "conflict"); !strings.Contains(p.Detail, "ns3 is behind") {
+		t.Errorf("refusal = %q, want it to name ns3", p.Detail)
 	}
 }
 

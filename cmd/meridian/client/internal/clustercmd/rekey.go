@@ -34,7 +34,7 @@ func clusterRekeyCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Replace the cluster's CA and keys, to shut out a stolen node",
 		Long: `Replace the cluster's CA, every member's key, the cluster key and the backup passphrase.
 DNS, failovers and drains go on. Every member gets the new keys, so first remove a lost node
-with meridian cluster remove --evict. The command refuses while a voter is silent.
+with meridian cluster remove --evict. A rekey is refused while a voter is silent or lags.
 
 All sessions end, and existing tokens no longer admit members. The admin token bootstrap is
 replaced. The new one is shown once, and saved in your contexts that had the old one. With

@@ -35,10 +35,9 @@ func (svc *Service) BriefCluster(ctx context.Context) policy.ClusterStatus {
 
 // Following asks the nodes for their status, and returns the IDs of those that answer and follow a leader.
 func (svc *Service) Following(ctx context.Context) (ids []string) {
-	stuck := func(a policy.Alarm) bool { return a.Code == "not-following" || a.Code == "node-behind" }
 	s := svc.State()
 	for _, r := range svc.ask(ctx, s, false).replies {
-		if leaderOfOthers(s, "", []rpc.Reply[rpc.StatusReply]{r}) != "" && !slices.ContainsFunc(r.Value.All(), stuck) {
+		if leaderOfOthers(s, "", []rpc.Reply[rpc.StatusReply]{r}) != "" && !r.Value.MissesChanges() {
 			ids = append(ids, r.ID)
 		}
 	}
