@@ -20,8 +20,8 @@ const (
 	backdate          = time.Hour // for nodes whose clocks are behind the issuer's
 )
 
-// Authority is the cluster's own certificate authority (ECDSA P-256). It is created once, at bootstrap, and stored in
-// the state with its key sealed.
+// Authority is the cluster's own certificate authority (ECDSA P-256). It is created at bootstrap and by each rekey, and
+// stored in the state with its key sealed.
 type Authority struct {
 	ClusterID   string
 	Certificate []byte           // DER, self-signed
