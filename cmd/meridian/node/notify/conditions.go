@@ -342,8 +342,7 @@ func (l *noticeList) addMembers(old, next *policy.State) {
 
 	for id, m := range old.Members.All {
 		if !next.Members.Has(id) {
-			n := notification.Notice{Event: "member", What: memberRemoved, Resolves: true, Severity: notification.Critical, Key: memberKey + m.Node, Text: m.Node + " was removed"}
-			l.notices = append(l.notices, stampNotice(next, n, 0))
+			l.notices = append(l.notices, removal(next, memberKey+m.Node))
 		}
 	}
 }

@@ -108,6 +108,10 @@ func (l *Leaderless) Found(ctx context.Context, now time.Time) {
 	}
 
 	maps.DeleteFunc(l.told, func(_ string, t *told) bool { return !t.arrived })
+	if l.n.recovered.Swap(false) {
+		l.inherit(s)
+	}
+
 	if len(l.told) > 0 && l.n.voterLacksLeader() {
 		l.notice.At = now // the outage has not ended yet
 		return
@@ -115,6 +119,15 @@ func (l *Leaderless) Found(ctx context.Context, now time.Time) {
 
 	l.deliver(ctx, s, now)
 	maps.DeleteFunc(l.told, func(name string, t *told) bool { return t.id == l.notice.ID || !s.Receivers.Has(name) })
+}
+
+// inherit takes over the page that the nodes which a recovery left out may have opened.
+func (l *Leaderless) inherit(s *policy.State) {
+	for name, o := range s.Receivers.Refs {
+		if l.told[name] == nil && l.wantedBy(&o.Spec) {
+			l.told[name] = &told{arrived: true, ended: map[string]bool{}}
+		}
+	}
 }
 
 // voterLacksLeader reports whether another voter is known to have no leader.

@@ -37,6 +37,13 @@ func describeSpare(spare policy.FailureTolerance) string {
 	return fine + ", even if another member is lost"
 }
 
+// removal returns the notice that the member with a key was removed.
+func removal(s *policy.State, key string) notification.Notice {
+	v := notification.Notice{Event: "member", What: memberRemoved, Resolves: true, Severity: notification.Critical, Key: key}
+	v.Text = strings.TrimPrefix(key, memberKey) + " was removed"
+	return stampNotice(s, v, 0)
+}
+
 // memberOf returns the member that a notice's key is about, or nil.
 func memberOf(s *policy.State, key string) *policy.Member {
 	if node, ok := strings.CutPrefix(key, memberKey); ok {

@@ -56,6 +56,7 @@ type Config struct {
 type Notifier struct {
 	cfg           Config
 	deferredMails atomic.Int32 // running calls of retryDeferred
+	recovered     atomic.Bool  // the node started from a recovery, and Leaderless has yet to act on that
 	lastSave      atomic.Pointer[save]
 	resolutions   sync.Map // a message for each trigger
 
@@ -104,7 +105,7 @@ const (
 func (n *Notifier) Follow(ctx context.Context, initial *policy.State, changed func() <-chan struct{}) {
 	old := policy.NewState()
 	if initial != nil {
-		n.ObserveState(old, initial)
+		n.observeInitial(initial)
 		old = initial
 	}
 
