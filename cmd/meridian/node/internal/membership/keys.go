@@ -70,16 +70,17 @@ func (m *Manager) tokenAdmits(s *policy.State) bool {
 	return bytes.Equal(token.Hash, hash) && s.Cluster.JoinKeys[id] != nil
 }
 
+// hasNewToken reports whether this node has a token that s does not admit, or that dates from the running rekey. A stolen
+// disk has the other verifiers in s, and its holder may be the one who refuses this node.
+func (m *Manager) hasNewToken(s *policy.State) bool {
+	return m.Token != "" && (!m.tokenAdmits(s) || s.Cluster.Rekey.Running())
+}
+
 // HandleRefusal joins again under the same ID if the node has a new token. It is for a node that cannot authenticate with
 // any other, as when its disk has gone back to before a rekey.
 func (m *Manager) HandleRefusal(ctx context.Context) {
 	m.Log.Error(refusalAdvice)
-	if m.Token == "" || m.store.Load() == nil { // without Raft, it is joining anyway
-		return
-	}
-
-	// A stolen disk has the verifiers that this one has, and its holder may be the one who refuses this node.
-	if s := m.State(); m.tokenAdmits(s) && !s.Cluster.Rekey.Running() {
+	if m.store.Load() == nil || !m.hasNewToken(m.State()) { // without Raft, it is joining anyway
 		return
 	}
 

@@ -1,7 +1,6 @@
 package membership
 
 import (
-	"crypto/sha256"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
@@ -10,6 +9,15 @@ import (
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
+// stateAdmitting returns a state that has a token and its verifier.
+func stateAdmitting(token string) *policy.State {
+	id, hash := policy.HashToken(token)
+	s := policy.NewState()
+	s.Cluster.JoinKeys = map[string][]byte{id: {1}}
+	s.Tokens.Set(id, policy.Token{ID: id, Hash: hash})
+	return s
+}
+
 func TestCheckSuccession(t *testing.T) {
 	own, other := datadir.RandomBytes(datadir.KeySize), datadir.RandomBytes(datadir.KeySize)
 	authority, err := datadir.WithKey(own).Seal(policy.AuthoritySealName, []byte("key"))
@@ -17,10 +25,8 @@ func TestCheckSuccession(t *testing.T) {
 	retired, err := datadir.WithKey(other).Seal(policy.OldKeySealName, own)
 	nodetest.Must(t, err)
 
-	hash := sha256.Sum256([]byte("new"))
-	s := policy.NewState()
-	s.Cluster = policy.Cluster{CAKey: authority, JoinKeys: map[string][]byte{"t": {1}}}
-	s.Tokens.Set("t", policy.Token{ID: "t", Hash: hash[:]})
+	s := stateAdmitting("new")
+	s.Cluster.CAKey = authority
 
 	for name, tt := range map[string]struct {
 		step  policy.RekeyStep
@@ -38,6 +44,26 @@ func TestCheckSuccession(t *testing.T) {
 		m := New(Deps{Token: tt.token, State: func() *policy.State { return s }})
 		if err := m.checkSuccession("192.0.2.1:7300", tt.reply); (err == nil) != tt.want {
 			t.Errorf("%s: error = %v, want success = %v", name, err, tt.want)
+		}
+	}
+}
+
+func TestHasNewToken(t *testing.T) {
+	for name, tt := range map[string]struct {
+		token string
+		rekey *policy.Rekey
+		want  bool
+	}{
+		"no token":                      {"", nil, false},
+		"a token on the disk":           {"known", nil, false},
+		"a token newer than the disk":   {"unknown", nil, true},
+		"the token of a running rekey":  {"known", &policy.Rekey{Step: policy.RekeyMembers}, true},
+		"the token of a finished rekey": {"known", &policy.Rekey{Step: policy.RekeyDone}, false},
+	} {
+		s := stateAdmitting("known")
+		s.Cluster.Rekey = tt.rekey
+		if got := New(Deps{Token: tt.token}).hasNewToken(s); got != tt.want {
+			t.Errorf("%s: hasNewToken = %v, want %v", name, got, tt.want)
 		}
 	}
 }
