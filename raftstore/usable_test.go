@@ -35,13 +35,21 @@ func TestLeaderWithUnusableStateHandsOver(t *testing.T) {
 		cfg.Usable = func(_, next *policy.State) bool { return i == 0 || !next.Members.Has("a") }
 	})
 
-	first := c.leader()
+	first, other := c.nodes[0], c.nodes[1]
 	first.write("a")
+
+	// The other node may lead in a term that it prepared before the write.
+	eventually(t, "the first node leads", func() bool {
+		other.store.transferLeadership(other.store.running.Load())
+		return first.store.Status().Role == "leader"
+	})
 
 	term := first.store.Status().Term
 	eventually(t, "the other node stands for election", func() bool {
 		first.store.transferLeadership(first.store.running.Load())
 		return first.store.Status().Term > term
 	})
+
+	eventually(t, "the first node leads again", func() bool { return first.store.Status().Role == "leader" })
 	first.write("b")
 }
