@@ -2,7 +2,6 @@ package node
 
 import (
 	"bytes"
-	"crypto/sha256"
 	"fmt"
 	"os"
 	"slices"
@@ -16,22 +15,29 @@ import (
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
+// commitUntil commits a change, and waits until applied reports true. It repeats a commit that fails, as during an election,
+// but never one that was acknowledged.
+func commitUntil(t *testing.T, n *Node, body change.Body, applied func() bool) {
+	t.Helper()
+	nodetest.Eventually(t, fmt.Sprintf("%T is committed", body), func() bool { return applied() || n.commit(t.Context(), body) == nil })
+	nodetest.Eventually(t, fmt.Sprintf("%T is applied", body), applied)
+}
+
 // startRekey starts a rekey, and returns the new admin token.
 func startRekey(t *testing.T, n *Node) string {
 	t.Helper()
-	id, token := datadir.RandomID(), datadir.RandomID()
+	token := datadir.RandomID()
+	id, hash := policy.HashToken(token)
 	verifier, err := n.SealJoinKey(id, token)
 	nodetest.Must(t, err)
 
-	hash := sha256.Sum256([]byte(token))
-	start := change.StartRekey{Token: change.PutToken{Token: policy.Token{ID: id, Name: "bootstrap", Hash: hash[:], Role: policy.RoleAdmin}, JoinKey: verifier}}
+	start := change.StartRekey{Token: change.PutToken{Token: policy.Token{ID: id, Name: "bootstrap", Hash: hash, Role: policy.RoleAdmin}, JoinKey: verifier}}
 	for id := range n.State().Members.All {
 		start.Members = append(start.Members, id)
 	}
 
 	want := n.State().Cluster.Generation() + 1
-	nodetest.Must(t, n.commit(t.Context(), start))
-	nodetest.Eventually(t, "the rekey has begun", func() bool { return n.State().Cluster.Generation() == want })
+	commitUntil(t, n, start, func() bool { return n.State().Cluster.Generation() == want })
 	return token
 }
 
@@ -47,7 +53,9 @@ func putSecret(t *testing.T, nodes []*Node, name string) {
 	t.Helper()
 	sealed, err := nodes[0].Seal(name, []byte("value"))
 	nodetest.Must(t, err)
-	nodetest.Must(t, nodes[0].commit(t.Context(), change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed}}))
+
+	put := change.PutSecret{Secret: secrets.Secret{Name: name, Sealed: sealed}}
+	commitUntil(t, nodes[0], put, func() bool { return nodes[0].State().Secrets.Has(name) })
 
 	for _, n := range nodes {
 		nodetest.Eventually(t, "all have the secret", func() bool { return n.State().Secrets.Has(name) })
@@ -87,8 +95,9 @@ func TestRekeyWithoutSomeMembers(t *testing.T) {
 	startAgent(t, agent, "")
 	n3, _ := restartNode(t, cfgs[2])
 	nodetest.Eventually(t, "both catch up", func() bool {
-		if _, err := n3.secret("db"); err != nil && n3.State().Index > 0 {
-			t.Fatalf("at index %d: %v", n3.State().Index, err)
+		s := n3.State()                                                                     // empty until the journal is applied
+		if _, err := n3.dir.Secret(s, "db"); err != nil && s.Index > 0 && s == n3.State() { // an older state may have lost its key
+			t.Fatalf("at index %d: %v", s.Index, err)
 		}
 		return rekeyed(n3, 2, 0)() && !n3.dir.Has("spare.keys")
 	})
@@ -121,7 +130,15 @@ func TestRekeyShutsOutAnOldDisk(t *testing.T) {
 	nodetest.Eventually(t, "the rekey is done", rekeyed(nodes[0], 1, 0))
 	stop()
 
-	expectRecoveryRefused(t, copied, "does not accept this node's key")
+	nodetest.Must(t, copied.Complete())
+	nodetest.Eventually(t, "a recovery is refused because of the key", func() bool {
+		r, err := NewRecovery(t.Context(), copied, nodetest.DiscardLog())
+		if err == nil { // the others did not answer in time
+			r.Close()
+		}
+		return err != nil && strings.Contains(err.Error(), "does not accept this node's key")
+	})
+
 	n3, stop := startNode(t, copied)
 	nodetest.Eventually(t, "it says that it is refused", func() bool {
 		return n3.trust.IsRefused() && strings.Contains(strings.Join(n3.Cluster(t.Context()).Critical, "\n"), "do not accept each other's keys")
@@ -131,7 +148,6 @@ func TestRekeyShutsOutAnOldDisk(t *testing.T) {
 	}
 	stop()
 
-	nodetest.Must(t, copied.Complete())
 	n3, err := New(copied, Options{Token: token, Log: nodetest.DiscardLog()})
 	nodetest.Must(t, err)
 	nodetest.RunInBackground(t, n3)

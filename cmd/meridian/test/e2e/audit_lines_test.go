@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
@@ -12,6 +13,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // jsonLine is a line of a node's log, or of an audit export.
@@ -53,7 +55,7 @@ func TestAuditLogFromJSONOutput(t *testing.T) {
 	c.StartAndConfigure(harness.FastMonitor, 1)
 
 	call := func(i int, method, path, body string, into any) error {
-		return c.CallAPI(i, method, path, "application/json", []byte(body), into)
+		return whenAvailable(func() error { return c.CallAPI(i, method, path, "application/json", []byte(body), into) })
 	}
 	await := func(i int, event, reason string) {
 		harness.Eventually(t, time.Minute, event+" "+reason, func() error {
@@ -70,11 +72,20 @@ func TestAuditLogFromJSONOutput(t *testing.T) {
 	}
 
 	const password, secret = "canary-password", "canary-secret"
-	var made struct{ Token string }
-	c.Must(call(0, "POST", "/tokens", `{"name":"spare","role":"admin"}`, &made))
+	token := mustCreateToken(c, "admin")
 	c.Must(call(0, "PUT", "/secrets/db", `{"value":"`+secret+`"}`, nil))
-	c.Must(call(0, "POST", "/users", `{"name":"anna","role":"admin","password":"`+password+`"}`, nil))
-	write(0, "careless", made.Token+" "+secret+" "+harness.AdminToken)
+	if err := call(0, "POST", "/users", `{"name":"anna","role":"admin","password":"`+password+`"}`, nil); !hasStatus(err, http.StatusConflict) {
+		c.Must(err) // a conflict means that an earlier attempt took effect
+	}
+	write(0, "careless", token+" "+secret+" "+harness.AdminToken)
+
+	harness.Eventually(t, time.Minute, "node 1 has the user", func() error {
+		var users api.UserList
+		if err := call(1, "GET", "/users", "", &users); err != nil || len(users.Items) == 0 {
+			return fmt.Errorf("no users; error %v", err)
+		}
+		return nil
+	})
 
 	c.Must(call(1, "POST", "/session", `{"user":"anna","password":"`+password+`"}`, nil))
 	await(1, "login", "")
@@ -103,7 +114,12 @@ func TestAuditLogFromJSONOutput(t *testing.T) {
 	for i, node := range c.Nodes {
 		var got []jsonLine
 		harness.Eventually(t, time.Minute, "every entry", func() error {
-			if got = readJSONLines(c, node.Log.Name(), "audit"); len(got) < len(want) {
+			got = readJSONLines(c, node.Log.Name(), "audit")
+			if i == leader {
+				got = slices.Compact(got) // a kill between a line and its cursor repeats that line
+			}
+
+			if len(got) < len(want) {
 				return fmt.Errorf("node %d has logged %d of %d", i, len(got), len(want))
 			}
 			return nil
@@ -118,7 +134,7 @@ func TestAuditLogFromJSONOutput(t *testing.T) {
 		await(i, "audit", "after the election")
 		text, err := os.ReadFile(node.Log.Name())
 		c.Must(err)
-		for _, canary := range []string{password, secret, made.Token, harness.AdminToken, "argon2"} {
+		for _, canary := range []string{password, secret, token, harness.AdminToken, "argon2"} {
 			if bytes.Contains(text, []byte(canary)) {
 				t.Errorf("the log of node %d has %q", i, canary)
 			}

@@ -3,11 +3,14 @@ package e2e
 import (
 	"bytes"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
+	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -22,6 +25,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
+	"github.com/meridian-gtm/meridian/web/api"
 )
 
 // diskCopy is a copy of the lost node's data directory.
@@ -30,7 +34,7 @@ type diskCopy struct {
 	authority peer.Authority
 }
 
-// copyDisk copies the lost node's data, and checks that its keys work so far.
+// copyDisk copies the lost node's data, and checks that its keys work so far, but only in its own name.
 func (l *rekeyLab) copyDisk() *diskCopy {
 	d := &diskCopy{dir: filepath.Join(l.Dir, "copy")}
 	harness.Eventually(l.T, time.Minute, "the node has a passphrase", func() error {
@@ -49,6 +53,12 @@ func (l *rekeyLab) copyDisk() *diskCopy {
 	d.authority = peer.Authority{ClusterID: state.Cluster.ID, Certificate: state.Cluster.CA, Key: key}
 
 	l.Must(l.callAs(l.identityIn(d.dir), l.Nodes[0]))
+
+	// The copy's CA is still in force, so only the member's recorded key can expose this certificate.
+	forged := d.issue(l, l.identityIn(l.Nodes[1].DataDir).NodeID)
+	if err := l.callAs(forged, l.Nodes[0]); !peer.IsUntrusted(err) {
+		l.T.Errorf("calling with the CA's certificate for another member: %v, want a refusal of the key", err)
+	}
 	return d
 }
 
@@ -80,13 +90,17 @@ func (d *diskCopy) assertShutOut(l *rekeyLab, result rekeyOutput) {
 			}
 		}
 	}
-	l.Must(l.joinAgent(l.Nodes[0], result.Token))
-	l.must("cluster", "remove", "joiner", "--yes")
+
+	harness.Eventually(l.T, time.Minute, "the new token admits an agent", func() error { return l.joinAgent(l.Nodes[0], result.Token) })
+	l.awaitStatus("the agent is listed", func(members []api.RekeyMember) bool {
+		return slices.ContainsFunc(members, func(m api.RekeyMember) bool { return m.Node == "joiner" })
+	})
+	l.remove("joiner")
 
 	backups := []string{filepath.Join(l.Dir, "plain.backup")}
 	l.must("backup", backups[0])
-	for _, m := range result.Members {
-		if m.TakesBackups {
+	for _, m := range append(l.awaitStatus("the nodes take backups", backedUp), result.Members...) {
+		if m.Backup != "" && !slices.Contains(backups, m.Backup) {
 			backups = append(backups, m.Backup)
 		}
 	}
@@ -96,6 +110,26 @@ func (d *diskCopy) assertShutOut(l *rekeyLab, result rekeyOutput) {
 	}
 
 	d.assertStartsInVain(l)
+}
+
+// awaitStatus waits until the members in the rekey's status meet a condition, and returns them.
+func (l *rekeyLab) awaitStatus(what string, ok func([]api.RekeyMember) bool) (members []api.RekeyMember) {
+	l.T.Helper()
+	harness.Eventually(l.T, time.Minute, what, func() error {
+		var s api.RekeyStatus
+		if err := l.CallAPI(0, http.MethodGet, "/cluster/rekey", "", nil, &s); err != nil || !ok(s.Members) {
+			return fmt.Errorf("members %+v, error %v", s.Members, err)
+		}
+
+		members = s.Members
+		return nil
+	})
+	return members
+}
+
+// backedUp reports whether every node has a backup from after the rekey.
+func backedUp(members []api.RekeyMember) bool {
+	return !slices.ContainsFunc(members, func(m api.RekeyMember) bool { return m.Role != "agent" && m.Backup == "" })
 }
 
 // assertStartsInVain starts a node from the copy, which must get neither the new state nor the new key.
@@ -143,6 +177,7 @@ func (l *rekeyLab) identityIn(dir string) *peer.Identity {
 }
 
 // callAs asks a node for its status on the cluster port. The caller trusts the node, so only the node can refuse.
+// The call is repeated until the node accepts or refuses it, so a timeout counts as neither.
 func (l *rekeyLab) callAs(identity *peer.Identity, node *harness.Process) error {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	l.Must(err)
@@ -152,7 +187,13 @@ func (l *rekeyLab) callAs(identity *peer.Identity, node *harness.Process) error 
 	l.Must(err)
 	l.background.Go(func() { _ = port.Run(l.T.Context()) })
 
-	_, err = port.Call(l.T.Context(), node.ClusterAddr, "status", []byte("{}"))
+	harness.Eventually(l.T, time.Minute, "the node accepts or refuses a call", func() error {
+		_, err = port.Call(l.T.Context(), node.ClusterAddr, "status", []byte("{}"))
+		if _, unanswered := errors.AsType[*peer.CallError](err); unanswered && !peer.IsUntrusted(err) {
+			return err
+		}
+		return nil
+	})
 	return err
 }
 

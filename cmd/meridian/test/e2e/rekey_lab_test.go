@@ -1,7 +1,7 @@
 package e2e
 
 import (
-	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
@@ -65,13 +65,13 @@ func newRekeyLab(t *testing.T) *rekeyLab {
 	l.awaitMembers()
 
 	config := strings.Replace(c.DefaultConfig(harness.FastMonitor, 5), "/healthz", "/healthz, secretHeaders: {X-Key: {secret: probe}}", 1)
-	c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil))
-	c.Must(c.CallAPI(0, http.MethodPut, "/secrets/probe", "application/json", []byte(`{"value":"s3cret"}`), nil))
-	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil))
+	mustPut(c, "/zones/"+c.Zone, "text/dns", harness.DemoZone)
+	mustPut(c, "/secrets/probe", "application/json", []byte(`{"value":"s3cret"}`))
+	mustPut(c, "/config", "application/yaml", []byte(config))
 	l.must("zone", "sign", c.Zone)
 
-	l.join = l.createToken("node")
-	l.admin = l.createToken("admin")
+	l.join = mustCreateToken(l.Cluster, "node")
+	l.admin = mustCreateToken(l.Cluster, "admin")
 	l.Client = &http.Client{Transport: bearer(l.admin)}
 
 	l.awaitProbes()
@@ -111,18 +111,37 @@ func (l *rekeyLab) command(args ...string) *exec.Cmd {
 	return cmd
 }
 
-func (l *rekeyLab) must(args ...string) {
-	l.T.Helper()
+// run runs a command. Its error includes the output.
+func (l *rekeyLab) run(args ...string) error {
 	if out, err := l.command(args...).CombinedOutput(); err != nil {
-		l.T.Fatalf("meridian %v: %v\n%s", args, err, out)
+		return fmt.Errorf("meridian %v: %w\n%s", args, err, out)
 	}
+	return nil
 }
 
-func (l *rekeyLab) createToken(role api.Role) string {
-	var made api.TokenMade
-	body, _ := json.Marshal(api.TokenWrite{Name: string(role), Role: role})
-	l.Must(l.CallAPI(0, http.MethodPost, "/tokens", "application/json", body, &made))
-	return made.Token
+// must repeats a command until it succeeds, because the node may be behind or have no leader.
+func (l *rekeyLab) must(args ...string) {
+	l.T.Helper()
+	harness.Eventually(l.T, time.Minute, "the command succeeds", func() error { return l.run(args...) })
+}
+
+// remove removes a member, which must exist. An attempt that fails may still take effect.
+func (l *rekeyLab) remove(name string, flags ...string) {
+	l.T.Helper()
+	repeated := false
+
+	harness.Eventually(l.T, time.Minute, name+" is removed", func() error {
+		err := l.run(append([]string{"cluster", "remove", name, "--yes"}, flags...)...)
+		if err == nil || !strings.Contains(err.Error(), "there is no member") {
+			repeated = true
+			return err
+		}
+
+		if !repeated {
+			l.T.Fatal(err)
+		}
+		return nil
+	})
 }
 
 // awaitMembers waits until all members, including the agent, answer and have the present keys.
@@ -151,8 +170,15 @@ func (l *rekeyLab) awaitProbes() {
 		if err := l.CallAPI(0, http.MethodGet, "/health", "", nil, &health); err != nil {
 			return err
 		}
+		if len(health.Items) == 0 {
+			return errors.New("there are no endpoints")
+		}
 
 		for _, e := range health.Items {
+			if len(e.Checks) == 0 {
+				return errors.New("an endpoint has no checks")
+			}
+
 			reports := e.Checks[0].Reports
 			if len(reports) < 3 || slices.ContainsFunc(reports, func(r struct{ Status string }) bool { return r.Status != "up" }) {
 				return fmt.Errorf("reports: %v", reports)
@@ -198,19 +224,24 @@ func querySigned(addr, name string, typ uint16, timeout time.Duration) (*dns.Msg
 	return reply, err
 }
 
-// checkSigned returns nil if a node answers with addresses and their valid signature.
+// checkSigned returns nil if a node answers with all that a validator needs: signed addresses, and the signed key.
 func (l *rekeyLab) checkSigned(node int) error {
-	reply, err := querySigned(l.Nodes[node].DNSAddr, "www.example.com.", dns.TypeA, 20*time.Second)
+	return errors.Join(l.checkSignature(node, "www.example.com.", dns.TypeA), l.checkSignature(node, "example.com.", dns.TypeDNSKEY))
+}
+
+// checkSignature returns nil if a node answers with records and their valid signature.
+func (l *rekeyLab) checkSignature(node int, name string, typ uint16) error {
+	reply, err := querySigned(l.Nodes[node].DNSAddr, name, typ, 20*time.Second)
 	if err != nil {
 		return err
 	}
 
 	for i, rr := range reply.Answer {
-		if signature, ok := rr.(*dns.RRSIG); ok {
+		if signature, ok := rr.(*dns.RRSIG); ok && signature.ValidityPeriod(time.Now()) {
 			return signature.Verify(l.zoneKey, slices.Delete(reply.Answer, i, i+1))
 		}
 	}
-	return fmt.Errorf("no signed answer:\n%v", reply)
+	return fmt.Errorf("no current signature:\n%v", reply)
 }
 
 // startQueries queries each running node, without retries, until the test ends.
@@ -256,19 +287,29 @@ func (l *rekeyLab) startValidator() {
 	l.resolver = harness.FreeAddr(l.T, "127.0.0.1")
 	host, port, _ := net.SplitHostPort(l.resolver)
 	validating := strings.NewReplacer(`"iterator"`, `"validator iterator"`, `domain-insecure: "example.com"`,
-		"cache-max-ttl: 1\n  trust-anchor-signaling: no\n  trust-anchor: \""+l.zoneKey.String()+`"`)
+		"cache-max-ttl: 1\n  val-bogus-ttl: 1\n  trust-anchor-signaling: no\n  trust-anchor: \""+l.zoneKey.String()+`"`)
 
 	file := filepath.Join(l.Dir, "unbound.conf")
 	harness.WriteFile(l.T, file, validating.Replace(harness.UnboundConfig(l.Dir, host, port, servers)))
 	harness.StartDNSServer(l.T, "unbound", l.resolver, "www.example.com", exec.Command(unbound, "-c", file))
 }
 
-// validate fails the test unless unbound finds the zone secure.
+// validate fails the test unless unbound finds the zone secure. It waits out SERVFAIL, because unbound gives up on
+// slow nodes. A bad signature has the same result, but startQueries catches that.
 func (l *rekeyLab) validate() {
 	if l.resolver == "" {
 		return
 	}
-	if reply, err := querySigned(l.resolver, "www.example.com.", dns.TypeA, 20*time.Second); err != nil || !reply.AuthenticatedData {
-		l.T.Errorf("unbound answers %v, %v; want a validated answer", reply, err)
-	}
+
+	harness.Eventually(l.T, time.Minute, "unbound answers", func() error {
+		reply, err := querySigned(l.resolver, "www.example.com.", dns.TypeA, 20*time.Second)
+		if err != nil || reply.Rcode == dns.RcodeServerFailure {
+			return fmt.Errorf("%v, %v", reply, err)
+		}
+
+		if !reply.AuthenticatedData {
+			l.T.Errorf("unbound answers %v; want a validated answer", reply)
+		}
+		return nil
+	})
 }

@@ -46,7 +46,7 @@ func testRekey(t *testing.T, fault func(*rekeyLab), steps []string) {
 	l.startQueries()
 
 	l.must("cluster", "remove", l.lost.Name, "--evict", "--dry-run") // if it removed the node, the next line would fail
-	l.must("cluster", "remove", l.lost.Name, "--evict", "--yes")
+	l.remove(l.lost.Name, "--evict")
 	harness.Eventually(t, time.Minute, "the evicted node stops serving", func() error {
 		_, err := harness.ReadFileContaining(l.lost.Log.Name(), "no longer serves DNS")
 		return err
@@ -95,13 +95,24 @@ type rekeyOutput struct {
 
 // rekey runs the command with the token that it replaces, and calls during with each step that it sees.
 func (l *rekeyLab) rekey(during func(step string)) (result rekeyOutput) {
-	var stdout, stderr bytes.Buffer
-	cmd := l.command("cluster", "rekey", "--yes", "-o", "json", "--token", l.bootstrap)
-	cmd.Stdout = &stdout
-	cmd.Stderr = &stderr
-
+	var stdout []byte
+	var stderr bytes.Buffer
 	exited := make(chan error, 1)
-	go func() { exited <- cmd.Run() }()
+
+	go func() {
+		var err error
+		_ = harness.Poll(time.Minute, func() error {
+			stderr.Reset()
+			cmd := l.command("cluster", "rekey", "--yes", "-o", "json", "--token", l.bootstrap)
+			cmd.Stderr = &stderr
+
+			if stdout, err = cmd.Output(); len(stdout) == 0 {
+				return err // without a new token, nothing has begun
+			}
+			return nil
+		})
+		exited <- err
+	}()
 
 	harness.Eventually(l.T, 5*time.Minute, "the command ends", func() error {
 		var status api.RekeyStatus
@@ -121,7 +132,7 @@ func (l *rekeyLab) rekey(during func(step string)) (result rekeyOutput) {
 		l.T.Fatalf("cluster rekey: %v\n%s", err, &stderr)
 	}
 
-	l.Must(json.Unmarshal(stdout.Bytes(), &result))
+	l.Must(json.Unmarshal(stdout, &result))
 	l.bootstrap = result.Token
 	return result
 }

@@ -187,9 +187,18 @@ func testRollingUpgrade(t *testing.T, old string) {
 
 	t.Chdir(f.Dir) // for the backup
 	all = f.startClientLoad(0, 1, 2)
-	if out, err := f.RunCLI(0, "cluster", "rekey", "--yes"); err != nil || strings.Contains(out, "missed the rekey") {
-		t.Errorf("a rekey after the upgrade: %v\n%s", err, out)
-	}
+	notBegun := regexp.MustCompile("has no leader|voter is silent|Nothing was changed")
+	harness.Eventually(t, time.Minute, "a rekey begins", func() error {
+		out, err := f.RunCLI(0, "cluster", "rekey", "--yes")
+		if err != nil && notBegun.MatchString(out) {
+			return errors.New(out)
+		}
+
+		if err != nil || strings.Contains(out, "missed the rekey") {
+			t.Errorf("a rekey after the upgrade: %v\n%s", err, out)
+		}
+		return nil
+	})
 	harness.AssertNoFailedQueries(t, all())
 }
 
