@@ -74,12 +74,25 @@ async function logIn(s, shell, site) {
   return page
 }
 
+/** Waits until every node lists Dana's token, or none does. It asks as the admin, so that Dana needs no second try. */
+async function awaitToken(s, want) {
+  for (const addr of s.world.addrs) {
+    await s.until(`${addr} has the change to the token`, async () => {
+      const { body } = await s.put('GET', '/tokens', undefined, { addr })
+      const listed = body.items.some((token) => token.name === 'danas')
+      assert.equal(listed, want)
+    })
+  }
+}
+
 async function leave(s, shell, page) {
   const { token } = JSON.parse(await shell.run('token create danas --role viewer -o json'))
+  await awaitToken(s, true)
   for (const addr of s.world.addrs) assert.match(await shell.run(`token list --addr ${addr}`), /danas.*oidc\/dana@/)
 
   const ended = await shell.run(`oidc end-access ${email} --revoke-tokens --yes --token ${s.token}`)
   assert.match(ended, /revoked[^]*danas/)
+  await awaitToken(s, false)
 
   for (const addr of s.world.addrs) {
     assert.match(await shell.run(`token list --addr ${addr}`, 1), /session has ended; run meridian login/)
@@ -104,13 +117,16 @@ export default {
         redirectURL: `${site}/api/v1/auth/oidc/callback`,
         roles: [{ group: 'dns', role: 'admin' }],
       })
+      for (const addr of s.world.addrs) {
+        await s.until(`${addr} has the provider`, () => s.put('GET', '/access/oidc', undefined, { addr }))
+      }
 
       const page = await logIn(s, shell, site)
       await s.step('the session works on every node, and stops on every node', () => leave(s, shell, page))
-      await s.put('DELETE', '/access/oidc')
     } finally {
       shell.close()
       provider.stop()
+      await s.put('DELETE', '/access/oidc')
     }
   },
 }
