@@ -22,6 +22,10 @@ const rejoinTime = 10 * time.Second
 
 // Leaderless speaks for a node that has no leader to deliver its notices. It is not safe for concurrent use.
 type Leaderless struct {
+	// OnOpen, if set, is called as soon as a receiver may have the alert, while Lost may still wait for slower ones. Calls
+	// can be concurrent.
+	OnOpen func(receiver string)
+
 	n      *Notifier
 	notice notification.Notice // the latest
 	extent paging.Extent       // of that notice, if it fires
@@ -191,7 +195,13 @@ func (l *Leaderless) try(ctx context.Context, r *notification.Receiver, t *told,
 	a := l.send(ctx, r, t)
 	t.accepted = paging.Extent{} // even a failed attempt may have replaced or resolved it
 	t.cutOff = !a.connected
-	t.arrived = t.arrived || a.mayHaveArrived()
+	if !t.arrived && a.mayHaveArrived() {
+		t.arrived = true
+		if l.OnOpen != nil {
+			l.OnOpen(r.Name)
+		}
+	}
+
 	if a.err != nil && ctx.Err() == nil {
 		t.repeated = nil // they may expire meanwhile
 		l.n.cfg.Log.Warn("could not deliver the notification about this node's leader", "receiver", r.Name, "error", a.err)

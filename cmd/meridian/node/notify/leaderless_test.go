@@ -2,6 +2,7 @@ package notify
 
 import (
 	"net/netip"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -158,4 +159,17 @@ func TestWitnessSaysThatNoNameserverAnswers(t *testing.T) {
 
 	s.Lost(t.Context(), View{Unanswered: []string{"ns2", "ns3"}}, s.now.Add(time.Minute))
 	s.expect(2, "No nameserver answers it: ns2, ns3")
+}
+
+func TestLeaderlessReportsEachOpenedAlertOnce(t *testing.T) {
+	s := newSurvivor(t)
+	var opened []string
+	s.OnOpen = func(receiver string) { opened = append(opened, receiver) }
+
+	s.finds("")
+	s.finds("", "eu/a@web")
+	s.expect(2, "trigger")
+	if !slices.Equal(opened, []string{"pd"}) {
+		t.Errorf("OnOpen was called for %q, want pd", opened)
+	}
 }

@@ -34,6 +34,26 @@ func (w *Watcher) watchLeader(ctx context.Context) {
 	defer close(unsaved)
 	saving.Go(func() { w.saveLeaderless(unsaved) })
 
+	save := func(open []string) {
+		if slices.Equal(open, saved) {
+			return
+		}
+
+		saved = open
+		select {
+		case <-unsaved: // superseded
+		default:
+		}
+		unsaved <- open
+	}
+
+	var opening sync.Mutex
+	voice.OnOpen = func(receiver string) {
+		opening.Lock()
+		defer opening.Unlock()
+		save(append(slices.Clip(saved), receiver))
+	}
+
 	_ = timing.Every(ctx, leaderlessInterval, func() {
 		switch without := w.Leaders.Leaderless(); {
 		case w.State().Receivers.Len() == 0:
@@ -43,14 +63,7 @@ func (w *Watcher) watchLeader(ctx context.Context) {
 			voice.Lost(ctx, w.ownView(ctx), time.Now())
 		}
 
-		if open := voice.Open(); !slices.Equal(open, saved) {
-			saved = open
-			select {
-			case <-unsaved: // superseded
-			default:
-			}
-			unsaved <- open
-		}
+		save(voice.Open())
 	})
 }
 
