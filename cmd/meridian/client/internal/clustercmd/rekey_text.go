@@ -48,7 +48,7 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 	fmt.Fprintln(out, "These members get the new keys, so check that each is yours, and in your hands:")
 	cli.PrintTable(out, []string{"NODE", "REGION", "ROLE", "ADDRESS", "REACHED"}, rows)
 	for _, m := range s.Members {
-		if m.Silent && m.Role != "voter" {
+		if m.Silent && s.Refusal == "" {
 			fmt.Fprintf(out, "warning: %s is silent, and gets the new keys when it returns. If it may be in other hands, "+
 				"first run meridian cluster remove %[1]s\n", m.Node)
 		}
