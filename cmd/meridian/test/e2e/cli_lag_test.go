@@ -4,23 +4,12 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
-	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
 // lagReport matches what a write prints about nodes that have not confirmed it in time, as happens on a busy machine.
 var lagReport = regexp.MustCompile(`(?m)^NODE +PUBLISHED +ON DISK +STATE\n(.+  .+\n)+The change is committed\. .*\n`)
-
-// awaitLaggingNodes returns a command's output without its report on lagging nodes, once they have caught up.
-func awaitLaggingNodes(c *harness.Cluster, output string) (string, error) {
-	if !lagReport.MatchString(output) {
-		return output, nil
-	}
-
-	err := harness.Poll(time.Minute, func() error { return checkPublished(c) })
-	return lagReport.ReplaceAllString(output, ""), err
-}
 
 // checkPublished returns nil if every node serves the newest state that any of them has.
 func checkPublished(c *harness.Cluster) error {

@@ -32,6 +32,8 @@ var updateTranscripts = flag.Bool("update-transcripts", false, "write what the c
 //	remember NAME      save stdout in an environment variable
 //	primary            serve each file ZONE.zone for transfers, at the address $PRIMARY
 //	normal FILE        normalize the parts of a file that differ between runs
+//
+// The condition [lagged] holds if a node was too slow to confirm the write of the last meridian command.
 func TestScripts(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
@@ -45,9 +47,17 @@ func TestScripts(t *testing.T) {
 	}
 
 	n := newNormalizer(c)
+	lagged := false
+
 	testscript.RunT(sequentialT{t}, testscript.Params{
 		Dir:           "testdata/script",
 		UpdateScripts: *updateTranscripts,
+		Condition: func(name string) (bool, error) {
+			if name != "lagged" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return lagged, nil
+		},
 		Setup: func(e *testscript.Env) error {
 			if err := resetCluster(c); err != nil {
 				return err
@@ -85,8 +95,10 @@ func TestScripts(t *testing.T) {
 					ts.Fatalf("the token is shown:\n%s", text)
 				}
 
-				text, err = awaitLaggingNodes(c, text)
-				ts.Check(err)
+				if lagged = lagReport.MatchString(text); lagged {
+					ts.Check(harness.Poll(time.Minute, func() error { return checkPublished(c) }))
+					text = lagReport.ReplaceAllString(text, "")
+				}
 
 				_, err = ts.Stdout().Write([]byte(n.normalize(text, ts.Getenv("WORK"))))
 				ts.Check(err)
