@@ -95,8 +95,9 @@ func TestRekeyWithoutSomeMembers(t *testing.T) {
 	startAgent(t, agent, "")
 	n3, _ := restartNode(t, cfgs[2])
 	nodetest.Eventually(t, "both catch up", func() bool {
-		s := n3.State()                                                                     // empty until the journal is applied
-		if _, err := n3.dir.Secret(s, "db"); err != nil && s.Index > 0 && s == n3.State() { // an older state may have lost its key
+		// The state is empty until the journal is applied, and one that has been replaced may have lost its key.
+		s := n3.State()
+		if _, err := n3.dir.Secret(s, "db"); err != nil && s.Index > 0 && s == n3.State() {
 			t.Fatalf("at index %d: %v", s.Index, err)
 		}
 		return rekeyed(n3, 2, 0)() && !n3.dir.Has("spare.keys")
