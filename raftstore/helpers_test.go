@@ -19,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/probes/peertest"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -204,7 +205,6 @@ func (c *testCluster) addNonvoter() *testNode {
 // newNode returns a configured node that is not started yet.
 func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Config)) *testNode {
 	t.Helper()
-	l := must(net.Listen("tcp", "127.67.0.1:0")) // no connection originates from this address, so the port stays free across restarts
 	name := fmt.Sprintf("n%d", i+1)
 	key := must(peer.NewKey())
 	cert := must(a.Issue(must(peer.NewRequest(key, name)), name))
@@ -213,7 +213,7 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 	nd := &testNode{t: t, faults: &diskFaults{}, id: &peer.Identity{NodeID: name, ClusterID: "c1", CA: pool, Certificate: tls.Certificate{
 		Certificate: [][]byte{cert}, PrivateKey: must(x509.ParsePKCS8PrivateKey(key)), Leaf: must(x509.ParseCertificate(cert))}}}
 	nd.cfg = Config{
-		Dir: t.TempDir(), ServerID: name, LocalAddr: l.Addr().String(), Logger: testLog(t).With("node", name),
+		Dir: t.TempDir(), ServerID: name, LocalAddr: peertest.Addr(t, "127.67.0.1"), Logger: testLog(t).With("node", name),
 		HeartbeatTimeout: 200 * time.Millisecond, WatchInterval: 300 * time.Millisecond, PromoteStable: 100 * time.Millisecond,
 		OnCommit: func(c Commit) {
 			nd.mu.Lock()
@@ -225,7 +225,6 @@ func newNode(t testing.TB, a *peer.Authority, i int, adjust ...func(i int, c *Co
 
 	nd.cfg.ElectionTimeout = nd.cfg.HeartbeatTimeout
 	nd.cfg.LeaseTimeout = nd.cfg.HeartbeatTimeout
-	_ = l.Close()
 	for _, f := range adjust {
 		f(i, &nd.cfg)
 	}
