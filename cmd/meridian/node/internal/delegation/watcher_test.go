@@ -82,6 +82,7 @@ func TestWatcherNeedsTwoNodes(t *testing.T) {
 			t.Errorf("got %d changes, want one for each of the 3 moves", n)
 		}
 
+		synctest.Wait() // a tick that is due now would find the drain with the earlier views
 		c.edit(func(s *policy.State) {
 			s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.Drain})
 		})
