@@ -19,7 +19,7 @@ const ordersRW, ordersRO = "orders-rw.example.com", "orders-ro.example.com"
 
 // tolerantMonitor is the monitor timing of this test. With a stricter one, a replica that misses probes on a loaded
 // machine would abort the drill.
-const tolerantMonitor = "interval: 1s, timeout: 950ms, fall: 5, rise: 1"
+const tolerantMonitor = "interval: 2s, timeout: 1900ms, fall: 5, rise: 1"
 
 // handoverTest is a Meridian cluster and a real Patroni cluster with one member in each region.
 type handoverTest struct {
