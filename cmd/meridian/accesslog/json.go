@@ -15,6 +15,7 @@ var (
 	statusKeys    = []string{"status", "response_code", "DownstreamStatus", "status_code", "response.status"}
 	methodKeys    = []string{"method", "request_method"}
 	stateKeys     = []string{"termination_state"}
+	flagKeys      = []string{"response_flags"}
 )
 
 // errNoKeys is the error for JSON that does not look like a request.

@@ -59,8 +59,9 @@ var (
 
 	// The submatches are the request line, the status and the rest, which has the client and the User-Agent.
 	envoyLine = regexp.MustCompile(`\[\d{4}-\d\d-\d\dT[^\]]+\] "([^"]*)" (\d+) (.*)`)
-	// The submatches are X-Forwarded-For, which follows the sizes and durations, and the peer that Istio logs near the end.
-	envoyClient = regexp.MustCompile(` \d+ \d+ \S+ \S+ "([^"]*)"(?:.*" \S+ \S+ \S+ (\S+) \S+ \S+$)?`)
+	// The submatches are the bytes sent, X-Forwarded-For, which follows the durations, and the peer that Istio logs near the
+	// end.
+	envoyClient = regexp.MustCompile(` \d+ (\d+) \S+ \S+ "([^"]*)"(?:.*" \S+ \S+ \S+ (\S+) \S+ \S+$)?`)
 )
 
 // Parse reads one line, in whichever format it has. The line may have a prefix from syslog, Docker or Kubernetes.
@@ -94,7 +95,9 @@ func Parse(line string) (Request, error) {
 	if m := envoyLine.FindStringSubmatch(line); m != nil {
 		r := Request{Path: parsePath(m[1]), Probe: strings.Contains(m[3], `"`+probeAgent), Status: parseStatus(m[2]), Unanswered: m[2] == "0"}
 		if from := envoyClient.FindStringSubmatch(m[3]); from != nil {
-			r.Client = cmp.Or(parseClient(from[1]), parseClient(from[2]))
+			flags, _, _ := strings.Cut(m[3], " ")
+			r.Client = cmp.Or(parseClient(from[2]), parseClient(from[3]))
+			r.Unanswered = r.Unanswered || envoyUnanswered(r.Status, flags, from[1])
 		}
 		return forRequestLine(r, m[1]), nil
 	}

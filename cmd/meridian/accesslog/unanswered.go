@@ -3,6 +3,8 @@ package accesslog
 import (
 	"cmp"
 	"fmt"
+	"net/http"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -51,6 +53,18 @@ func haproxyUnanswered(status, responseTime, state string) bool {
 	return status == "-1"
 }
 
+// envoyFailures lists the response flags with which Envoy answers in place of the application, and would send a status of
+// 500 or above.
+var envoyFailures = strings.Fields("UH UF UO UT UC UR URX UPE UMSDR LR NC NFCF DF DO OM RLSE")
+
+// envoyUnanswered reports whether Envoy's status, response flags and bytes sent show a gRPC call that the application
+// did not answer. gRPC reports errors with the status 200. After a body has begun, some of those flags mean only that it
+// was cut short.
+func envoyUnanswered(status int, flags, sent string) bool {
+	isFailure := func(flag string) bool { return slices.Contains(envoyFailures, flag) }
+	return status == http.StatusOK && sent == "0" && slices.ContainsFunc(strings.Split(flags, ","), isFailure)
+}
+
 // objectUnanswered reports whether a JSON line shows a request without a response. status is as logged.
 func objectUnanswered(fields map[string]any, status string) bool {
 	if parseStatus(status) == statusClientClosed {
@@ -58,6 +72,9 @@ func objectUnanswered(fields map[string]any, status string) bool {
 	}
 	if target := cmp.Or(firstText(fields, pathKeys), firstText(fields, methodKeys)); target == "" || target == "-" || target == "<BADREQ>" {
 		return false
+	}
+	if flags := firstText(fields, flagKeys); flags != "" && status != "0" {
+		return envoyUnanswered(parseStatus(status), flags, fmt.Sprint(cmp.Or[any](fields["bytes_sent"], 0)))
 	}
 	if status != "0" {
 		return haproxyUnanswered(status, "", firstText(fields, stateKeys))
