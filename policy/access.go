@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/base64"
 	"encoding/hex"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -124,6 +125,9 @@ func (s Session) Actor() string {
 	return s.Token
 }
 
+// rolesWithoutLogin lists the roles that are only for programs.
+var rolesWithoutLogin = []string{RoleNode, RoleAgent, RoleDrainStatus, RoleObserver, RoleSidecar}
+
 // CheckSession returns an error if the session's user, token or OIDC login is no longer valid. It does not check the
 // session's own expiry.
 func (s *State) CheckSession(x Session) error {
@@ -133,7 +137,7 @@ func (s *State) CheckSession(x Session) error {
 			return apierr.Errorf(apierr.NotFound, "there is no user %q, or it is disabled", x.User)
 		}
 	case x.Token != "":
-		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || t.Role == RoleNode || t.Role == RoleAgent || t.Role == RoleDrainStatus || t.Role == RoleObserver {
+		if t, ok := s.Tokens.Get(x.Token); !ok || t.Expired(s.Clock) || slices.Contains(rolesWithoutLogin, t.Role) {
 			return apierr.Errorf(apierr.NotFound, "token %q does not exist, has expired or cannot be used to log in", x.Token)
 		}
 	case x.Subject != "":

@@ -25,22 +25,29 @@ const (
 
 	// RoleAgent lets agents join, and nothing else. It needs feature.AgentTokens.
 	RoleAgent = "agent"
+
+	// RoleSidecar lets a server report and ask within its scopes, and add, drain and remove the servers of its fleet. It
+	// needs feature.Sidecars.
+	RoleSidecar = "sidecar"
 )
 
-// Roles lists the roles other than RoleDrainStatus, RoleObserver and RoleAgent, the least privileged first.
+// Roles lists the roles other than RoleDrainStatus, RoleObserver, RoleAgent and RoleSidecar, the least privileged first.
 var Roles = []string{RoleNode, RoleViewer, RoleOperator, RoleEditor, RoleAdmin}
 
 // TokenRoles lists the roles that a token can have.
-var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus, RoleObserver, RoleAgent)
+var TokenRoles = append(slices.Clip(Roles), RoleDrainStatus, RoleObserver, RoleAgent, RoleSidecar)
 
-// RolePermits reports whether role has the permissions of the role least. RoleNode matches only itself. Observers and
-// viewers have the permissions of RoleDrainStatus, and operators those of RoleObserver.
+// RolePermits reports whether role has the permissions of the role least. RoleNode and RoleSidecar match
+// only themselves. Observers and viewers have the permissions of RoleDrainStatus, and operators and sidecars those of
+// RoleObserver.
 func RolePermits(role, least string) bool {
 	switch least {
 	case RoleDrainStatus:
-		return role == least || role == RoleObserver || RolePermits(role, RoleViewer)
+		return role == least || RolePermits(role, RoleObserver) || RolePermits(role, RoleViewer)
 	case RoleObserver:
-		return role == least || RolePermits(role, RoleOperator)
+		return role == least || role == RoleSidecar || RolePermits(role, RoleOperator)
+	case RoleSidecar:
+		return role == least
 	}
 
 	has, needs := slices.Index(Roles, role), slices.Index(Roles, least)

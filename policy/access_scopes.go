@@ -14,7 +14,8 @@ import (
 // "KIND/*" matches every object of a kind. For zones and services, "*.example.com" matches all names below example.com,
 // but not example.com itself. For regions and pools, "us-*" matches a prefix.
 //
-// From feature.Grants, "secret/db" lets the caller use that secret in the objects that its other scopes cover.
+// From feature.Grants, "secret/db" lets the caller use that secret in the objects that its other scopes cover. "fleet/web"
+// is only for RoleSidecar; see [Scopes.Fleet].
 type Scopes []string
 
 // MaxScopes is the maximum number of scopes of one caller, not counting those for secrets.
@@ -24,8 +25,12 @@ const MaxScopes = 100
 func IsSecretScope(scope string) bool { return strings.HasPrefix(scope, "secret/") }
 
 // CheckScopesAt returns an error if a scope is malformed or unknown at a feature level, or if the role cannot have
-// scopes. Only operators, editors and observers can.
+// scopes. Only operators, editors and observers can, and sidecars must.
 func CheckScopesAt(level int, role string, scopes Scopes) error {
+	if role == RoleSidecar && level >= feature.Sidecars {
+		return checkSidecarScopes(level, scopes)
+	}
+
 	var p apierr.Problems
 	counted := 0
 	for _, s := range scopes {

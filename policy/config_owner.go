@@ -19,7 +19,7 @@ const MaxOwnerLength = 100
 // OwnerName returns the text of the Owner field of an object or endpoint, or "" if it is nil.
 //
 // An owner names the tool that manages something, such as "terraform", so that other tools leave it alone. It grants no
-// permission. In a write, nil keeps the stored owner and an empty string removes it. A stored owner is never empty.
+// permission, except that of [FleetOwner]. In a write, nil keeps the stored owner and an empty string removes it. A stored owner is never empty.
 func OwnerName(owner *string) string {
 	if owner == nil {
 		return ""

@@ -98,6 +98,8 @@ type Control struct {
 	// AwaitsDestination is true while a drain that started by itself gives way, because some of its clients have nowhere
 	// else to go. It needs feature.Destinations.
 	AwaitsDestination bool `json:"awaitsDestination,omitempty"`
+	// Fleet is set on the drain with which a sidecar takes its own server out. It needs feature.Sidecars.
+	Fleet string `json:"fleet,omitempty"`
 }
 
 // A DeletedServer is a server that was deleted while it was drained.

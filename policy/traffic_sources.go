@@ -16,13 +16,13 @@ func (s *State) KnownSources(yield func(feed.Source) bool) {
 	}
 
 	for _, source := range s.Sources.All {
-		if !yield(source) {
+		if !source.Sidecar && !yield(source) {
 			return
 		}
 	}
 }
 
-// KnownSource returns the source with the given ID, if it is among [State.KnownSources].
+// KnownSource returns the source with the given ID, if it is a sidecar or among [State.KnownSources].
 func (s *State) KnownSource(id string) (feed.Source, bool) {
 	if target, ok := strings.CutPrefix(id, "load/"); ok {
 		if l, ok := s.Loads.Get(target); ok {

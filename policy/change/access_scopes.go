@@ -156,6 +156,9 @@ func typedScopeRule[T any](rule func(*policy.State, *T) []string) scopeRule {
 // applyScoped applies a body, and rejects it if it changes objects outside the caller's scopes.
 func (tx *txn) applyScoped(b Body) error {
 	scopes := tx.change.Scopes
+	if fleet := scopes.Fleet(); fleet != "" {
+		return tx.applyForFleet(fleet, b)
+	}
 	if len(scopes) == 0 || tx.liftsOwnControl(b) {
 		return tx.applyBody(b)
 	}

@@ -2,6 +2,7 @@ package change
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -15,14 +16,19 @@ const (
 	maxRetractions = 1000
 )
 
-// RememberLogs records that access logs have reported on endpoints. The node that received their counts proposes it.
-// Logs whose endpoint does not exist, and those beyond feed.MaxSources, are left out.
+// RememberLogs records that access logs or sidecars have reported on endpoints. The node that received their reports
+// proposes it. Those whose endpoint does not exist, and those beyond feed.MaxSources, are left out.
 type RememberLogs struct {
 	Logs []feed.Source `json:"logs"`
 }
 
 // level returns the feature level that the change needs.
-func (RememberLogs) level() int { return feature.Evidence }
+func (b RememberLogs) level() int {
+	if slices.ContainsFunc(b.Logs, func(s feed.Source) bool { return s.Sidecar }) {
+		return feature.Sidecars
+	}
+	return feature.Evidence
+}
 
 func (b RememberLogs) apply(tx *txn) error {
 	if err := CheckFeatureLevel(tx.State, b); err != nil {
@@ -31,7 +37,7 @@ func (b RememberLogs) apply(tx *txn) error {
 
 	endpoints := tx.EndpointsByName()
 	for _, log := range b.Logs {
-		source := feed.Source{Target: log.Target, Log: log.Log}
+		source := feed.Source{Target: log.Target, Log: log.Log, Sidecar: log.Sidecar}
 		if endpoints[source.Target] != nil && tx.Sources.Len() < feed.MaxSources {
 			tx.Sources.Set(source.ID(), source)
 		}
@@ -39,7 +45,7 @@ func (b RememberLogs) apply(tx *txn) error {
 	return nil
 }
 
-// ForgetSource makes the cluster forget an access log or a load, until it reports again.
+// ForgetSource makes the cluster forget an access log, a load, or a sidecar with its logs, until it reports again.
 type ForgetSource struct {
 	ID string `json:"id"`
 }
@@ -65,7 +71,19 @@ func (b ForgetSource) apply(tx *txn) error {
 	if source.Load {
 		tx.Loads.Delete(source.Target)
 	}
+	if source.Sidecar {
+		tx.forgetSidecarLogs(source.Target)
+	}
 	return nil
+}
+
+// forgetSidecarLogs forgets the logs that the sidecar of a server has reported.
+func (tx *txn) forgetSidecarLogs(server string) {
+	for id, source := range tx.base.Sources.All {
+		if source.Target == server && source.IsSidecarLog() {
+			tx.Sources.Delete(id)
+		}
+	}
 }
 
 // sourceScopes returns the objects on which a source reports.

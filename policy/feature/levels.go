@@ -121,6 +121,8 @@ const (
 	AccessEvents = 17 // receivers can subscribe to changes of access
 
 	Leavers = 17 // tokens record the person behind them, the CLI can get a session, and a person's access can be ended
+
+	Sidecars = 17 // tokens can have the role sidecar, and the cluster remembers the sidecars that have checked in
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -48,6 +48,10 @@ func usesPool(s *policy.State, service, pool string) bool {
 
 // drainsItself reports whether a control that covers an endpoint is a drain of that one server by whoever registered it.
 func drainsItself(s *policy.State, c *policy.Control, pool *policy.Pool, e *policy.Endpoint) bool {
+	if c.Fleet != "" { // its token may have been replaced since
+		return true
+	}
+
 	registrant, known := s.Registrants.Get(policy.EndpointID(pool.Name, e.Name))
 	return known && c.Actor == registrant && c.Action == policy.Drain && c.Source == policy.ByOperator && c.TargetsServer()
 }

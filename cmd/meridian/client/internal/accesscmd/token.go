@@ -45,14 +45,19 @@ func tokenCreateCommand(g *cli.GlobalFlags) *cobra.Command {
   agent         can only join agents, which do not get the cluster's keys
   drain-status  can only ask whether an endpoint is drained
   observer      can also send request counts and, only within its scopes, loads
+  sidecar       can only do the jobs of meridian sidecar, within its scopes
 
 Scopes limit what an operator, editor or observer can change, but not reading. A scope is
 zone/NAME, service/NAME, region/NAME (including its availability zones and endpoints) or
 pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a prefix
 (pool/us-*) or subdomains (zone/*.example.com). A scoped editor also needs secret/NAME to
 attach that secret to a pool or a switchover, or to change where it is sent, but not to use
-it as a ca or pin.`,
-		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer",
+it as a ca or pin.
+
+A sidecar needs a region or a pool. With pool/NAME it can also register there, for which it
+needs the secrets that the pool's monitors send. It changes only the servers of its fleet,
+which has the token's name. To take over another token's fleet, add fleet/NAME.`,
+		Example: "  meridian token create dns-ci --role editor --scope zone/example.com\n  meridian token create ci --role editor --expires-in 2160h\n  meridian token create grafana --role viewer\n  meridian token create web --role sidecar --scope 'region/*'",
 		Args:    cli.ExactlyOneArg("NAME", "such as ci"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			if role == "" {
@@ -98,6 +103,9 @@ it as a ca or pin.`,
 			}
 
 			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", created.Id, until)
+			if role == policy.RoleSidecar {
+				fmt.Fprintln(cmd.ErrOrStderr(), "On each server, run: sudo meridian sidecar setup")
+			}
 			cli.PrintUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
 			return nil
 		},
@@ -105,7 +113,7 @@ it as a ca or pin.`,
 
 	dryRun = cli.AddDryRunFlag(c)
 	cli.AddReasonFlag(c, g)
-	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, agent, drain-status or observer")
+	c.Flags().StringVar(&role, "role", "", "viewer, operator, editor, admin, node, agent, sidecar, drain-status or observer")
 	c.Flags().StringArrayVar(&scopes, "scope", nil, "limit changes to this scope, such as zone/example.com (repeatable; default: no limit)")
 	c.Flags().StringVar(&lifetime, "expires-in", "", "lifetime, 1m to 87600h (default: never expires)")
 	_ = c.RegisterFlagCompletionFunc("role", cobra.FixedCompletions(policy.TokenRoles, cobra.ShellCompDirectiveNoFileComp)) // fails only for an unknown flag
