@@ -65,6 +65,13 @@ const (
 	// may not read its replication status.
 	RoleAssumed Code = "role-assumed"
 
+	// SidecarSilent means that the sidecar of a server that is up and has clients no longer reports.
+	SidecarSilent Code = "sidecar-silent"
+	// SidecarFailing means that the sidecar of a server that is up and has clients cannot do one of its jobs.
+	SidecarFailing Code = "sidecar-failing"
+	// LogSilent means that an access log of a server that is up and has clients is no longer reported.
+	LogSilent Code = "log-silent"
+
 	// AddressDown means that an endpoint works, but one of its addresses is dead.
 	AddressDown Code = "address-down"
 	// AddressUnverified means that an endpoint works, but one of its addresses has never passed a probe, or cannot be
@@ -91,6 +98,8 @@ const (
 	explainCommand     = "meridian explain {name}"
 	healthCommand      = "meridian get health {name}"
 	nameserversCommand = "meridian zone nameservers"
+
+	sidecarManual = "/docs/traffic/sidecar#when-a-sidecar-is-silent-or-fails"
 )
 
 // kinds declares every kind of finding, with the fields that [Kind] explains. Outages are listed worst first, because
@@ -297,6 +306,35 @@ var kinds = []Kind{
 		Manual:     "/docs/traffic/databases#mysql",
 		afterDrain: "its writers go to %s, where a replica may pass as the primary (see meridian status)",
 		findPlaces: findAssumedPrimaries,
+	},
+	{
+		Code: SidecarSilent, Severity: policy.SeverityWarning, State: StateUp,
+		NoticeKey: "sidecar", Delay: 15 * time.Second,
+		Singular: "has a silent sidecar", Plural: "have silent sidecars",
+		Cause:     "it has stopped, reaches no node, or its token is refused",
+		Next:      "On the server, see journalctl -u meridian-sidecar. If the sidecar is retired, forget it; for its ID",
+		Command:   "meridian get sources",
+		Manual:    sidecarManual,
+		findRisks: lapseFinder(SidecarSilent),
+	},
+	{
+		Code: SidecarFailing, Severity: policy.SeverityWarning, State: StateUp,
+		NoticeKey: "jobs", Delay: 15 * time.Second,
+		Singular: "has a sidecar with a job that fails", Plural: "have sidecars with jobs that fail",
+		Next:      "Correct that on the server. To see each job",
+		Command:   "meridian server list",
+		Manual:    sidecarManual,
+		findRisks: lapseFinder(SidecarFailing),
+	},
+	{
+		Code: LogSilent, Severity: policy.SeverityWarning, State: StateUp,
+		NoticeKey: "log", Delay: 15 * time.Second,
+		Singular: "has a silent access log", Plural: "have silent access logs",
+		Cause:     "errors go unnoticed, and no drain can be called safe",
+		Next:      "Restart the program that reports it. If the log is retired, forget it; for its ID",
+		Command:   "meridian get sources",
+		Manual:    sidecarManual,
+		findRisks: lapseFinder(LogSilent),
 	},
 	{
 		Code: AddressDown, Severity: policy.SeverityWarning, State: StateUp,

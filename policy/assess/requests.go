@@ -112,12 +112,14 @@ type Logged struct {
 	idleAt      int64 // when it last had errors behind a proxy without being in answers
 }
 
-// Logs is what the access logs currently show. The zero value has measured nothing.
+// Logs is what the access logs and sidecars currently show. The zero value has measured nothing.
 type Logs struct {
 	Sources   map[string]Requests // by the ID of the source
 	Endpoints map[string]Logged   // by ID
 	Failing   []string            // the endpoints that have FailingSince, sorted
 	Traffic   []Traffic           // of each log that has any
+	Reporters []Reporter          // sorted by ID
+	Missing   []string            // the nodes whose reports are not included, sorted
 }
 
 // JudgeRequests decides whether an endpoint fails most of its requests, given the previous result, and records that in l.

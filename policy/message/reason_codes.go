@@ -11,14 +11,16 @@ const (
 	BadAddress     = "bad-address"     // a value is not an IP address
 	UnknownAirport = "unknown-airport" // a place names no known airport
 	NoRoute        = "no-route"        // this version has no such API route
-	NoRollback     = "no-rollback"     // the change is too large for the history
-	NoMemory       = "no-memory"       // a node would lack the memory for the state after the change
-	ControlBack    = "control-back"    // a restore brought a control back
-	NotMember      = "not-a-member"    // the calling node was removed from the cluster
-	LeftBehind     = "left-behind"     // the cluster was recovered without the calling node
-	OwnerChanged   = "owner-changed"   // a write took an object or endpoint from its owner
-	OwnedChanged   = "owned-changed"   // a write that names no owner changed something that has one
-	OwnedKept      = "owned-kept"      // objects or endpoints that a write omits were kept, because they have an owner
+
+	UnknownEndpoint = "unknown-endpoint" // no endpoint has the name by which a server reports or asks
+	NoRollback      = "no-rollback"      // the change is too large for the history
+	NoMemory        = "no-memory"        // a node would lack the memory for the state after the change
+	ControlBack     = "control-back"     // a restore brought a control back
+	NotMember       = "not-a-member"     // the calling node was removed from the cluster
+	LeftBehind      = "left-behind"      // the cluster was recovered without the calling node
+	OwnerChanged    = "owner-changed"    // a write took an object or endpoint from its owner
+	OwnedChanged    = "owned-changed"    // a write that names no owner changed something that has one
+	OwnedKept       = "owned-kept"       // objects or endpoints that a write omits were kept, because they have an owner
 
 	EndpointDrained = "endpoint-drained" // a control on its name or address keeps clients from an endpoint that was written
 	ControlStays    = "control-stays"    // a control has lost its last endpoint, and does not end by itself

@@ -7,7 +7,8 @@ import "time"
 //
 //   - verdict: An endpoint's health has changed. The event includes the votes.
 //   - address: One of an endpoint's [addresses](/docs/traffic/health#several-addresses) has gone down or come back.
-//   - requests: An endpoint has begun or ceased to [fail most of its requests](/docs/traffic/health#errors-that-probes-cannot-see).
+//   - requests: An endpoint has begun or ceased to [fail most of its requests](/docs/traffic/health#errors-that-probes-cannot-see),
+//     or a [sidecar](/docs/traffic/sidecar) or access log has appeared, changed its jobs or fallen silent.
 //   - primary: A database's primary has changed.
 //   - control: A drain or other control has started, moved to its next step, or ended.
 //   - window: A [TTL window](/docs/traffic/drain#the-ttl-window) has started or ended.

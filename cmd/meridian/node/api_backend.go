@@ -167,6 +167,11 @@ func (n *Node) Observe(batch []policy.Observation) {
 	n.demand.Observe(batch)
 }
 
+// CheckIn records a sidecar's jobs, and the loads of its server's endpoints by their IDs.
+func (n *Node) CheckIn(server string, jobs []assess.Job, loads map[string]float64) {
+	n.requests.CheckIn(server, jobs, loads)
+}
+
 // LoggedRequests returns what the access logs of the whole cluster currently show. It calls no other node.
 func (n *Node) LoggedRequests() assess.Logs { return n.requests.Logs() }
 

@@ -123,6 +123,7 @@ func newNode(cfg Config, opts Options) *Node {
 
 	n.requests = requests.New(n.peers, func() *snapshot.Snapshot { return n.publisher.Snapshot() }, n.events.Emit)
 	n.requests.Clock = n.clock
+	n.requests.Commit = n.commit
 	n.leaders = membership.NewLeaderTracker(membership.LeaderDeps{
 		State: n.State, ID: n.id.Get, Emit: n.events.Emit,
 		OnElected: func(previous string, term uint64) { n.notifier.LeaderChanged(previous, term) },

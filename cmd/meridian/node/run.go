@@ -251,6 +251,7 @@ func (n *Node) steps() []timing.Step {
 		{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},
 		{Interval: time.Second, Do: func(context.Context) { n.admission.Usage() }},
 		{Interval: requests.Interval, Do: n.requests.Poll},
+		{Interval: requests.RecordInterval, Do: n.requests.Record},
 	}
 }
 

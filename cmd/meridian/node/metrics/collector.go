@@ -135,7 +135,7 @@ func (c *Collector) Collect(ch chan<- prometheus.Metric) {
 
 	out := sink(ch)
 	found := p.summary()
-	if logs := c.sources.Logs; logs != nil && len(logs().Failing) > 0 { // they change without a new snapshot
+	if logs := c.sources.Logs; logs != nil && len(logs().Failing)+len(logs().Lapses()) > 0 { // they change without a new snapshot
 		found = summarize(p, &c.config, logs())
 	}
 

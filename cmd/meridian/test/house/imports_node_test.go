@@ -46,7 +46,7 @@ var nodeImports = importRules{
 	component + "paging":          {"policy"},
 	component + "publish":         {"dnsserver", "dnsserver/answer", "policy", "policy/change", "policy/geo", "policy/health", "policy/safety", "policy/snapshot", component + "events", component + "find", component + "restart", component + "rpc", component + "timing"},
 	component + "reload":          {"policy", "policy/geo", "cmd/meridian/node/acme", component + "datadir", component + "nodeconfig", component + "timing"},
-	component + "requests":        {"policy", "policy/assess", "policy/snapshot", component + "find", component + "rpc", component + "timing"},
+	component + "requests":        {"policy", "policy/assess", "policy/change", "policy/snapshot", component + "find", component + "rpc", component + "timing"},
 	component + "restart":         {},
 	component + "rpc":             {"policy", "raftstore/peer"},
 	component + "pathmtu":         {"policy", component + "rpc", component + "timing"},

@@ -1,6 +1,7 @@
-// Package requests follows what access logs say about the latest requests of each endpoint. A log reports to any one
-// node, so every node collects the others' summaries, and has policy/assess judge the totals. That needs no leader, and
-// adds nothing to the Raft log. Start reading at watcher.go.
+// Package requests follows what access logs say about the latest requests of each endpoint, and which logs and sidecars
+// are reporting. Each reports to any one node, so every node collects the others' summaries, and has policy/assess judge
+// the totals. That needs no leader. Only the names of new sidecars, and their loads, go into the Raft log. Start reading
+// at watcher.go.
 package requests
 
 import (
@@ -19,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -33,7 +35,7 @@ const (
 	callTimeout = 2 * time.Second
 	keepReplies = 15 * time.Second // so that a lost call changes nothing
 
-	// After a poll the watcher rests for each log and each endpoint, up to maxRest. That bounds the traffic between
+	// After a poll the watcher rests for each log, sidecar and endpoint, up to maxRest. That bounds the traffic between
 	// nodes, and the work for addresses that thousands of endpoints share.
 	restPerLog      = 2 * time.Millisecond
 	restPerEndpoint = 100 * time.Microsecond
@@ -44,21 +46,26 @@ const (
 type reply struct {
 	Logs    []summary        `json:"logs,omitempty"`
 	Failing map[string]int64 `json:"failing,omitempty"` // since when, by endpoint; a node that restarts continues these
+
+	Sidecars map[string]checkIn `json:"sidecars,omitempty"` // by server
 }
 
-// A Watcher keeps the cluster's view of the access logs.
+// A Watcher keeps the cluster's view of the access logs and sidecars.
 type Watcher struct {
-	Clock timing.ClusterClock // must be set before the first poll
+	Clock  timing.ClusterClock                      // must be set before the first poll
+	Commit func(context.Context, change.Body) error // must be set before the first check-in
 
 	peers    *rpc.Client
 	snapshot func() *snapshot.Snapshot
 	emit     func(notification.Event)
 
-	counter counter
-	logs    atomic.Pointer[assess.Logs]
+	counter  counter
+	checkIns checkIns
+	logs     atomic.Pointer[assess.Logs]
 
 	// These belong to Poll.
 	replies   map[string]rpc.Reply[reply] // by member ID
+	sightings map[string]sighting         // by the ID of the source
 	restUntil time.Time
 
 	mu       sync.Mutex
@@ -70,6 +77,8 @@ type Watcher struct {
 func New(peers *rpc.Client, served func() *snapshot.Snapshot, emit func(notification.Event)) *Watcher {
 	w := &Watcher{peers: peers, snapshot: served, emit: emit, replies: map[string]rpc.Reply[reply]{}}
 	w.counter.logs = map[logKey]*logCounts{}
+	w.checkIns.byServer = map[string]checkIn{}
+	w.checkIns.loads = map[string]float64{}
 	w.logs.Store(&assess.Logs{})
 	return w
 }
@@ -109,22 +118,23 @@ func (w *Watcher) endpointsByName(s *policy.State) map[string][]string {
 // Local answers another node's poll.
 func (w *Watcher) Local(string, struct{}) reply {
 	logs := w.Logs()
-	r := reply{Logs: w.counter.summaries(time.Now()), Failing: map[string]int64{}}
+	r := reply{Logs: w.counter.summaries(time.Now()), Failing: map[string]int64{}, Sidecars: w.checkIns.current(time.Now())}
 	for _, id := range logs.Failing {
 		r.Failing[id] = logs.Endpoints[id].FailingSince
 	}
 	return r
 }
 
-// Poll collects the summaries of all nodes, and judges them. It calls nobody in a cluster without logs.
+// Poll collects the summaries of all nodes, and judges them. It calls nobody in a cluster without logs and sidecars.
 func (w *Watcher) Poll(ctx context.Context) {
 	snap := w.snapshot()
 	if snap == nil || time.Now().Before(w.restUntil) {
 		return
 	}
 
-	own, known := w.Local("", struct{}{}), knownLogs(snap.State)
-	if len(own.Logs)+len(known) == 0 {
+	own := w.Local("", struct{}{})
+	if len(own.Logs) == 0 && !expectsReports(snap.State) {
+		w.sightings = nil
 		w.publish(&assess.Logs{}, snap.State.Index)
 		return
 	}
@@ -144,36 +154,56 @@ func (w *Watcher) Poll(ctx context.Context) {
 			one.TrafficAge += time.Since(r.SentAt)
 			all = append(all, one)
 		}
+		addCheckIns(own.Sidecars, r.Value.Sidecars, time.Since(r.SentAt))
 	}
 
-	logs := w.merge(snap.State, all, known)
+	logs := w.merge(snap.State, all)
+	logs.Reporters = w.findReporters(snap.State, logs, own.Sidecars, time.Now())
+	logs.Missing = w.missing(others)
+	markSilent(logs)
 	w.judge(snap, logs)
 	w.publish(logs, snap.State.Index)
 
-	rest := time.Duration(len(all))*restPerLog + time.Duration(len(logs.Endpoints))*restPerEndpoint
+	rest := time.Duration(len(all)+len(own.Sidecars))*restPerLog + time.Duration(len(logs.Endpoints))*restPerEndpoint
 	w.restUntil = time.Now().Add(min(rest, maxRest))
 }
 
-// publish stores the result of a poll, and emits an event if other endpoints fail than before.
+// missing returns the sorted names of those of the nodes from which there is no recent reply.
+func (w *Watcher) missing(nodes []policy.Member) (names []string) {
+	for _, m := range nodes {
+		if _, ok := w.replies[m.ID]; !ok {
+			names = append(names, m.Node)
+		}
+	}
+
+	slices.Sort(names)
+	return names
+}
+
+// publish stores the result of a poll, and emits an event if other endpoints fail than before, or a reporter has changed.
 func (w *Watcher) publish(logs *assess.Logs, index uint64) {
-	if before := w.logs.Swap(logs); !slices.Equal(before.Failing, logs.Failing) {
+	switch before := w.logs.Swap(logs); {
+	case !slices.Equal(before.Failing, logs.Failing):
 		text := fmt.Sprintf("the number of endpoints that fail most of their logged requests is now %d", len(logs.Failing))
+		w.emit(notification.Event{Type: "requests", Index: index, Text: text})
+	case !sameReporters(before.Reporters, logs.Reporters):
+		text := fmt.Sprintf("of %d sidecars and access logs, the number that are silent or failing is now %d", len(logs.Reporters), len(logs.Lapses()))
 		w.emit(notification.Event{Type: "requests", Index: index, Text: text})
 	}
 }
 
-// knownLogs returns the logs that the cluster remembers.
-func knownLogs(s *policy.State) (list []feed.Source) {
-	for _, source := range s.Sources.All {
+// expectsReports reports whether the cluster remembers any log or sidecar.
+func expectsReports(s *policy.State) bool {
+	for _, source := range s.Sources.Refs {
 		if !source.Load {
-			list = append(list, source)
+			return true
 		}
 	}
-	return list
+	return false
 }
 
-// merge adds up summaries by source and by endpoint, and marks the endpoints of the known logs that have none.
-func (w *Watcher) merge(s *policy.State, all []summary, known []feed.Source) *assess.Logs {
+// merge adds up summaries by source and by endpoint.
+func (w *Watcher) merge(s *policy.State, all []summary) *assess.Logs {
 	logs := &assess.Logs{Sources: map[string]assess.Requests{}, Endpoints: make(map[string]assess.Logged, len(w.Logs().Endpoints))}
 	byName := w.endpointsByName(s)
 	for _, one := range all {
@@ -193,19 +223,22 @@ func (w *Watcher) merge(s *policy.State, all []summary, known []feed.Source) *as
 			logs.Traffic = append(logs.Traffic, assess.Traffic{Endpoints: endpoints, Rate: one.Traffic, From: time.Now().Add(-one.TrafficAge)})
 		}
 	}
+	return logs
+}
 
-	for _, source := range known {
-		if _, reporting := logs.Sources[source.ID()]; reporting {
+// markSilent marks the endpoints of the remembered logs that have no summary.
+func markSilent(logs *assess.Logs) {
+	for _, r := range logs.Reporters {
+		if r.Sidecar || r.Current {
 			continue
 		}
 
-		for _, id := range byName[source.Target] {
+		for _, id := range r.Endpoints {
 			l := logs.Endpoints[id]
 			l.Silent = true
 			logs.Endpoints[id] = l
 		}
 	}
-	return logs
 }
 
 // usedBy returns those of the endpoints with one address that a service uses, or all if the service is not known.
