@@ -89,7 +89,7 @@ func (s *server) authenticate(c *gin.Context) {
 		c.Set(claimedKey, token.ID)
 		s.denyAccess(c, apierr.Errorf(unauthenticated, "token %s has expired; ask an admin for a new one (meridian token create)", token.Name))
 	default:
-		s.authorize(c, caller{actor: token.ID, name: "token " + token.Name, role: token.Role, scopes: token.Scopes})
+		s.authorize(c, caller{actor: token.ID, name: "token " + token.Name, role: token.Role, scopes: token.CallerScopes()})
 	}
 }
 
@@ -168,6 +168,9 @@ func (s *server) limitWrites(c *gin.Context) {
 	switch c.Request.Method {
 	case http.MethodGet, http.MethodHead, http.MethodOptions:
 		return
+	}
+	if call := routeOf(c); callerOf(c).role == policy.RoleSidecar && (call == checkInRoute || call == "PUT /observations") {
+		return // a whole fleet shares the token, and these stay out of the log
 	}
 
 	limit, key := s.writes, c.GetString(actorKey)

@@ -49,15 +49,22 @@ func (s *server) GetVerdict(c *gin.Context, id string, params api.GetVerdictPara
 		limit = state.LimitOf(v)
 	}
 
-	a := api.Control{Id: id, Handovers: s.controlHandovers(state, id), Covers: &api.Coverage{SharedWith: sharedAddresses(state, v)[id]}}
-	w := s.controlWindow(ctx, state, v)
-	s.addOutages(&a, state)
-	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, v), limit)
+	a, _ := s.judgeDrain(ctx, state, v, limit)
 	if a.Verdict == nil {
 		s.writeError(c, apierr.Errorf(apierr.Conflict, "control %s has no verdict, because it is not a drain that is in effect", id))
 		return
 	}
 	s.writeJSON(c, http.StatusOK, a.Verdict)
+}
+
+// judgeDrain asks every node about a control, and returns its traffic and verdict, and its TTL window.
+func (s *server) judgeDrain(ctx context.Context, state *policy.State, v policy.Control, limit tail.Limit) (api.Control, policy.Window) {
+	a := api.Control{Id: v.ID, Handovers: s.controlHandovers(state, v.ID), Covers: &api.Coverage{SharedWith: sharedAddresses(state, v)[v.ID]}}
+	w := s.controlWindow(ctx, state, v)
+
+	s.addOutages(&a, state)
+	s.addTraffic(ctx, &a, state, v, w, s.measureTraffic(ctx, state, v), s.findSwitchedOff(ctx, state, v), limit)
+	return a, w
 }
 
 // addTraffic adds to a the traffic at a control's target and, for a drain, the verdict on it. a must already have its

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -20,6 +21,9 @@ func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 	state := s.cfg.Node.State()
 	name, effects := policy.ObservableName(params.Endpoint), state.ActiveControls("")
 	endpoints := s.endpointsByHost(state)[name]
+	if !s.requireSidecarScope(c, endpoints) {
+		return
+	}
 
 	var drains []string // one for each endpoint; "" if it is not drained
 	for _, id := range endpoints {
@@ -29,7 +33,7 @@ func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 	}
 
 	if len(drains) == 0 {
-		s.writeError(c, apierr.Errorf(apierr.NotFound, "no endpoint has the ID, address or host name %q; an ID looks like endpoint/POOL/NAME", params.Endpoint))
+		s.writeError(c, unknownEndpoint(params.Endpoint))
 		return
 	}
 
@@ -37,9 +41,15 @@ func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 	status := s.drainStatus(c.Request.Context(), state, endpoints, slices.Compact(drains))
 	out := api.DrainStatus{Drained: status == "drained", State: status}
 	if node, ok := s.cfg.Node.(windowTracker); ok {
-		out.Close = new(s.shouldClose(node, name, endpoints))
+		closing, _ := s.shouldClose(node, name, endpoints)
+		out.Close = &closing
 	}
 	s.writeJSON(c, http.StatusOK, out)
+}
+
+// unknownEndpoint returns the error for a name that no endpoint has.
+func unknownEndpoint(name string) error {
+	return apierr.Errorf(apierr.NotFound, "no endpoint has the ID, address or host name %q; an ID looks like endpoint/POOL/NAME", name).WithCode(message.UnknownEndpoint)
 }
 
 // windowTracker is implemented by a [Node] that knows how long resolvers may cache its own answers.
@@ -49,22 +59,31 @@ type windowTracker interface {
 	WindowClosed(names []string) (since time.Time, closed bool)
 }
 
-// shouldClose returns the DrainStatus.Close of the server with a name and some endpoints. It asks no other node.
-func (s *server) shouldClose(node windowTracker, name string, endpoints []string) bool {
+// shouldClose returns the DrainStatus.Close of the server with a name and some endpoints, and when the last of its
+// answers that have stopped expires. It asks no other node.
+func (s *server) shouldClose(node windowTracker, name string, endpoints []string) (closing bool, expiresAt time.Time) {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		return false
+		return false, expiresAt
 	}
 
 	a := assess.WithLogs(snap, s.stateClock(), s.loggedRequests())
-	_, closed := node.WindowClosed(endpoints)
-	left := closed && a.ShouldClose(endpoints)
+	addr, err := netip.ParseAddr(name)
+	isAddress := err == nil
 
-	if addr, err := netip.ParseAddr(name); err == nil {
-		_, expired := node.WindowClosed([]string{name})
-		return expired && (left || a.FailedAlone(addr, endpoints)) && !snap.AnswersWith(addr)
+	// The windows cost more to find, and most servers are in the answers.
+	left, failedAlone := a.ShouldClose(endpoints), isAddress && a.FailedAlone(addr, endpoints)
+	if !left && !failedAlone {
+		return false, expiresAt
 	}
-	return left
+
+	expiresAt, closed := node.WindowClosed(endpoints)
+	if !isAddress {
+		return closed, expiresAt
+	}
+
+	expiresAt, expired := node.WindowClosed([]string{name})
+	return expired && ((left && closed) || failedAlone) && !snap.AnswersWith(addr), expiresAt
 }
 
 // drainStatus returns the DrainStatus.State of a server whose endpoints have the given drains. Closing connections

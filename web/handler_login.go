@@ -184,7 +184,7 @@ func (s *server) BeginTokenSession(c *gin.Context) {
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for joining agents; log in with another token", token.Name))
 	case token.Role == policy.RoleDrainStatus:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s can only ask whether an endpoint is drained (taken out of DNS answers), so it cannot be used to log in; log in with another token", token.Name))
-	case token.Role == policy.RoleObserver:
+	case token.Role == policy.RoleObserver, token.Role == policy.RoleSidecar:
 		s.denyAccess(c, apierr.Errorf(forbidden, "token %s is only for servers that report their traffic; log in with another token", token.Name))
 	default:
 		s.completeLogin(c, policy.Session{Token: token.ID})

@@ -31,5 +31,7 @@ func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 		s.writeError(c, err)
 		return
 	}
+
+	addJobs(list, s.loggedRequests())
 	s.writeJSON(c, http.StatusOK, api.ServerList{Items: list})
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
+	"github.com/meridian-gtm/meridian/web/internal/origin"
 )
 
 // LogSource is implemented by a [Node] that keeps the counts of access logs. Without it, every log is listed as silent.
@@ -29,12 +30,12 @@ type LogSource interface {
 	Logs(ctx context.Context) (series []tail.Series, missing []string)
 }
 
-// ListSources responds with the access logs and loads that have reported, the silent ones first.
+// ListSources responds with the access logs, loads and sidecars that have reported, the silent ones first.
 func (s *server) ListSources(c *gin.Context) {
 	s.writeJSON(c, http.StatusOK, s.sources(c.Request.Context()))
 }
 
-// sources returns the access logs and loads that have reported, the silent ones first.
+// sources returns the access logs, loads and sidecars that have reported, the silent ones first.
 func (s *server) sources(ctx context.Context) api.SourceList {
 	var logs []tail.Series
 	list := api.SourceList{Items: []api.TrafficSource{}}
@@ -62,10 +63,16 @@ func (s *server) sources(ctx context.Context) api.SourceList {
 		}
 	}
 
-	requests := s.loggedRequests().Sources
+	logged := s.loggedRequests()
+	for _, r := range logged.Reporters {
+		if r.Sidecar && state.Sources.Has(r.ID()) {
+			items[r.ID()] = api.TrafficSource{Id: r.ID(), Kind: sidecarKind, Target: r.Target, LastAt: clockTime(r.HeardAt), Silent: !r.Current}
+		}
+	}
+
 	for _, item := range items {
 		if !item.Silent {
-			item.Requests = renderRequests(requests[item.Id], false)
+			item.Requests = renderRequests(logged.Sources[item.Id], false)
 		}
 		list.Items = append(list.Items, item)
 	}
@@ -82,6 +89,9 @@ func (s *server) sources(ctx context.Context) api.SourceList {
 	return list
 }
 
+// sidecarKind is the TrafficSource.Kind of a sidecar.
+const sidecarKind = "sidecar"
+
 // maxSourceNotes limits the sources that the cluster's status names.
 const maxSourceNotes = 5
 
@@ -94,7 +104,7 @@ func sourceNotes(list api.SourceList) (notes []string) {
 
 	for _, source := range list.Items {
 		dropped := source.Log == tail.Dropped
-		if !source.Silent && !dropped {
+		if (!source.Silent && !dropped) || source.Kind == sidecarKind {
 			continue
 		}
 		if len(notes) == maxSourceNotes {
@@ -138,8 +148,18 @@ func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams)
 		return
 	}
 
-	out := api.ProbeTraits{Paths: []string{}, Addresses: []string{}, Rate: probeRate(state, params.Endpoint)}
-	for _, o := range state.Monitors.Refs {
+	endpoints := s.endpointsByName(state)[policy.ObservableName(params.Endpoint)]
+	if !s.requireSidecarScope(c, endpoints) {
+		return
+	}
+
+	role, own := callerOf(c).role, monitorsOf(state, endpoints)
+	out := api.ProbeTraits{Paths: []string{}, Addresses: []string{}, Rate: probeRate(state, own), From: origin.Address(c.Request), Role: role}
+	for name, o := range state.Monitors.Refs {
+		if role == policy.RoleSidecar && !slices.Contains(own, name) { // it may not read the configuration
+			continue
+		}
+
 		if h := cmp.Or[*monitor.HTTPCheck](o.Spec.HTTP, o.Spec.HTTPS); h != nil {
 			path, _, _ := strings.Cut(h.Path, "?")
 			out.Paths = append(out.Paths, cmp.Or(path, "/"))
@@ -157,23 +177,31 @@ func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams)
 	s.writeJSON(c, http.StatusOK, out)
 }
 
-// probeRate returns how many connections per second one member's regular probes open to the endpoints with a name.
-// Endpoints with the same address and monitor share their probes.
-func probeRate(state *policy.State, endpoint string) (rate float64) {
-	seen := map[string]bool{}
-	for pool, e := range state.EndpointsNamed(policy.ObservableName(endpoint)) {
-		names, _ := pool.MonitorsOf(e).Names()
-		for _, name := range names {
-			o, ok := state.Monitors.Get(name)
-			if !ok || seen[name] {
-				continue
-			}
+// monitorsOf returns the distinct monitors of the endpoints with some IDs.
+func monitorsOf(state *policy.State, endpoints []string) (list []string) {
+	for _, id := range endpoints {
+		for pool, e := range state.EndpointsNamed(id) {
+			names, _ := pool.MonitorsOf(e).Names()
+			list = append(list, names...)
+		}
+	}
 
-			seen[name] = true
-			m := o.Spec.WithDefaults()
-			if c := m.Connection(); c.Port != 0 && !c.Datagram {
-				rate += 1 / time.Duration(m.Interval).Seconds()
-			}
+	slices.Sort(list)
+	return slices.Compact(list)
+}
+
+// probeRate returns how many connections per second one member's regular probes open to a server with some monitors.
+// Endpoints with the same address and monitor share their probes.
+func probeRate(state *policy.State, monitors []string) (rate float64) {
+	for _, name := range monitors {
+		o, ok := state.Monitors.Get(name)
+		if !ok {
+			continue
+		}
+
+		m := o.Spec.WithDefaults()
+		if c := m.Connection(); c.Port != 0 && !c.Datagram {
+			rate += 1 / time.Duration(m.Interval).Seconds()
 		}
 	}
 	return rate
@@ -202,6 +230,9 @@ func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) b
 		switch ids := byName[o.Endpoint]; {
 		case o.Endpoint == "":
 			objects["service/"+o.Service] = []string{"service/" + o.Service}
+		case ids == nil && callerOf(c).role == policy.RoleSidecar:
+			s.writeError(c, unknownEndpoint(o.Endpoint))
+			return false
 		case ids == nil:
 			objects[o.Endpoint] = []string{"the unknown endpoint " + o.Endpoint}
 		case full && !state.Sources.Has(feed.Source{Target: o.Endpoint, Log: o.Source}.ID()):

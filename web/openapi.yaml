@@ -2399,14 +2399,14 @@ paths:
       summary: List the sources of traffic data
       responses:
         '200':
-          description: The access logs and loads that have reported, the silent ones first.
+          description: The access logs, loads and sidecars that have reported, the silent ones first.
           content: {application/json: {schema: {$ref: '#/components/schemas/SourceList'}}}
         default: {$ref: '#/components/responses/Refused'}
     delete:
       operationId: forgetSource
       tags: [measured]
       summary: Forget a source of traffic data
-      description: Drains no longer wait for the source, until it reports again. It needs feature level 13.
+      description: Drains no longer wait for the source, until it reports again. A sidecar is forgotten with its logs. It needs feature level 13.
       parameters:
         - {name: id, in: query, required: true, description: The source's ID., schema: {type: string}, example: load/region/us-east}
         - {$ref: '#/components/parameters/Idempotency-Key'}
@@ -2442,6 +2442,66 @@ paths:
         '200':
           description: Whether the server should send its clients away.
           content: {application/json: {schema: {$ref: '#/components/schemas/DrainStatus'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sidecar/check-in:
+    post:
+      operationId: checkInSidecar
+      tags: [measured]
+      summary: Report a sidecar's jobs, and learn whether to close connections
+      description: |
+        Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+        The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/SidecarReport'}}}
+      responses:
+        '200':
+          description: What the sidecar should do.
+          content: {application/json: {schema: {$ref: '#/components/schemas/SidecarOrders'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sidecar/register:
+    post:
+      operationId: registerServer
+      tags: [config]
+      summary: Add a server to a pool, as a member of the token's fleet
+      description: |
+        A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+        Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+        It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/FleetServer'}}}
+      responses:
+        '200':
+          description: The server is registered.
+          content: {application/json: {schema: {$ref: '#/components/schemas/FleetResult'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sidecar/drain:
+    post:
+      operationId: drainServer
+      tags: [controls]
+      summary: Drain a server of the token's fleet, and learn whether its clients have left
+      description: Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/FleetServer'}}}
+      responses:
+        '200':
+          description: The server is drained.
+          content: {application/json: {schema: {$ref: '#/components/schemas/FleetDrain'}}}
+        default: {$ref: '#/components/responses/Refused'}
+  /sidecar/remove:
+    post:
+      operationId: removeServer
+      tags: [config]
+      summary: Remove a server that the token's fleet has drained
+      requestBody:
+        required: true
+        content: {application/json: {schema: {$ref: '#/components/schemas/FleetServer'}}}
+      responses:
+        '200':
+          description: The server is removed.
+          content: {application/json: {schema: {$ref: '#/components/schemas/FleetResult'}}}
         default: {$ref: '#/components/responses/Refused'}
   /residual:
     get:
@@ -7253,6 +7313,85 @@ components:
             needed: drained, but a service has nothing else that works.
             drained: drained, and this node's part of the TTL window has closed.
       examples: [{"close": true, "drained": true, "state": "drained"}]
+    SidecarReport:
+      type: object
+      additionalProperties: false
+      description: What a sidecar tells a node.
+      required: [server]
+      properties:
+        server: {type: string, description: 'The address or host name of its server, or the ID of one endpoint.'}
+        jobs: {type: array, maxItems: 16, items: {$ref: '#/components/schemas/SidecarJob'}, description: Its jobs.}
+        loads: {type: array, maxItems: 100, items: {$ref: '#/components/schemas/SidecarLoad'}, description: The rates to report as loads.}
+        dryRun: {type: boolean, description: 'Check the report and answer it, but record nothing.'}
+      examples: [{"server": "192.0.2.11", "jobs": [{"name": "logs"}, {"name": "close"}]}]
+    SidecarJob:
+      type: object
+      additionalProperties: false
+      description: One thing that a sidecar does.
+      required: [name]
+      properties:
+        name: {type: string, description: 'logs, close, register or load.'}
+        problem: {type: string, description: Why it does not work. A node keeps the first 300 bytes.}
+      examples: [{"name": "logs", "problem": "open /var/log/nginx/access.log: permission denied"}]
+    SidecarLoad:
+      type: object
+      additionalProperties: false
+      description: The rate of requests in some logs.
+      required: [rate]
+      properties:
+        service: {type: string, description: 'The service that the logs are for. It selects the endpoint, if the server is in several pools.'}
+        rate: {type: number, format: double, x-go-type: '*float64', description: Requests per second.}
+      examples: [{"rate": 120}]
+    SidecarOrders:
+      type: object
+      description: A node's reply to a check-in.
+      required: [close, endpoints, next]
+      properties:
+        close: {type: boolean, description: As in DrainStatus. It is false unless the sidecar has the job close.}
+        drained: {type: boolean, description: 'It should close because of a drain, and not of a failure.'}
+        endpoints: {type: array, items: {type: string}, description: The IDs of the server's endpoints.}
+        leaving: {type: boolean, description: 'The token''s fleet has drained the server. If it is staying, register it again.'}
+        loadProblem: {type: string, description: Why the loads were not accepted.}
+        next: {type: number, format: double, description: The seconds until the next check-in.}
+      examples: [{"close": false, "endpoints": ["endpoint/web-us-east/a"], "next": 5}]
+    FleetServer:
+      type: object
+      additionalProperties: false
+      description: A server that registers itself.
+      required: [pool, name]
+      properties:
+        pool: {type: string, description: The pool.}
+        name: {type: string, description: The endpoint's name in it.}
+        addresses: {type: array, items: {type: string}, description: Its IP addresses. Only a registration uses them.}
+        dryRun: {type: boolean, description: 'Check the change, but do not make it. Only a registration accepts this.'}
+      examples: [{"pool": "web-us-east", "name": "i-0abc123", "addresses": ["192.0.2.20"]}]
+    FleetResult:
+      type: object
+      description: The result of a fleet's change.
+      required: [changed, warnings]
+      properties:
+        changed: {type: boolean, description: The request changed something.}
+        warnings: {type: array, items: {type: string}, description: What the server's operator should know.}
+      examples: [{"changed": true, "warnings": []}]
+    FleetDrain:
+      type: object
+      description: The progress of a server that is leaving.
+      required: [left, text, maxTTL]
+      properties:
+        left: {type: boolean, description: 'The TTL window has closed, and the traffic has left if it is measured.'}
+        text: {type: string, description: The reason.}
+        maxTTL: {type: integer, description: 'The largest TTL that was served with its address, in seconds.'}
+      examples: [{"left": false, "text": "cached answers have yet to expire", "maxTTL": 30}]
+    ServerJobs:
+      type: object
+      x-go-type-skip-optional-pointer: false
+      description: What a server's sidecars and reported logs do. It is absent if there are none.
+      required: [names, state]
+      properties:
+        names: {type: array, items: {type: string}, description: 'logs, close, register and load, as last reported. A log without a sidecar counts as logs.'}
+        state: {type: string, description: 'working, failing, silent, or unknown while this node waits for a report.'}
+        problem: {type: string, description: What is failing or silent.}
+      examples: [{"names": ["logs", "close"], "state": "working"}]
     DrainVerdict:
       type: object
       description: Whether a drained target can be powered off, with the evidence. In a report, whether its traffic had left.
@@ -7311,12 +7450,12 @@ components:
       examples: [{"items": [{"id": "load/region/us-east", "kind": "load", "target": "region/us-east", "silent": false}]}]
     TrafficSource:
       type: object
-      description: An access log or a load that has reported.
+      description: 'An access log, a load or a sidecar that has reported.'
       required: [id, kind, target, silent]
       properties:
-        id: {type: string, description: '`log/ENDPOINT@NAME` or `load/TARGET`.'}
-        kind: {type: string, description: requests (from a log) or load.}
-        target: {type: string, description: 'The target of a load, or the name by which a log calls its endpoint.'}
+        id: {type: string, description: '`log/ENDPOINT@NAME`, `load/TARGET` or `sidecar/ENDPOINT`.'}
+        kind: {type: string, description: 'requests (from a log), load or sidecar.'}
+        target: {type: string, description: 'The target of a load, or the name by which a log or sidecar calls its endpoint.'}
         log: {type: string, description: The name of the log.}
         lastAt: {type: string, format: date-time, description: Its last report. Absent if no node has it any more.}
         silent: {type: boolean, description: It has stopped reporting.}
@@ -7330,6 +7469,8 @@ components:
         paths: {type: array, items: {type: string}, description: 'The paths of the HTTP and HTTPS monitors, without queries.'}
         addresses: {type: array, items: {type: string}, description: The addresses of the cluster's members.}
         rate: {type: number, format: double, description: The most connections per second that one member's regular probes open to `endpoint`.}
+        from: {type: string, description: 'The address from which this request came, which helps a server behind NAT to find its own.'}
+        role: {type: string, description: The caller's role.}
       examples: [{"paths": ["/healthz"], "addresses": ["192.0.2.53"]}]
     Tail:
       type: object
@@ -7733,7 +7874,7 @@ components:
         hash: {type: string, description: The hash of the newest entry.}
     Role:
       type: string
-      enum: [node, viewer, operator, editor, admin, drain-status, observer, agent]
+      enum: [node, viewer, operator, editor, admin, drain-status, observer, agent, sidecar]
       description: >-
         viewer: read everything except tokens, and preview changes.
         operator: also drain, resume, probe, and report latency, load and signals.
@@ -7743,6 +7884,7 @@ components:
         agent: only join the cluster as an agent.
         drain-status: only ask whether an endpoint is drained.
         observer: also send observations and, only within its scopes, loads.
+        sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
     Scopes:
       type: array
       minItems: 1
@@ -7755,6 +7897,7 @@ components:
         `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself.
         `region/us-*` and `pool/us-*` match by prefix.
         `secret/NAME` and `secret/db-*` let the caller use those secrets.
+        A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`.
         The limit is 100 scopes, not counting those for secrets.
       items: {type: string, description: One scope., examples: [zone/example.com]}
       examples: [[zone/example.com, service/www.example.com]]
@@ -8568,6 +8711,7 @@ components:
         services: {type: array, description: 'All services that use one of its addresses, whatever the filter.', items: {type: string}}
         controls: {type: array, description: The IDs of the controls on its endpoints., items: {type: string}}
         owners: {type: array, description: Who manages its endpoints or their pools., items: {type: string}}
+        jobs: {$ref: '#/components/schemas/ServerJobs'}
       examples: [{"address": "192.0.2.10", "region": "us-east", "state": "up", "endpoints": ["endpoint/www-us-east/server-1"], "services": ["www.example.com"]}]
     ServiceSuggestion:
       type: object

@@ -155,7 +155,8 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 }
 
 // checkScopes rejects a change that exceeds its scopes, to keep it out of the log. The dry run takes a further share of
-// memory, because a registration's own share does not cover it.
+// memory, because a registration's own share does not cover it. A fleet's change is rejected for any reason, because each
+// of its sidecars keeps trying.
 func (s *server) checkScopes(c *gin.Context, ch change.Change) error {
 	if len(ch.Scopes) == 0 {
 		return nil
@@ -170,7 +171,7 @@ func (s *server) checkScopes(c *gin.Context, ch change.Change) error {
 	}
 	defer leave()
 
-	if _, _, err := s.dryRun(ch); apierr.KindOf(err) == forbidden {
+	if _, _, err := s.dryRun(ch); apierr.KindOf(err) == forbidden || ch.Scopes.Fleet() != "" {
 		return err
 	}
 	return nil

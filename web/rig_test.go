@@ -2,6 +2,7 @@ package web_test
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"io"
 	"log/slog"
@@ -30,6 +31,7 @@ type rig struct {
 	transport *http.Transport
 	unchecked bool   // skip validation against openapi.yaml
 	cookie    string // session cookie to send instead of the admin token
+	bearer    string // the token of calls, if it is not the admin's
 	code      string // replaces $CODE in the body of an example
 }
 
@@ -86,7 +88,7 @@ func (r *rig) call(method, path, body string, headers ...string) response {
 	if !strings.HasPrefix(path, "/api/") {
 		path = "/api/v1" + path
 	}
-	as := []string{"Authorization", "Bearer " + webtest.Token}
+	as := []string{"Authorization", "Bearer " + cmp.Or(r.bearer, webtest.Token)}
 	if r.cookie != "" {
 		as = []string{"Cookie", r.cookie}
 	}

@@ -17,6 +17,7 @@ var requiredRoles = func() map[string]string {
 	for role, calls := range map[string][]string{
 		policy.RoleDrainStatus: {"GET /drained"},
 		policy.RoleObserver:    {"PUT /observations", "GET /probe-traits"},
+		policy.RoleSidecar:     {checkInRoute, "POST /sidecar/register", "POST /sidecar/drain", "POST /sidecar/remove"},
 		policy.RoleViewer: {
 			"GET /zones", "GET /zones/:zone", "GET /zones/:zone/signed", "GET /zones/:zone/delegation", "GET /zones/:zone/rrsets", "GET /zones/:zone/rrsets/:name/:type",
 			"GET /status", "GET /config", "GET /explain", "POST /explain", "GET /answers", "GET /capacity", "POST /capacity", "GET /stats", "GET /queries", "GET /geo/lookup", "GET /controls", "GET /controls/:id", "GET /safety", "GET /windows", "GET /residual", "GET /switches", "GET /primaries", "GET /latency", "GET /load",
@@ -101,6 +102,9 @@ func checkPermission(c *gin.Context, who caller) *apierr.Error {
 		return apierr.Errorf(forbidden, "no role may call %s; this is a bug", call)
 	case who.role == policy.RoleDrainStatus && required != policy.RoleDrainStatus:
 		return apierr.Errorf(forbidden, "%s has the role %s, which can only call GET %s/drained; for this request, use another token with the role %s", who.name, who.role, basePath, required)
+	case required == policy.RoleSidecar && who.role != required:
+		return apierr.Errorf(forbidden, "%s has the role %s, but a sidecar needs a token of its own; ask an admin to run: meridian token create NAME --role %s --scope region/NAME", who.name, who.role, required)
+	case required == policy.RoleSidecar:
 	case who.role == policy.RoleObserver && call == "PUT /load" && len(who.scopes) == 0: // loads steer clients
 		return apierr.Errorf(forbidden, "%s has the role %s without scopes, so it cannot report loads; ask an admin to run: meridian token create NAME --role %s --scope pool/NAME", who.name, who.role, who.role)
 	case who.role == policy.RoleObserver && call == "PUT /load":

@@ -39,6 +39,7 @@ var (
 	feedClass    = &routeClass{what: "registrations and feeds", part: 16, atOnce: 512, urgent: true}
 	pollClass    = &routeClass{what: "polls by servers", part: 32, objectCost: 128, atOnce: 16, urgent: true}
 	scopeClass   = &routeClass{what: "checks of scopes", part: 32, objectCost: 256, atOnce: 8, urgent: true}
+	leaveClass   = &routeClass{what: "drains by sidecars", part: 32, objectCost: 512, atOnce: 32, urgent: true}
 	metricsClass = &routeClass{what: "requests for metrics", part: 32, objectCost: 512, atOnce: 8, urgent: true}
 )
 
@@ -88,8 +89,10 @@ var declaredRoutes = map[*routeClass][]string{
 		"GET /pools/:name/endpoints/:endpoint", "PUT /pools/:name/endpoints/:endpoint", "DELETE /pools/:name/endpoints/:endpoint",
 		"PUT /observations", "POST /beacons", "PUT /load", "PUT /latency",
 		"PUT /signals/:name", "DELETE /signals/:name",
+		"POST /sidecar/register", "POST /sidecar/remove",
 	},
-	pollClass:    {"GET /drained", "GET /probe-traits", "GET /load", "GET /latency", "GET /signals/:name"}, // a feed's command reads before it writes
+	leaveClass:   {"POST /sidecar/drain"},
+	pollClass:    {checkInRoute, "GET /drained", "GET /probe-traits", "GET /load", "GET /latency", "GET /signals/:name"}, // a feed's command reads before it writes
 	metricsClass: {"GET /metrics"},
 }
 

@@ -453,6 +453,7 @@ const (
 	RoleNode        Role = "node"
 	RoleObserver    Role = "observer"
 	RoleOperator    Role = "operator"
+	RoleSidecar     Role = "sidecar"
 	RoleViewer      Role = "viewer"
 )
 
@@ -4362,6 +4363,48 @@ type FirstEffect struct {
 	Unanswered float64 `json:"unanswered,omitempty,omitzero"`
 }
 
+// FleetDrain The progress of a server that is leaving.
+//
+// Examples: {"left":false,"maxTTL":30,"text":"cached answers have yet to expire"}
+type FleetDrain struct {
+	// Left The TTL window has closed, and the traffic has left if it is measured.
+	Left bool `json:"left"`
+
+	// MaxTTL The largest TTL that was served with its address, in seconds.
+	MaxTTL int `json:"maxTTL"`
+
+	// Text The reason.
+	Text string `json:"text"`
+}
+
+// FleetResult The result of a fleet's change.
+//
+// Examples: {"changed":true,"warnings":[]}
+type FleetResult struct {
+	// Changed The request changed something.
+	Changed bool `json:"changed"`
+
+	// Warnings What the server's operator should know.
+	Warnings []string `json:"warnings"`
+}
+
+// FleetServer A server that registers itself.
+//
+// Examples: {"addresses":["192.0.2.20"],"name":"i-0abc123","pool":"web-us-east"}
+type FleetServer struct {
+	// Addresses Its IP addresses. Only a registration uses them.
+	Addresses []string `json:"addresses,omitempty,omitzero"`
+
+	// DryRun Check the change, but do not make it. Only a registration accepts this.
+	DryRun bool `json:"dryRun,omitempty,omitzero"`
+
+	// Name The endpoint's name in it.
+	Name string `json:"name"`
+
+	// Pool The pool.
+	Pool string `json:"pool"`
+}
+
 // Forecast Who moves in a change, and the loads that result before any shedding. Shares range from 0 to 1.
 //
 // Examples: {"addedKm":6200,"headroom":-0.4,"lost":"region/us-east","moved":0.5,"moves":[{"addedKm":6200,"country":"US","from":"us-east","load":700,"share":0.5,"to":"eu-central"}],"result":"overloaded","sources":["requests"],"stranded":0,"targets":[{"affected":true,"atLeast":1400,"gain":0.5,"limit":1000,"now":700,"predicted":1400,"result":"overloaded","target":"region/eu-central"}]}
@@ -6072,12 +6115,12 @@ type OIDCRole struct {
 	// Examples: dns-team
 	Group string `json:"group,omitempty,omitzero"`
 
-	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 }
 
@@ -6819,11 +6862,17 @@ type ProbeTraits struct {
 	// Addresses The addresses of the cluster's members.
 	Addresses []string `json:"addresses"`
 
+	// From The address from which this request came, which helps a server behind NAT to find its own.
+	From string `json:"from,omitempty,omitzero"`
+
 	// Paths The paths of the HTTP and HTTPS monitors, without queries.
 	Paths []string `json:"paths"`
 
 	// Rate The most connections per second that one member's regular probes open to `endpoint`.
 	Rate float64 `json:"rate,omitempty,omitzero"`
+
+	// Role The caller's role.
+	Role string `json:"role,omitempty,omitzero"`
 }
 
 // Problem RFC 9457 problem details.
@@ -8104,7 +8153,7 @@ type RevisionPage struct {
 	Oldest uint64 `json:"oldest"`
 }
 
-// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 type Role string
 
 // RolloverRequest Which keys to replace. An empty object replaces all of them.
@@ -8418,7 +8467,7 @@ type SampledQuery struct {
 	Type string `json:"type"`
 }
 
-// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 //
 // Examples: ["zone/example.com","service/www.example.com"]
 type Scopes = []string
@@ -8782,6 +8831,20 @@ type Sentinels struct {
 // SentinelsTls Whether to use TLS for the Sentinels, with the same values as the check's own `tls`, which is the default.
 type SentinelsTls string
 
+// ServerJobs What a server's sidecars and reported logs do. It is absent if there are none.
+//
+// Examples: {"names":["logs","close"],"state":"working"}
+type ServerJobs struct {
+	// Names logs, close, register and load, as last reported. A log without a sidecar counts as logs.
+	Names []string `json:"names"`
+
+	// Problem What is failing or silent.
+	Problem string `json:"problem,omitempty,omitzero"`
+
+	// State working, failing, silent, or unknown while this node waits for a report.
+	State string `json:"state"`
+}
+
 // ServerList A list of servers.
 //
 // Examples: {"items":[]}
@@ -8816,6 +8879,11 @@ type ServerSummary struct {
 
 	// Endpoints The IDs of its endpoints.
 	Endpoints []string `json:"endpoints"`
+
+	// Jobs What a server's sidecars and reported logs do. It is absent if there are none.
+	//
+	// Examples: {"names":["logs","close"],"state":"working"}
+	Jobs *ServerJobs `json:"jobs,omitempty"`
 
 	// Owners Who manages its endpoints or their pools.
 	Owners []string `json:"owners,omitempty,omitzero"`
@@ -9020,13 +9088,75 @@ type Session struct {
 	// IdleUntil When the session expires if it stays idle. Absent for a token.
 	IdleUntil time.Time `json:"idleUntil,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
+}
+
+// SidecarJob One thing that a sidecar does.
+//
+// Examples: {"name":"logs","problem":"open /var/log/nginx/access.log: permission denied"}
+type SidecarJob struct {
+	// Name logs, close, register or load.
+	Name string `json:"name"`
+
+	// Problem Why it does not work. A node keeps the first 300 bytes.
+	Problem string `json:"problem,omitempty,omitzero"`
+}
+
+// SidecarLoad The rate of requests in some logs.
+//
+// Examples: {"rate":120}
+type SidecarLoad struct {
+	// Rate Requests per second.
+	Rate *float64 `json:"rate"`
+
+	// Service The service that the logs are for. It selects the endpoint, if the server is in several pools.
+	Service string `json:"service,omitempty,omitzero"`
+}
+
+// SidecarOrders A node's reply to a check-in.
+//
+// Examples: {"close":false,"endpoints":["endpoint/web-us-east/a"],"next":5}
+type SidecarOrders struct {
+	// Close As in DrainStatus. It is false unless the sidecar has the job close.
+	Close bool `json:"close"`
+
+	// Drained It should close because of a drain, and not of a failure.
+	Drained bool `json:"drained,omitempty,omitzero"`
+
+	// Endpoints The IDs of the server's endpoints.
+	Endpoints []string `json:"endpoints"`
+
+	// Leaving The token's fleet has drained the server. If it is staying, register it again.
+	Leaving bool `json:"leaving,omitempty,omitzero"`
+
+	// LoadProblem Why the loads were not accepted.
+	LoadProblem string `json:"loadProblem,omitempty,omitzero"`
+
+	// Next The seconds until the next check-in.
+	Next float64 `json:"next"`
+}
+
+// SidecarReport What a sidecar tells a node.
+//
+// Examples: {"jobs":[{"name":"logs"},{"name":"close"}],"server":"192.0.2.11"}
+type SidecarReport struct {
+	// DryRun Check the report and answer it, but record nothing.
+	DryRun bool `json:"dryRun,omitempty,omitzero"`
+
+	// Jobs Its jobs.
+	Jobs []SidecarJob `json:"jobs,omitempty,omitzero"`
+
+	// Loads The rates to report as loads.
+	Loads []SidecarLoad `json:"loads,omitempty,omitzero"`
+
+	// Server The address or host name of its server, or the ID of one endpoint.
+	Server string `json:"server"`
 }
 
 // Signal A status reported by an external program.
@@ -10057,10 +10187,10 @@ type Token struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10109,10 +10239,10 @@ type TokenWrite struct {
 	// Examples: ci
 	Name string `json:"name"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10178,14 +10308,14 @@ type TrafficRow struct {
 	Target string `json:"target,omitempty,omitzero"`
 }
 
-// TrafficSource An access log or a load that has reported.
+// TrafficSource An access log, a load or a sidecar that has reported.
 //
 // Examples: {"id":"load/region/us-east","kind":"load","lastAt":"2026-01-02T03:04:05Z","silent":true,"target":"region/us-east"}
 type TrafficSource struct {
-	// Id `log/ENDPOINT@NAME` or `load/TARGET`.
+	// Id `log/ENDPOINT@NAME`, `load/TARGET` or `sidecar/ENDPOINT`.
 	Id string `json:"id"`
 
-	// Kind requests (from a log) or load.
+	// Kind requests (from a log), load or sidecar.
 	Kind string `json:"kind"`
 
 	// LastAt Its last report. Absent if no node has it any more.
@@ -10202,7 +10332,7 @@ type TrafficSource struct {
 	// Silent It has stopped reporting.
 	Silent bool `json:"silent"`
 
-	// Target The target of a load, or the name by which a log calls its endpoint.
+	// Target The target of a load, or the name by which a log or sidecar calls its endpoint.
 	Target string `json:"target"`
 }
 
@@ -10414,10 +10544,10 @@ type User struct {
 	// PasswordAt When the password was last set.
 	PasswordAt time.Time `json:"passwordAt,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10453,10 +10583,10 @@ type UserUpdate struct {
 	// Examples: correct horse battery
 	Password Password `json:"password,omitempty,omitzero"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role,omitempty,omitzero"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10479,10 +10609,10 @@ type UserWrite struct {
 	// Examples: correct horse battery
 	Password Password `json:"password"`
 
-	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads.
+	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -13363,6 +13493,18 @@ type SetOwnPasswordJSONRequestBody = PasswordChange
 // BeginTokenSessionJSONRequestBody defines body for BeginTokenSession for application/json ContentType.
 type BeginTokenSessionJSONRequestBody = LogInToken
 
+// CheckInSidecarJSONRequestBody defines body for CheckInSidecar for application/json ContentType.
+type CheckInSidecarJSONRequestBody = SidecarReport
+
+// DrainServerJSONRequestBody defines body for DrainServer for application/json ContentType.
+type DrainServerJSONRequestBody = FleetServer
+
+// RegisterServerJSONRequestBody defines body for RegisterServer for application/json ContentType.
+type RegisterServerJSONRequestBody = FleetServer
+
+// RemoveServerJSONRequestBody defines body for RemoveServer for application/json ContentType.
+type RemoveServerJSONRequestBody = FleetServer
+
 // PutSignalJSONRequestBody defines body for PutSignal for application/json ContentType.
 type PutSignalJSONRequestBody = SignalPut
 
@@ -15441,6 +15583,80 @@ type ClientInterface interface {
 	// Corresponds with POST /session/token (the `BeginTokenSession` operationId).
 	BeginTokenSession(ctx context.Context, body BeginTokenSessionJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
 
+	// CheckInSidecarWithBody Report a sidecar's jobs, and learn whether to close connections
+	//
+	// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+	// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+	CheckInSidecarWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// CheckInSidecar Report a sidecar's jobs, and learn whether to close connections
+	//
+	// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+	// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+	CheckInSidecar(ctx context.Context, body CheckInSidecarJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DrainServerWithBody Drain a server of the token's fleet, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+	DrainServerWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// DrainServer Drain a server of the token's fleet, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+	DrainServer(ctx context.Context, body DrainServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
+	//
+	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+	RegisterServerWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RegisterServer Add a server to a pool, as a member of the token's fleet
+	//
+	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+	RegisterServer(ctx context.Context, body RegisterServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RemoveServerWithBody Remove a server that the token's fleet has drained
+	//
+	// Takes any type of body and a specified content type.
+	//
+	// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+	RemoveServerWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error)
+
+	// RemoveServer Remove a server that the token's fleet has drained
+	//
+	// Takes a body of the `application/json` content type.
+	//
+	// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+	RemoveServer(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error)
+
 	// ListSignals List signals
 	//
 	// Corresponds with GET /signals (the `ListSignals` operationId).
@@ -15527,7 +15743,7 @@ type ClientInterface interface {
 
 	// ForgetSource Forget a source of traffic data
 	//
-	// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+	// Drains no longer wait for the source, until it reports again. A sidecar is forgotten with its logs. It needs feature level 13.
 	//
 	// Corresponds with DELETE /sources (the `ForgetSource` operationId).
 	ForgetSource(ctx context.Context, params *ForgetSourceParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -20242,6 +20458,160 @@ func (c *Client) BeginTokenSession(ctx context.Context, body BeginTokenSessionJS
 	return c.Client.Do(req)
 }
 
+// CheckInSidecarWithBody Report a sidecar's jobs, and learn whether to close connections
+//
+// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+func (c *Client) CheckInSidecarWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCheckInSidecarRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// CheckInSidecar Report a sidecar's jobs, and learn whether to close connections
+//
+// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+func (c *Client) CheckInSidecar(ctx context.Context, body CheckInSidecarJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewCheckInSidecarRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DrainServerWithBody Drain a server of the token's fleet, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+func (c *Client) DrainServerWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDrainServerRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// DrainServer Drain a server of the token's fleet, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+func (c *Client) DrainServer(ctx context.Context, body DrainServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewDrainServerRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RegisterServerWithBody Add a server to a pool, as a member of the token's fleet
+//
+// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+func (c *Client) RegisterServerWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRegisterServerRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RegisterServer Add a server to a pool, as a member of the token's fleet
+//
+// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+func (c *Client) RegisterServer(ctx context.Context, body RegisterServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRegisterServerRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RemoveServerWithBody Remove a server that the token's fleet has drained
+//
+// Takes any type of body and a specified content type.
+//
+// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+func (c *Client) RemoveServerWithBody(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRemoveServerRequestWithBody(c.Server, contentType, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
+// RemoveServer Remove a server that the token's fleet has drained
+//
+// Takes a body of the `application/json` content type.
+//
+// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+func (c *Client) RemoveServer(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*http.Response, error) {
+	req, err := NewRemoveServerRequest(c.Server, body)
+	if err != nil {
+		return nil, err
+	}
+	req = req.WithContext(ctx)
+	if err := c.applyEditors(ctx, req, reqEditors); err != nil {
+		return nil, err
+	}
+	return c.Client.Do(req)
+}
+
 // ListSignals List signals
 //
 // Corresponds with GET /signals (the `ListSignals` operationId).
@@ -20428,7 +20798,7 @@ func (c *Client) PutSigningPolicy(ctx context.Context, name string, params *PutS
 
 // ForgetSource Forget a source of traffic data
 //
-// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+// Drains no longer wait for the source, until it reports again. A sidecar is forgotten with its logs. It needs feature level 13.
 //
 // Corresponds with DELETE /sources (the `ForgetSource` operationId).
 func (c *Client) ForgetSource(ctx context.Context, params *ForgetSourceParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -31895,6 +32265,166 @@ func NewBeginTokenSessionRequestWithBody(server string, contentType string, body
 	}
 
 	operationPath := fmt.Sprintf("/session/token")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewCheckInSidecarRequest calls the generic CheckInSidecar builder with application/json body
+func NewCheckInSidecarRequest(server string, body CheckInSidecarJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewCheckInSidecarRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewCheckInSidecarRequestWithBody constructs an http.Request for the CheckInSidecar method, with any body, and a specified content type
+func NewCheckInSidecarRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/check-in")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewDrainServerRequest calls the generic DrainServer builder with application/json body
+func NewDrainServerRequest(server string, body DrainServerJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewDrainServerRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewDrainServerRequestWithBody constructs an http.Request for the DrainServer method, with any body, and a specified content type
+func NewDrainServerRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/drain")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRegisterServerRequest calls the generic RegisterServer builder with application/json body
+func NewRegisterServerRequest(server string, body RegisterServerJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRegisterServerRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRegisterServerRequestWithBody constructs an http.Request for the RegisterServer method, with any body, and a specified content type
+func NewRegisterServerRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/register")
+	if operationPath[0] == '/' {
+		operationPath = "." + operationPath
+	}
+
+	queryURL, err := serverURL.Parse(operationPath)
+	if err != nil {
+		return nil, err
+	}
+
+	req, err := http.NewRequest(http.MethodPost, queryURL.String(), body)
+	if err != nil {
+		return nil, err
+	}
+
+	req.Header.Add("Content-Type", contentType)
+
+	return req, nil
+}
+
+// NewRemoveServerRequest calls the generic RemoveServer builder with application/json body
+func NewRemoveServerRequest(server string, body RemoveServerJSONRequestBody) (*http.Request, error) {
+	var bodyReader io.Reader
+	buf, err := json.Marshal(body)
+	if err != nil {
+		return nil, err
+	}
+	bodyReader = bytes.NewReader(buf)
+	return NewRemoveServerRequestWithBody(server, "application/json", bodyReader)
+}
+
+// NewRemoveServerRequestWithBody constructs an http.Request for the RemoveServer method, with any body, and a specified content type
+func NewRemoveServerRequestWithBody(server string, contentType string, body io.Reader) (*http.Request, error) {
+	var err error
+
+	serverURL, err := url.Parse(server)
+	if err != nil {
+		return nil, err
+	}
+
+	operationPath := fmt.Sprintf("/sidecar/remove")
 	if operationPath[0] == '/' {
 		operationPath = "." + operationPath
 	}

@@ -838,6 +838,8 @@ func (e Role) Valid() bool {
 		return true
 	case RoleOperator:
 		return true
+	case RoleSidecar:
+		return true
 	case RoleViewer:
 		return true
 	}
@@ -3330,6 +3332,80 @@ type ClientWithResponsesInterface interface {
 	// Corresponds with POST /session/token (the `BeginTokenSession` operationId).
 	BeginTokenSessionWithResponse(ctx context.Context, body BeginTokenSessionJSONRequestBody, reqEditors ...RequestEditorFn) (*BeginTokenSessionResponse, error)
 
+	// CheckInSidecarWithBodyWithResponse Report a sidecar's jobs, and learn whether to close connections
+	//
+	// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+	// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+	CheckInSidecarWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CheckInSidecarResponse, error)
+
+	// CheckInSidecarWithResponse Report a sidecar's jobs, and learn whether to close connections
+	//
+	// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+	// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+	CheckInSidecarWithResponse(ctx context.Context, body CheckInSidecarJSONRequestBody, reqEditors ...RequestEditorFn) (*CheckInSidecarResponse, error)
+
+	// DrainServerWithBodyWithResponse Drain a server of the token's fleet, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+	DrainServerWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DrainServerResponse, error)
+
+	// DrainServerWithResponse Drain a server of the token's fleet, and learn whether its clients have left
+	//
+	// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+	DrainServerWithResponse(ctx context.Context, body DrainServerJSONRequestBody, reqEditors ...RequestEditorFn) (*DrainServerResponse, error)
+
+	// RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
+	//
+	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+	RegisterServerWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RegisterServerResponse, error)
+
+	// RegisterServerWithResponse Add a server to a pool, as a member of the token's fleet
+	//
+	// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+	// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+	// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+	RegisterServerWithResponse(ctx context.Context, body RegisterServerJSONRequestBody, reqEditors ...RequestEditorFn) (*RegisterServerResponse, error)
+
+	// RemoveServerWithBodyWithResponse Remove a server that the token's fleet has drained
+	//
+	// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+	RemoveServerWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RemoveServerResponse, error)
+
+	// RemoveServerWithResponse Remove a server that the token's fleet has drained
+	//
+	// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+	//
+	// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+	RemoveServerWithResponse(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*RemoveServerResponse, error)
+
 	// ListSignalsWithResponse List signals
 	//
 	// Returns a wrapper object for the known response body format(s).
@@ -3428,7 +3504,7 @@ type ClientWithResponsesInterface interface {
 
 	// ForgetSourceWithResponse Forget a source of traffic data
 	//
-	// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+	// Drains no longer wait for the source, until it reports again. A sidecar is forgotten with its logs. It needs feature level 13.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -13362,6 +13438,198 @@ func (r BeginTokenSessionResponse) ContentType() string {
 	return ""
 }
 
+type CheckInSidecarResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *SidecarOrders
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r CheckInSidecarResponse) GetJSON200() *SidecarOrders {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r CheckInSidecarResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r CheckInSidecarResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r CheckInSidecarResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r CheckInSidecarResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r CheckInSidecarResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type DrainServerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FleetDrain
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r DrainServerResponse) GetJSON200() *FleetDrain {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r DrainServerResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r DrainServerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r DrainServerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r DrainServerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r DrainServerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RegisterServerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FleetResult
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RegisterServerResponse) GetJSON200() *FleetResult {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RegisterServerResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RegisterServerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RegisterServerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RegisterServerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RegisterServerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
+type RemoveServerResponse struct {
+	Body         []byte
+	HTTPResponse *http.Response
+	// JSON200 the response for an HTTP 200 `application/json` response
+	JSON200 *FleetResult
+	// ApplicationproblemJSONDefault the response for an HTTP default `application/problem+json` response
+	ApplicationproblemJSONDefault *Refused
+}
+
+// GetJSON200 returns the response for an HTTP 200 `application/json` response
+func (r RemoveServerResponse) GetJSON200() *FleetResult {
+	return r.JSON200
+}
+
+// GetApplicationproblemJSONDefault returns the response for an HTTP default `application/problem+json` response
+func (r RemoveServerResponse) GetApplicationproblemJSONDefault() *Refused {
+	return r.ApplicationproblemJSONDefault
+}
+
+// GetBody returns the raw response body bytes
+func (r RemoveServerResponse) GetBody() []byte {
+	return r.Body
+}
+
+// Status returns HTTPResponse.Status
+func (r RemoveServerResponse) Status() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Status
+	}
+	return http.StatusText(0)
+}
+
+// StatusCode returns HTTPResponse.StatusCode
+func (r RemoveServerResponse) StatusCode() int {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.StatusCode
+	}
+	return 0
+}
+
+// ContentType is a convenience method to retrieve the Content-Type value from the HTTP response headers
+func (r RemoveServerResponse) ContentType() string {
+	if r.HTTPResponse != nil {
+		return r.HTTPResponse.Header.Get("Content-Type")
+	}
+	return ""
+}
+
 // ListSignalsResponse200Headers the declared response headers of an HTTP 200 response for ListSignals
 type ListSignalsResponse200Headers struct {
 	XIndex uint64
@@ -20257,6 +20525,128 @@ func (c *ClientWithResponses) BeginTokenSessionWithResponse(ctx context.Context,
 	return ParseBeginTokenSessionResponse(rsp)
 }
 
+// CheckInSidecarWithBodyWithResponse Report a sidecar's jobs, and learn whether to close connections
+//
+// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+func (c *ClientWithResponses) CheckInSidecarWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*CheckInSidecarResponse, error) {
+	rsp, err := c.CheckInSidecarWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCheckInSidecarResponse(rsp)
+}
+
+// CheckInSidecarWithResponse Report a sidecar's jobs, and learn whether to close connections
+//
+// Like the other routes under `/sidecar`, this is for `meridian sidecar`, and needs a token with the role sidecar.
+// The cluster remembers the sidecar, and warns if it stops checking in. The node answers even without a leader.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/check-in (the `CheckInSidecar` operationId).
+func (c *ClientWithResponses) CheckInSidecarWithResponse(ctx context.Context, body CheckInSidecarJSONRequestBody, reqEditors ...RequestEditorFn) (*CheckInSidecarResponse, error) {
+	rsp, err := c.CheckInSidecar(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseCheckInSidecarResponse(rsp)
+}
+
+// DrainServerWithBodyWithResponse Drain a server of the token's fleet, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+func (c *ClientWithResponses) DrainServerWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*DrainServerResponse, error) {
+	rsp, err := c.DrainServerWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDrainServerResponse(rsp)
+}
+
+// DrainServerWithResponse Drain a server of the token's fleet, and learn whether its clients have left
+//
+// Repeat the request until `left` is true. Only the first creates a drain, which ends after the server is removed.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/drain (the `DrainServer` operationId).
+func (c *ClientWithResponses) DrainServerWithResponse(ctx context.Context, body DrainServerJSONRequestBody, reqEditors ...RequestEditorFn) (*DrainServerResponse, error) {
+	rsp, err := c.DrainServer(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseDrainServerResponse(rsp)
+}
+
+// RegisterServerWithBodyWithResponse Add a server to a pool, as a member of the token's fleet
+//
+// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+func (c *ClientWithResponses) RegisterServerWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RegisterServerResponse, error) {
+	rsp, err := c.RegisterServerWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRegisterServerResponse(rsp)
+}
+
+// RegisterServerWithResponse Add a server to a pool, as a member of the token's fleet
+//
+// A new endpoint gets the owner `sidecar:FLEET` and a `removeAfter` of 10 minutes. An existing one keeps all but its addresses.
+// Another server of the fleet with one of the addresses is replaced, and the fleet's own drain of the server is lifted.
+// It needs the scope of the pool, and of any secret that the pool's monitors send. Repeating it changes nothing.
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/register (the `RegisterServer` operationId).
+func (c *ClientWithResponses) RegisterServerWithResponse(ctx context.Context, body RegisterServerJSONRequestBody, reqEditors ...RequestEditorFn) (*RegisterServerResponse, error) {
+	rsp, err := c.RegisterServer(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRegisterServerResponse(rsp)
+}
+
+// RemoveServerWithBodyWithResponse Remove a server that the token's fleet has drained
+//
+// Takes any type of body and a specified content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+func (c *ClientWithResponses) RemoveServerWithBodyWithResponse(ctx context.Context, contentType string, body io.Reader, reqEditors ...RequestEditorFn) (*RemoveServerResponse, error) {
+	rsp, err := c.RemoveServerWithBody(ctx, contentType, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRemoveServerResponse(rsp)
+}
+
+// RemoveServerWithResponse Remove a server that the token's fleet has drained
+//
+// Takes a body of the `application/json` content type, and returns a wrapper object for the known response body format(s).
+//
+// Corresponds with POST /sidecar/remove (the `RemoveServer` operationId).
+func (c *ClientWithResponses) RemoveServerWithResponse(ctx context.Context, body RemoveServerJSONRequestBody, reqEditors ...RequestEditorFn) (*RemoveServerResponse, error) {
+	rsp, err := c.RemoveServer(ctx, body, reqEditors...)
+	if err != nil {
+		return nil, err
+	}
+	return ParseRemoveServerResponse(rsp)
+}
+
 // ListSignalsWithResponse List signals
 //
 // Returns a wrapper object for the known response body format(s).
@@ -20415,7 +20805,7 @@ func (c *ClientWithResponses) PutSigningPolicyWithResponse(ctx context.Context, 
 
 // ForgetSourceWithResponse Forget a source of traffic data
 //
-// Drains no longer wait for the source, until it reports again. It needs feature level 13.
+// Drains no longer wait for the source, until it reports again. A sidecar is forgotten with its logs. It needs feature level 13.
 //
 // Returns a wrapper object for the known response body format(s).
 //
@@ -29753,6 +30143,138 @@ func ParseBeginTokenSessionResponse(rsp *http.Response) (*BeginTokenSessionRespo
 			return nil, err
 		}
 		response.JSON201 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseCheckInSidecarResponse parses an HTTP response from a CheckInSidecarWithResponse call
+func ParseCheckInSidecarResponse(rsp *http.Response) (*CheckInSidecarResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &CheckInSidecarResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest SidecarOrders
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseDrainServerResponse parses an HTTP response from a DrainServerWithResponse call
+func ParseDrainServerResponse(rsp *http.Response) (*DrainServerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &DrainServerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FleetDrain
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRegisterServerResponse parses an HTTP response from a RegisterServerWithResponse call
+func ParseRegisterServerResponse(rsp *http.Response) (*RegisterServerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RegisterServerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FleetResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
+
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
+		var dest Refused
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.ApplicationproblemJSONDefault = &dest
+
+	}
+
+	return response, nil
+}
+
+// ParseRemoveServerResponse parses an HTTP response from a RemoveServerWithResponse call
+func ParseRemoveServerResponse(rsp *http.Response) (*RemoveServerResponse, error) {
+	bodyBytes, err := io.ReadAll(rsp.Body)
+	defer func() { _ = rsp.Body.Close() }()
+	if err != nil {
+		return nil, err
+	}
+
+	response := &RemoveServerResponse{
+		Body:         bodyBytes,
+		HTTPResponse: rsp,
+	}
+
+	switch {
+	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && rsp.StatusCode == 200:
+		var dest FleetResult
+		if err := json.Unmarshal(bodyBytes, &dest); err != nil {
+			return nil, err
+		}
+		response.JSON200 = &dest
 
 	case strings.Contains(rsp.Header.Get("Content-Type"), "json") && true:
 		var dest Refused

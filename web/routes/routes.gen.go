@@ -392,6 +392,18 @@ type ServerInterface interface {
 	// BeginTokenSession Log in with a token
 	// (POST /session/token)
 	BeginTokenSession(c *gin.Context)
+	// CheckInSidecar Report a sidecar's jobs, and learn whether to close connections
+	// (POST /sidecar/check-in)
+	CheckInSidecar(c *gin.Context)
+	// DrainServer Drain a server of the token's fleet, and learn whether its clients have left
+	// (POST /sidecar/drain)
+	DrainServer(c *gin.Context)
+	// RegisterServer Add a server to a pool, as a member of the token's fleet
+	// (POST /sidecar/register)
+	RegisterServer(c *gin.Context)
+	// RemoveServer Remove a server that the token's fleet has drained
+	// (POST /sidecar/remove)
+	RemoveServer(c *gin.Context)
 	// ListSignals List signals
 	// (GET /signals)
 	ListSignals(c *gin.Context)
@@ -5426,6 +5438,58 @@ func (siw *ServerInterfaceWrapper) BeginTokenSession(c *gin.Context) {
 	siw.Handler.BeginTokenSession(c)
 }
 
+// CheckInSidecar operation middleware
+func (siw *ServerInterfaceWrapper) CheckInSidecar(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.CheckInSidecar(c)
+}
+
+// DrainServer operation middleware
+func (siw *ServerInterfaceWrapper) DrainServer(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.DrainServer(c)
+}
+
+// RegisterServer operation middleware
+func (siw *ServerInterfaceWrapper) RegisterServer(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.RegisterServer(c)
+}
+
+// RemoveServer operation middleware
+func (siw *ServerInterfaceWrapper) RemoveServer(c *gin.Context) {
+
+	for _, middleware := range siw.HandlerMiddlewares {
+		middleware(c)
+		if c.IsAborted() {
+			return
+		}
+	}
+
+	siw.Handler.RemoveServer(c)
+}
+
 // ListSignals operation middleware
 func (siw *ServerInterfaceWrapper) ListSignals(c *gin.Context) {
 
@@ -7577,6 +7641,10 @@ func RegisterHandlersWithOptions(router gin.IRouter, si ServerInterface, options
 	router.POST(options.BaseURL+"/session", wrapper.BeginSession)
 	router.PUT(options.BaseURL+"/session/password", wrapper.SetOwnPassword)
 	router.POST(options.BaseURL+"/session/token", wrapper.BeginTokenSession)
+	router.POST(options.BaseURL+"/sidecar/check-in", wrapper.CheckInSidecar)
+	router.POST(options.BaseURL+"/sidecar/drain", wrapper.DrainServer)
+	router.POST(options.BaseURL+"/sidecar/register", wrapper.RegisterServer)
+	router.POST(options.BaseURL+"/sidecar/remove", wrapper.RemoveServer)
 	router.GET(options.BaseURL+"/signals", wrapper.ListSignals)
 	router.DELETE(options.BaseURL+"/signals/:name", wrapper.DeleteSignal)
 	router.GET(options.BaseURL+"/signals/:name", wrapper.GetSignal)

@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -37,7 +39,8 @@ func serverListCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "list [ADDRESS]",
 		Short: "List servers with their region, health and services",
 		Long: `List each server once, with the services that use its address. HEALTH is degraded if it is down
-for only some of them; --service shows what one of them sees.`,
+for only some of them; --service shows what one of them sees. JOBS shows what the server's
+sidecar does, and whether it is silent or failing.`,
 		Example: "  meridian server list\n  meridian server list --service www.gtm.example.com\n  meridian server list 192.0.2.10 -o json",
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
@@ -54,13 +57,45 @@ for only some of them; --service shows what one of them sees.`,
 }
 
 func printServers(w io.Writer, list api.ServerList) {
+	servers := mergeFamilies(list.Items)
+	hasJobs := slices.ContainsFunc(servers, func(s api.ServerSummary) bool { return s.Jobs != nil })
+
+	heading := []string{"SERVER", "REGION", "HEALTH", "SERVICES", "WHY"}
+	if hasJobs {
+		heading = append(heading, "JOBS")
+	}
+
 	var rows [][]string
 	var owners []string
-	for _, s := range mergeFamilies(list.Items) {
-		rows = append(rows, []string{s.Address, cli.OrDash(s.Region), string(s.State), cli.OrDash(cli.ShortList(s.Services)), cli.OrDash(s.Why)})
+	for _, s := range servers {
+		row := []string{s.Address, cli.OrDash(s.Region), string(s.State), cli.OrDash(cli.ShortList(s.Services)), cli.OrDash(s.Why)}
+		if hasJobs {
+			row = append(row, jobsText(s.Jobs))
+		}
+
+		rows = append(rows, row)
 		owners = append(owners, strings.Join(s.Owners, ", "))
 	}
-	cli.PrintTable(w, addOwnerColumn([]string{"SERVER", "REGION", "HEALTH", "SERVICES", "WHY"}, rows, owners), rows)
+	cli.PrintTable(w, addOwnerColumn(heading, rows, owners), rows)
+
+	for _, s := range servers {
+		if s.Jobs != nil && s.Jobs.State == "failing" {
+			fmt.Fprintf(w, "%s: %s\n", s.Address, s.Jobs.Problem)
+		}
+	}
+}
+
+// jobsText lists a server's jobs, with their state unless they work. jobs may be nil.
+func jobsText(jobs *api.ServerJobs) string {
+	switch {
+	case jobs == nil:
+		return "-"
+	case jobs.State == "working":
+		return cli.OrDash(strings.Join(jobs.Names, ", "))
+	case len(jobs.Names) == 0:
+		return jobs.State
+	}
+	return fmt.Sprintf("%s (%s)", strings.Join(jobs.Names, ", "), jobs.State)
 }
 
 // serverAddresses lists the servers, for completion.

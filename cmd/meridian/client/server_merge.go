@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -43,6 +44,7 @@ func mergeServer(parts []api.ServerSummary) api.ServerSummary {
 
 		all.Services = sortedDistinct(slices.Concat(all.Services, s.Services))
 		all.Owners = sortedDistinct(slices.Concat(all.Owners, s.Owners))
+		all.Jobs = cmp.Or(all.Jobs, s.Jobs)
 		states[s.State] = true
 		if s.Why != "" {
 			reasons = append(reasons, s.Why)

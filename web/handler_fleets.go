@@ -1,0 +1,186 @@
+package web
+
+import (
+	"fmt"
+	"net/http"
+	"net/netip"
+	"slices"
+
+	"github.com/gin-gonic/gin"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/change"
+	"github.com/meridian-gtm/meridian/policy/tail"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// Package change decides what a fleet may do. These handlers only spare the log the requests that would change nothing.
+
+// maxFleetAddresses limits the addresses of a server that registers itself.
+const maxFleetAddresses = 8
+
+// RegisterServer adds a server to the caller's fleet, and lifts the fleet's drain of it.
+func (s *server) RegisterServer(c *gin.Context) {
+	in, ok := s.readFleetServer(c)
+	if !ok {
+		return
+	}
+
+	e, err := fleetEndpoint(in)
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+
+	body := change.PutEndpoint{Pool: in.Pool, Endpoint: e}
+	if in.DryRun {
+		s.previewRegistration(c, body)
+		return
+	}
+
+	fleet := callerOf(c).scopes.Fleet()
+	result := api.FleetResult{Warnings: []string{}}
+	if !isRegistered(s.cfg.Node.State(), fleet, in.Pool, &e) {
+		out, ok := s.proposeForFleet(c, body, "the server has started")
+		if !ok {
+			return
+		}
+		result = api.FleetResult{Changed: true, Warnings: append(result.Warnings, out.Warnings...)}
+	}
+
+	for _, drain := range s.cfg.Node.State().FleetDrains(fleet, policy.EndpointID(in.Pool, in.Name)) {
+		if _, ok := s.proposeForFleet(c, change.DeleteControl{ID: drain.ID}, "the server has started again"); !ok {
+			return
+		}
+		result = api.FleetResult{Changed: true, Warnings: []string{}} // any were about this drain
+	}
+	s.writeJSON(c, http.StatusOK, result)
+}
+
+// previewRegistration responds with what a registration would do.
+func (s *server) previewRegistration(c *gin.Context, body change.PutEndpoint) {
+	if !s.admit(c, planClass) {
+		return
+	}
+
+	who, before := callerOf(c), s.cfg.Node.State()
+	after, out, err := s.dryRun(change.Change{Actor: who.actor, Scopes: who.scopes, Body: body})
+	if err != nil {
+		s.writeError(c, err)
+		return
+	}
+	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: after.Pools.Sum() != before.Pools.Sum(), Warnings: append([]string{}, out.Warnings...)})
+}
+
+// fleetEndpoint returns the endpoint that a request describes.
+func fleetEndpoint(in api.FleetServer) (e policy.Endpoint, _ error) {
+	var p apierr.Problems
+	if n := len(in.Addresses); n < 1 || n > maxFleetAddresses {
+		p.Add("/addresses", "give 1 to %d addresses, not %d", maxFleetAddresses, n)
+		in.Addresses = nil
+	}
+
+	e.Name = in.Name
+	for i, text := range in.Addresses {
+		a, err := netip.ParseAddr(text)
+		if err != nil {
+			p.Add(fmt.Sprintf("/addresses/%d", i), "%q is not an IP address, such as 192.0.2.10", text)
+		}
+		e.Addresses = append(e.Addresses, a.Unmap())
+	}
+
+	if len(e.Addresses) == 1 {
+		e.Address, e.Addresses = e.Addresses[0], nil
+	}
+	return e, p.Err("the server is not valid")
+}
+
+// isRegistered reports whether a pool has an endpoint of a fleet with the name and addresses of e.
+func isRegistered(state *policy.State, fleet, pool string, e *policy.Endpoint) bool {
+	for _, stored := range state.EndpointsNamed(policy.EndpointID(pool, e.Name)) {
+		return policy.OwnerName(stored.Owner) == policy.FleetOwner(fleet) && slices.Equal(stored.Addrs(), e.Addrs())
+	}
+	return false
+}
+
+// DrainServer drains a server of the caller's fleet if necessary, and responds with the drain's progress.
+func (s *server) DrainServer(c *gin.Context) {
+	in, ok := s.readFleetServer(c)
+	if !ok {
+		return
+	}
+
+	fleet, id := callerOf(c).scopes.Fleet(), policy.EndpointID(in.Pool, in.Name)
+	if s.cfg.Node.State().FleetDrains(fleet, id) == nil {
+		if _, ok := s.proposeForFleet(c, change.PutControl{Target: id, Action: policy.Drain}, "the server is leaving"); !ok {
+			return
+		}
+	}
+
+	state := s.cfg.Node.State()
+	drains := state.FleetDrains(fleet, id)
+	if drains == nil {
+		s.writeError(c, behindError())
+		return
+	}
+
+	judged, w := s.judgeDrain(c.Request.Context(), state, *drains[0], state.LimitOf(*drains[0]))
+	out := api.FleetDrain{Text: "cached answers have yet to expire", MaxTTL: int(w.MaxTTL)}
+	switch closed := w.State == policy.WindowDrained; {
+	case closed && judged.Tail == nil:
+		out.Left, out.Text = true, "cached answers have expired, and its traffic is not measured"
+	case judged.Verdict != nil && (closed || w.ClosedWhereReachable):
+		out.Left, out.Text = judged.Verdict.Result == tail.Safe || judged.Verdict.Result == tail.Quiet, judged.Verdict.Text
+	}
+	s.writeJSON(c, http.StatusOK, out)
+}
+
+// RemoveServer deletes a server that the caller's fleet has drained.
+func (s *server) RemoveServer(c *gin.Context) {
+	in, ok := s.readFleetServer(c)
+	if !ok {
+		return
+	}
+
+	if _, ok := s.proposeForFleet(c, change.DeleteEndpoint{Pool: in.Pool, Name: in.Name}, "the server has left"); ok {
+		s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: true, Warnings: []string{}})
+	}
+}
+
+// readFleetServer reads a request's body, and checks that its pool is within the caller's scopes. If it returns false, it
+// has responded with an error.
+func (s *server) readFleetServer(c *gin.Context) (in api.FleetServer, ok bool) {
+	_, err := readJSON(c, maxSmallBody, &in)
+	if err == nil {
+		var p apierr.Problems
+		if err := apierr.CheckLabel(in.Pool); err != nil {
+			p.Add("/pool", "%v", err)
+		}
+		if err := apierr.CheckLabel(in.Name); err != nil {
+			p.Add("/name", "%v", err)
+		}
+		if in.DryRun && routeOf(c) != "POST /sidecar/register" {
+			p.Add("/dryRun", "only a registration has a dry run")
+		}
+		err = p.Err("the server is not valid")
+	}
+
+	if err != nil {
+		s.writeError(c, err)
+		return in, false
+	}
+	return in, s.requireScope(c, "pool/"+in.Pool)
+}
+
+// proposeForFleet is like proposeOrAbort for a change that can be repeated, and so needs no Idempotency-Key.
+func (s *server) proposeForFleet(c *gin.Context, body change.Body, reason string) (policy.Outcome, bool) {
+	ch, err := s.newChange(c, "", "", nil)
+	if err != nil {
+		s.writeError(c, err)
+		return policy.Outcome{}, false
+	}
+
+	ch.Body, ch.Reason, ch.Override = body, reason, nil
+	return s.proposeOrAbort(c, ch)
+}
