@@ -1,5 +1,5 @@
-// Package shipper turns the lines of access logs into the counts and heartbeats that meridian observe sends. It reads no
-// clock and no file.
+// Package shipper turns the lines of access logs into the counts and heartbeats that meridian sidecar and meridian
+// observe send. It reads no clock and no file.
 package shipper
 
 import (
@@ -21,9 +21,12 @@ const (
 
 	// probeCredit is how many seconds' worth of probes may be logged at once, as their times and those of the log vary.
 	probeCredit = 60
+
+	ratePeriod = 5 * time.Second // over which Rate averages
 )
 
-// A Shipper counts the requests of one source. Count may be called concurrently with the other methods.
+// A Shipper counts the requests of one source. Count and Rate may be called concurrently with the other
+// methods.
 type Shipper struct {
 	Endpoint, Service, Source string
 	IgnoredPaths              []string
@@ -42,6 +45,13 @@ type Shipper struct {
 	probes   map[netip.Addr]float64 // by member: the connections taken for probes, less those that were due since
 	replay   *replay                // nil once the log is known to be live
 	behind   bool                   // the current period may have lines from long ago
+	recent   []total                // the latest periods without a gap, oldest first
+}
+
+// A total is the number of requests in one period.
+type total struct {
+	from, to time.Time
+	requests int
 }
 
 // A group identifies the requests that are counted together.
@@ -60,6 +70,59 @@ var errNoClient = errors.New("no request so far shows its client's address, so o
 type BadLine struct {
 	Line string
 	Err  error
+}
+
+// SetProbes sets ProbePaths, Probers and ProbeRate.
+func (s *Shipper) SetProbes(paths []string, probers []netip.Addr, rate float64) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	s.ProbePaths = paths
+	s.Probers = probers
+	s.ProbeRate = rate
+}
+
+// Quiet reports whether the current period has had no request so far, in a log that is known to be live.
+func (s *Shipper) Quiet() bool {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return len(s.counts) == 0 && s.replay == nil && !s.behind
+}
+
+// Rate returns the requests per second in the latest periods. measured is false if those were not read, or are old.
+func (s *Shipper) Rate(now time.Time) (rate float64, measured bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	if len(s.recent) == 0 {
+		return 0, false
+	}
+
+	requests := 0
+	for _, period := range s.recent {
+		requests += period.requests
+	}
+
+	end := s.recent[len(s.recent)-1].to
+	return float64(requests) / end.Sub(s.recent[0].from).Seconds(), now.Sub(end) <= 2*ratePeriod
+}
+
+// addTotal adds the current period to those from which Rate is computed. The caller must hold s.mu.
+func (s *Shipper) addTotal(from, to time.Time) {
+	if !to.After(from) { // the clock was set back, or the period is the incomplete first one
+		s.recent = nil
+		return
+	}
+
+	period := total{from: from, to: to}
+	for _, n := range s.counts {
+		period.requests += n.requests
+	}
+
+	s.recent = append(s.recent, period)
+	for len(s.recent) > 1 && to.Sub(s.recent[1].from) >= ratePeriod {
+		s.recent = s.recent[1:]
+	}
 }
 
 // ExpectReplay says that the log may begin with old lines, as the output of docker logs does. They are not sent, because
@@ -171,11 +234,14 @@ func (s *Shipper) ClosePeriod(from, to time.Time, read bool) map[string]BadLine 
 	switch {
 	case replaying: // the counts are kept for EndReplay
 		s.behind = true
+		s.recent = nil
 	case !read || s.behind:
 		s.behind = !read
+		s.recent = nil
 		clear(s.counts)
 	default:
 		s.enqueue(s.observations(from, to), to)
+		s.addTotal(from, to)
 		clear(s.counts)
 	}
 
@@ -241,6 +307,9 @@ func (s *Shipper) enqueue(period []policy.Observation, now time.Time) {
 		}
 	}
 }
+
+// DropBacklog forgets the periods that have not been sent.
+func (s *Shipper) DropBacklog() { s.backlog = nil }
 
 // Send passes the backlog to put in batches, until that fails. It keeps the rest for the next call.
 func (s *Shipper) Send(put func([]policy.Observation) error) error {

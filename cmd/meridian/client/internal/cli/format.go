@@ -105,3 +105,15 @@ func WithUnicodeName(name string) string {
 	}
 	return name
 }
+
+// maxExcerpt is the most bytes that QuoteExcerpt keeps.
+const maxExcerpt = 200
+
+// QuoteExcerpt quotes the start of some text from outside, for a message.
+func QuoteExcerpt(text string) string {
+	text = strings.TrimSpace(text)
+	if len(text) > maxExcerpt {
+		text = strings.ToValidUTF8(text[:maxExcerpt], "") + "…"
+	}
+	return fmt.Sprintf("%q", text)
+}

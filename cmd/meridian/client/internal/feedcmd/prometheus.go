@@ -19,6 +19,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/net/http/httpguts"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/textfile"
 )
@@ -27,7 +28,6 @@ const (
 	prometheusTimeout  = 10 * time.Second
 	maxPrometheusReply = 16 << 20 // bytes
 	maxRedirects       = 5
-	maxExcerpt         = 200 // bytes of a reply or a log line in a message
 )
 
 // combineAdvice says how to make a query's result smaller.
@@ -193,7 +193,7 @@ func (p *prometheus) fetch(ctx context.Context, query string) ([]promSample, err
 	case len(body) > maxPrometheusReply:
 		return nil, fmt.Errorf("the result of the query is too large: the limit is %d MiB; %s", maxPrometheusReply>>20, combineAdvice)
 	case json.Unmarshal(body, &reply) != nil || reply.Status == "":
-		return nil, fmt.Errorf("%s returned %s with %s, which is not a query result; check --prometheus, --header and the credentials", p.url.Redacted(), res.Status, quoteExcerpt(string(body)))
+		return nil, fmt.Errorf("%s returned %s with %s, which is not a query result; check --prometheus, --header and the credentials", p.url.Redacted(), res.Status, cli.QuoteExcerpt(string(body)))
 	}
 
 	// Prometheus 2 puts remarks on a query's style among the warnings.
@@ -204,7 +204,7 @@ func (p *prometheus) fetch(ctx context.Context, query string) ([]promSample, err
 	case reply.IsPartial:
 		return nil, errors.New("the server marks the result as partial, so no load was reported; check its storage nodes")
 	case len(warnings) > 0 && !p.allowWarnings:
-		return nil, fmt.Errorf("the result may be partial, so no load was reported: the server warns %s; if that is harmless, add --allow-warnings", quoteExcerpt(warnings[0]))
+		return nil, fmt.Errorf("the result may be partial, so no load was reported: the server warns %s; if that is harmless, add --allow-warnings", cli.QuoteExcerpt(warnings[0]))
 	}
 
 	return reply.samples()
@@ -231,13 +231,4 @@ func (r *promReply) samples() (samples []promSample, err error) {
 		return nil, fmt.Errorf("the result of the query is too large: it has %d series, and the limit is %d; %s", len(samples), feed.MaxLoads, combineAdvice)
 	}
 	return samples, nil
-}
-
-// quoteExcerpt quotes the start of some text from outside, for a message.
-func quoteExcerpt(text string) string {
-	text = strings.TrimSpace(text)
-	if len(text) > maxExcerpt {
-		text = strings.ToValidUTF8(text[:maxExcerpt], "") + "…"
-	}
-	return fmt.Sprintf("%q", text)
 }

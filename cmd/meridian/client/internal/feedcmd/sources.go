@@ -15,9 +15,9 @@ import (
 func sourceCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "source",
-		Short: "Forget retired access logs and loads",
-		Long: `The cluster remembers each access log and load that has reported. While one is silent, a
-drain of its endpoints is never called safe. List them with meridian get sources.`,
+		Short: "Forget retired sidecars, access logs and loads",
+		Long: `The cluster remembers each sidecar, access log and load that has reported. While a log or
+load is silent, a drain of its endpoints is never called safe. List them with meridian get sources.`,
 	}
 	c.AddCommand(sourceForgetCommand(g))
 	return c
@@ -27,11 +27,11 @@ func sourceForgetCommand(g *cli.GlobalFlags) *cobra.Command {
 	var dryRun *cli.DryRunner
 	c := &cobra.Command{
 		Use:   "forget ID",
-		Short: "Stop expecting reports from an access log or a load",
+		Short: "Stop expecting reports from a sidecar, an access log or a load",
 		Long: `Forget a source that you have retired, so that drains no longer wait for it. Make sure
 first that the traffic it measured has ended, or is measured in another way. A source that
-reports again is remembered again.`,
-		Example: "  meridian source forget log/192.0.2.10@web1:access.log\n  meridian source forget load/region/us-east",
+reports again is remembered again. A sidecar is forgotten together with its logs.`,
+		Example: "  meridian source forget sidecar/192.0.2.10\n  meridian source forget log/192.0.2.10@web1:access.log\n  meridian source forget load/region/us-east",
 		Args:    cli.ExactlyOneArg("ID", "a source from meridian get sources"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			conn, err := g.Connect()
