@@ -6,84 +6,21 @@ import (
 	"io"
 	"net"
 	"net/netip"
-	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"syscall"
 
-	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 )
 
-// candidate is an address of this machine.
-type candidate struct {
-	addr   netip.Addr
-	device string
-}
-
-func (c candidate) String() string { return fmt.Sprintf("%s (%s)", c.addr, c.device) }
-
-// internalDevice matches the loopback interface, which may hold an anycast address, and the bridges of containers and
-// virtual machines.
-var internalDevice = regexp.MustCompile(`^(lo\d*$|anycast|docker|br-[0-9a-f]{12}$|podman|virbr|lx[cd]br|cni|flannel|kube-)`)
-
-// isPublic reports whether the Internet may be able to reach an address.
-func isPublic(a netip.Addr) bool {
-	return a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
-}
-
-// localAddresses returns the addresses of the interfaces that are up.
-func localAddresses() ([]candidate, error) {
-	devices, err := net.Interfaces()
-	if err != nil {
-		return nil, err
-	}
-
-	var list []candidate
-	for _, device := range devices {
-		addrs, err := device.Addrs()
-		if err != nil {
-			return nil, err
-		}
-
-		for _, a := range addrs {
-			if prefix, err := netip.ParsePrefix(a.String()); err == nil && device.Flags&net.FlagUp != 0 {
-				list = append(list, candidate{prefix.Addr(), device.Name})
-			}
-		}
-	}
-	return list, nil
-}
-
-// bestAddresses returns the addresses that suit a nameserver best. IPv4 comes first even if it is private, because
-// many resolvers have no IPv6. public is the value of --public-address, if any.
-func bestAddresses(list []candidate, public netip.Addr) []candidate {
-	only := func(keep func(candidate) bool) []candidate {
-		return slices.DeleteFunc(slices.Clone(list), func(c candidate) bool { return !keep(c) })
-	}
-
-	list = only(func(c candidate) bool { return c.addr.IsGlobalUnicast() })
-	for _, preferred := range []func(candidate) bool{
-		func(c candidate) bool { return c.addr == public },
-		func(c candidate) bool { return !internalDevice.MatchString(c.device) },
-		func(c candidate) bool { return c.addr.Is6() == public.Is6() },
-		func(c candidate) bool { return isPublic(c.addr) != public.IsValid() }, // NAT leads to a private one
-	} {
-		if better := only(preferred); len(better) > 0 {
-			list = better
-		}
-	}
-	return list
-}
-
 // chooseAddress returns the only candidate, or the one that the user picks.
-func chooseAddress(list []candidate, ask func(prompt string) (string, error)) (netip.Addr, error) {
+func chooseAddress(list []localaddr.Address, ask func(prompt string) (string, error)) (netip.Addr, error) {
 	switch len(list) {
 	case 0:
 		return netip.Addr{}, errors.New("this machine has no address that others could reach; " +
 			"to try Meridian here alone, pass --address 127.0.0.1")
 	case 1:
-		return list[0].addr, nil
+		return list[0].IP, nil
 	}
 
 	var menu strings.Builder
@@ -98,12 +35,12 @@ func chooseAddress(list []candidate, ask func(prompt string) (string, error)) (n
 		}
 
 		for i, c := range list {
-			if answer == strconv.Itoa(i+1) || answer == c.addr.String() {
-				return c.addr, nil
+			if answer == strconv.Itoa(i+1) || answer == c.IP.String() {
+				return c.IP, nil
 			}
 		}
 	}
-	return netip.Addr{}, fmt.Errorf("this machine has several addresses; choose one, as in --address %s:%s", list[0].addr, &menu)
+	return netip.Addr{}, fmt.Errorf("this machine has several addresses; choose one, as in --address %s:%s", list[0].IP, &menu)
 }
 
 // listener is a socket that a node opens, and the flag that sets its port.

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -95,7 +96,7 @@ func initCluster(m *machine) error {
 		m.cfg.DataDir, localAPI(m.cfg))
 	m.say("On every node, root is an admin without a token, as in: %s", m.asAdmin("status"))
 
-	if !isPublic(m.settings.Address) && len(m.settings.Allow) == 0 {
+	if !localaddr.IsPublic(m.settings.Address) && len(m.settings.Allow) == 0 {
 		m.say("note: if your servers have private addresses, run this again with --allow NETWORK before other nodes join.")
 	}
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -198,7 +199,7 @@ func (m *machine) useToken(token *joinToken) error {
 	case m.origin == edited && len(s.Join) == 0:
 		return fmt.Errorf("%s has been edited, so it is not replaced, and it names no cluster; "+
 			"add join: [%q] under cluster, or move the file away", m.file, token.Address)
-	case m.origin != edited && isPublic(peer) && !isPublic(s.reachedAt()) && !m.cmd.Flags().Changed("address"):
+	case m.origin != edited && localaddr.IsPublic(peer) && !localaddr.IsPublic(s.reachedAt()) && !m.cmd.Flags().Changed("address"):
 		return fmt.Errorf("the cluster is at the public address %s, but this machine has the private address %s; "+
 			"pass --public-address, or --address %[2]s if the other nodes can reach that", peer, s.reachedAt())
 	}

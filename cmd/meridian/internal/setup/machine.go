@@ -16,6 +16,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 )
 
@@ -171,12 +172,12 @@ func (m *machine) completeSettings() error {
 		return nil
 	}
 
-	all, err := localAddresses()
+	all, err := localaddr.All()
 	if err != nil {
 		return fmt.Errorf("cannot list this machine's addresses: %v; pass --address", err)
 	}
 
-	s.Address, err = chooseAddress(bestAddresses(all, s.Public), m.ask)
+	s.Address, err = chooseAddress(localaddr.Best(all, s.Public), m.ask)
 	if s.Public == s.Address {
 		s.Public = netip.Addr{}
 	}
@@ -276,7 +277,7 @@ func (m *machine) saveConfig() error {
 
 	m.say("Wrote %s.", m.file)
 	m.describeHTTPS()
-	if addr := m.settings.reachedAt(); !isPublic(addr) && !addr.IsLoopback() && !m.cfg.Witness {
+	if addr := m.settings.reachedAt(); !localaddr.IsPublic(addr) && !addr.IsLoopback() && !m.cfg.Witness {
 		m.say("note: the Internet cannot reach %s. If this machine is behind NAT, run this again with --public-address.", addr)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/localaddr"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/acme"
 )
@@ -28,16 +29,16 @@ func TestBestAddresses(t *testing.T) {
 		{"NAT", "eth0=10.0.0.5 eth1=192.0.2.53", "203.0.113.1", "10.0.0.5"},
 		{"no NAT after all", "eth0=10.0.0.5 eth1=192.0.2.53", "192.0.2.53", "192.0.2.53"},
 	} {
-		var list []candidate
+		var list []localaddr.Address
 		for field := range strings.FieldsSeq(tt.have) {
 			device, addr, _ := strings.Cut(field, "=")
-			list = append(list, candidate{netip.MustParseAddr(addr), device})
+			list = append(list, localaddr.Address{IP: netip.MustParseAddr(addr), Device: device})
 		}
 
 		var got []string
 		public, _ := netip.ParseAddr(tt.public)
-		for _, c := range bestAddresses(list, public) {
-			got = append(got, c.addr.String())
+		for _, c := range localaddr.Best(list, public) {
+			got = append(got, c.IP.String())
 		}
 		if strings.Join(got, " ") != tt.want {
 			t.Errorf("%s: got %v, want %s", tt.name, got, tt.want)
@@ -46,7 +47,7 @@ func TestBestAddresses(t *testing.T) {
 }
 
 func TestChooseAddress(t *testing.T) {
-	list := []candidate{{netip.MustParseAddr("192.0.2.1"), "eth0"}, {netip.MustParseAddr("192.0.2.2"), "eth1"}}
+	list := []localaddr.Address{{IP: netip.MustParseAddr("192.0.2.1"), Device: "eth0"}, {IP: netip.MustParseAddr("192.0.2.2"), Device: "eth1"}}
 	answers := []string{"", "3", "2"}
 	ask := func(string) (answer string, err error) {
 		if len(answers) == 0 {
@@ -56,7 +57,7 @@ func TestChooseAddress(t *testing.T) {
 		return answer, nil
 	}
 
-	if got, err := chooseAddress(list, ask); got != list[1].addr {
+	if got, err := chooseAddress(list, ask); got != list[1].IP {
 		t.Errorf("after two bad answers and a 2: got %v, %v", got, err)
 	}
 	if _, err := chooseAddress(list, ask); !strings.Contains(fmt.Sprint(err), "--address") {
