@@ -45,7 +45,7 @@ func TestEveryCommandIsScripted(t *testing.T) {
 		}
 
 		path := c.CommandPath()
-		if c.HasSubCommands() || !c.Runnable() || c.Hidden || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns", "meridian observe", "meridian load pull"}, path) || strings.HasPrefix(path, "meridian import ") {
+		if c.HasSubCommands() || !c.Runnable() || c.Hidden || slices.Contains([]string{"meridian serve", "meridian demo", "meridian externaldns", "meridian observe", "meridian load pull"}, path) || strings.HasPrefix(path, "meridian import ") || strings.HasPrefix(path, "meridian sidecar ") {
 			return // long-running commands and importers have tests of their own
 		}
 

@@ -40,7 +40,7 @@ address through another pool.
 
 Clients with open connections can stay after that. Add --until-below to also wait until
 every log and load of every drained server shows that they have left (see meridian
-observe and meridian load pull). While one is silent or missing it keeps waiting, and exits
+sidecar and meridian load pull). While one is silent or missing it keeps waiting, and exits
 with 1 at --timeout. Repeat such a command, with --until-below and the same reason, to go
 on waiting for the same drain.
 

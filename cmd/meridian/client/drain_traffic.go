@@ -92,7 +92,7 @@ func unmeasuredVerdict(v api.Control) string {
 func trafficWaitText(v api.Control, live bool) string {
 	switch {
 	case v.Tail == nil:
-		return "waiting: " + notMeasuredText + " (see meridian observe and meridian load pull); " + needsAction + " something reports it"
+		return "waiting: " + notMeasuredText + " (see meridian sidecar and meridian load pull); " + needsAction + " something reports it"
 	case live:
 		return "waiting: " + verdictText(v) + sourceAdvice(v)
 	case v.Verdict == nil || len(v.Verdict.Rows) == 0:

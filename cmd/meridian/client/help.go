@@ -39,7 +39,7 @@ var rootGroups = []cli.HelpGroup{
 	{Title: "History", Names: "history diff undo rollback audit"},
 	{Title: "Run the cluster", Names: "cluster backup schedule-backups restore recover debug serve"},
 	{Title: "Access", Names: "login logout token user oidc secret context"},
-	{Title: "Send data in", Names: "observe load latency signal source externaldns"},
+	{Title: "Send data in", Names: "sidecar observe load latency signal source externaldns"},
 }
 
 func scriptingTopic() *cobra.Command {

@@ -23,7 +23,7 @@ func residualCommand(g *cli.GlobalFlags) *cobra.Command {
 		Short: "Show clients that still reach drained servers",
 		Long: `List client networks seen at drained endpoints after the TTL window closed. These usually
 sit behind resolvers that extend TTLs, or run programs that never resolve the name again.
-The data comes from access logs that you send with meridian observe or PUT /api/v1/observations.
+The data comes from access logs that you send with meridian sidecar or PUT /api/v1/observations.
 
 Give a control's ID, or a TARGET with --since. TARGET is one of
 ` + targetFormsHelp + `.`,

@@ -15,6 +15,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/clustercmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/drillcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/feedcmd"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecarcmd"
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/zonecmd"
 )
 
@@ -68,7 +69,7 @@ func Command(version, commit string, own ...*cobra.Command) *cobra.Command {
 	}
 
 	commands := []*cobra.Command{
-		serviceCommand(g), serverCommand(g),
+		serviceCommand(g), serverCommand(g), sidecarcmd.Command(g),
 		statusCommand(g), getCommand(g), describeCommand(g), explainCommand(g), probeCommand(g),
 		incidentsCommand(g), availabilityCommand(g),
 		drainCommand(g), undrainCommand(g), shareCommand(g), forceCommand(g), liftCommand(g), resumeCommand(g),

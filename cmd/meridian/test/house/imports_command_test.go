@@ -17,15 +17,18 @@ var commandImports = importRules{
 	"cmd/meridian/internal/resolver":   {},
 	"cmd/meridian/internal/localadmin": {},
 	"cmd/meridian/internal/logqueue":   {},
-	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
+	"cmd/meridian/internal/setup":      {"cmd/meridian/internal/localaddr", "cmd/meridian/internal/localadmin", "cmd/meridian/node/acme", "policy", "policy/backup", "policy/health", "web/api", "cmd/meridian/client", "cmd/meridian/node", "cmd/meridian/internal/atomicfile"},
 	"cmd/meridian/internal/shipper":    {"policy", "cmd/meridian/accesslog"},
+	"cmd/meridian/internal/localaddr":  {"policy"},
+	"cmd/meridian/internal/webserver":  {"cmd/meridian/internal/atomicfile", "policy/wording"},
 	"cmd/meridian/internal/manual":     {},
 	"cmd/meridian/internal/reference":  {"cmd/meridian/node", "policy/assess"},
 
 	"cmd/meridian/client": {
 		"cmd/meridian/client/internal/accesscmd", "cmd/meridian/client/internal/cli",
 		"cmd/meridian/client/internal/clustercmd", "cmd/meridian/client/internal/drillcmd",
-		"cmd/meridian/client/internal/feedcmd", "cmd/meridian/client/internal/zonecmd", "cmd/meridian/externaldns",
+		"cmd/meridian/client/internal/feedcmd", "cmd/meridian/client/internal/sidecarcmd",
+		"cmd/meridian/client/internal/zonecmd", "cmd/meridian/externaldns",
 		"cmd/meridian/internal/typed", "cmd/meridian/migrate", "cmd/meridian/tfconfig", "policy", "policy/capacity",
 		"policy/document", "policy/geo", "policy/health", "policy/zonefile", "web/api",
 	},
@@ -43,8 +46,19 @@ var commandImports = importRules{
 		"cmd/meridian/client/internal/cli", "policy", "policy/drill", "web/api",
 	},
 	"cmd/meridian/client/internal/feedcmd": {
+		"cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed", "policy", "web/api",
+	},
+	"cmd/meridian/client/internal/logfeed": {
 		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/internal/shipper", "policy",
 		"web/api",
+	},
+	"cmd/meridian/client/internal/sidecar": {
+		"cmd/meridian/accesslog", "cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed",
+		"cmd/meridian/internal/localaddr", "cmd/meridian/internal/webserver", "policy", "web/api",
+	},
+	"cmd/meridian/client/internal/sidecarcmd": {
+		"cmd/meridian/client/internal/cli", "cmd/meridian/client/internal/logfeed", "cmd/meridian/client/internal/sidecar",
+		"cmd/meridian/internal/atomicfile", "cmd/meridian/internal/webserver", "policy", "policy/document",
 	},
 	"cmd/meridian/client/internal/zonecmd": {
 		"cmd/meridian/client/internal/cli", "cmd/meridian/dnscheck", "cmd/meridian/internal/dnsaddr",

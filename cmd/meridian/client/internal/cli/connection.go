@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/url"
 	"os"
@@ -73,6 +74,18 @@ func (g *GlobalFlags) Connect() (*Connection, error) {
 
 	g.conn, err = g.newConnection(s)
 	return g.conn, err
+}
+
+// ConnectTo returns a Connection for a program that runs unattended. It uses no context, variable or local node. It starts
+// with any one of the addresses, so that a fleet of such programs spreads over the nodes.
+func ConnectTo(addr, token, ca string) (*Connection, error) {
+	conn, err := new(GlobalFlags).newConnection(connectionSettings{addr: addr, token: token, ca: ca})
+	if err != nil {
+		return nil, err
+	}
+
+	conn.transport.last.Store(int32(rand.IntN(len(conn.transport.bases))))
+	return conn, nil
 }
 
 // newConnection returns a Connection with the given settings. Without a token, it sends no credentials.

@@ -10,8 +10,8 @@ import (
 
 // durationFlagNames lists the flags that take a duration, in every command that has them.
 var durationFlagNames = []string{
-	"check-every", "every", "expires-in", "for", "history", "hold", "in", "key-ttl", "ksk-lifetime", "margin", "max-age", "max-wait",
-	"over", "rto", "since", "timeout", "validity", "watch", "zsk-lifetime",
+	"check-every", "every", "expires-in", "for", "history", "hold", "in", "key-ttl", "ksk-lifetime", "leave-timeout", "margin", "max-age",
+	"max-wait", "over", "rto", "since", "timeout", "validity", "watch", "zsk-lifetime",
 }
 
 // flagValue is the value of a command-line flag.

@@ -65,6 +65,13 @@ func (c *Connection) SetTimeout(timeout time.Duration) { c.transport.headerTimeo
 // DisableFailover sends all further requests to the first address only.
 func (c *Connection) DisableFailover() { c.transport.bases = c.transport.bases[:1] }
 
+// PreferNext makes the next request start with the address after the one that served the last.
+func (c *Connection) PreferNext() {
+	f := c.transport
+	f.served.Store(false)
+	f.last.Store((f.last.Load() + 1) % int32(len(f.bases)))
+}
+
 // Do implements [api.HttpRequestDoer]. It tries the next address after a network error, a proxy's error or a 503
 // response.
 func (f *failoverTransport) Do(req *http.Request) (*http.Response, error) {
@@ -177,6 +184,8 @@ func (f *failoverTransport) makeClients() {
 		Proxy: http.ProxyFromEnvironment, DialContext: dialer.DialContext,
 		TLSClientConfig: &tls.Config{RootCAs: f.roots}, TLSHandshakeTimeout: 5 * time.Second,
 		ForceAttemptHTTP2: true,
+		// A request's timeout leaves an HTTP/2 connection open, so a dead one would get all later requests too.
+		HTTP2: &http.HTTP2Config{SendPingTimeout: 15 * time.Second, PingTimeout: 15 * time.Second},
 	}
 
 	f.clients = nil

@@ -23,9 +23,12 @@ var RetryFor = 30 * time.Second
 // retryPause is the time between two attempts.
 const retryPause = time.Second
 
+// Repeatable annotates a command whose changes can simply be repeated, and so need no --request-id.
+const Repeatable = "repeatable"
+
 // addRequestIDFlag adds --request-id to a command that changes the cluster. Those are the commands with --dry-run.
 func addRequestIDFlag(c *cobra.Command, g *GlobalFlags) {
-	if c.Flags().Lookup("dry-run") != nil {
+	if c.Flags().Lookup("dry-run") != nil && c.Annotations[Repeatable] == "" {
 		c.Flags().StringVar(&g.requestID, "request-id", "", "repeat a write whose outcome was unknown; it is applied only once")
 	}
 }

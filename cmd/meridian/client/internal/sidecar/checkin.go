@@ -1,0 +1,114 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	// retryInterval is the time after a call that failed, and the longest between two check-ins.
+	retryInterval = 5 * time.Second
+	minInterval   = 50 * time.Millisecond
+
+	// moveInterval is the least time between two moves away from a node that is behind. It may be the only one in reach.
+	moveInterval = 15 * time.Second
+)
+
+// keepCheckingIn checks in as often as the nodes ask, until ctx is done.
+func (s *Sidecar) keepCheckingIn(ctx context.Context) {
+	for {
+		orders, err := s.checkIn(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+
+		if !isUnknownServer(err) || !s.cfg.Has(feed.JobRegister) { // otherwise the registration says why
+			s.problems.set("check-in", "", err)
+		}
+		if s.closer != nil {
+			s.closer.tell(order{answered: err == nil, close: orders.Close, drained: orders.Drained})
+		}
+		if isUnknownServer(err) || (err == nil && (orders.Leaving || !s.isListed(orders.Endpoints))) {
+			signal(s.unregistered)
+		}
+
+		next := retryInterval
+		if err == nil {
+			next = min(max(time.Duration(orders.Next*float64(time.Second)), minInterval), retryInterval)
+		}
+		if !wait(ctx, next, s.registered) {
+			return
+		}
+	}
+}
+
+// checkIn reports the jobs. After a refusal, or a reply from a node that is behind, the next call asks another node first.
+func (s *Sidecar) checkIn(ctx context.Context) (api.SidecarOrders, error) {
+	report := api.SidecarReport{Server: s.id.Server, Loads: s.loads()}
+	for _, job := range s.cfg.Jobs() {
+		report.Jobs = append(report.Jobs, api.SidecarJob{Name: job, Problem: s.problems.of(job)})
+	}
+
+	orders, res, err := cli.Decode[api.SidecarOrders](cli.ReadResponse(s.reports.CheckInSidecar(ctx, report)))
+	if err != nil {
+		s.reports.PreferNext()
+		return api.SidecarOrders{}, explain(err)
+	}
+
+	if res.Header.Get("X-Behind") != "" && time.Since(s.movedAt) >= moveInterval {
+		s.movedAt = time.Now()
+		s.reports.PreferNext()
+	}
+
+	if orders.LoadProblem != "" {
+		err = errors.New(orders.LoadProblem)
+	}
+	s.problems.set("load", "", err) // the node has recorded it already
+	return orders, nil
+}
+
+// isListed reports whether some endpoints include this server's in each of its pools.
+func (s *Sidecar) isListed(endpoints []string) bool {
+	isMissing := func(pool string) bool { return !slices.Contains(endpoints, policy.EndpointID(pool, s.id.Name)) }
+	return !slices.ContainsFunc(s.cfg.Pools, isMissing)
+}
+
+// hasCode reports whether err is a refusal with a code.
+func hasCode(err error, code string) bool {
+	refusal, ok := errors.AsType[*cli.APIError](err)
+	return ok && refusal.Code == code
+}
+
+// isUnknownServer reports whether a node has said that no endpoint has the server's name.
+func isUnknownServer(err error) bool { return hasCode(err, message.UnknownEndpoint) }
+
+// isDenied reports whether a node has refused the token.
+func isDenied(err error) bool { return cli.IsErrorKind(err, "unauthenticated") }
+
+// An explained error has advice that suits a server, in place of a node's advice for people.
+type explained struct {
+	text  string
+	cause error
+}
+
+func (e explained) Error() string { return e.text }
+func (e explained) Unwrap() error { return e.cause }
+
+// explain returns err, with better words if it has any.
+func explain(err error) error {
+	switch {
+	case isDenied(err):
+		return explained{"the token is unknown, revoked or expired; to enter another, run sudo meridian sidecar setup", err}
+	case hasCode(err, message.NoRoute):
+		return explained{"the node is too old for sidecars; upgrade the cluster", err}
+	}
+	return err
+}

@@ -1,0 +1,159 @@
+package sidecar
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+const (
+	// leaveMargin is how long a server waits for its clients beyond the TTL, unless Config.LeaveTimeout is set.
+	leaveMargin = 2 * time.Minute
+
+	leaveInterval    = time.Second
+	progressInterval = 15 * time.Second
+	removeTimeout    = 30 * time.Second
+)
+
+// A departure is the progress of leaving one pool.
+type departure struct {
+	server  api.FleetServer
+	drained bool
+	left    bool  // its clients have left
+	gone    bool  // it is not in the pool
+	err     error // of the last call
+	text    string
+}
+
+func (d *departure) id() string { return policy.EndpointID(d.server.Pool, d.server.Name) }
+
+// Leave takes the server out of its pools, and keeps a sidecar that is running from registering it again. progress gets
+// lines for a person.
+func (s *Sidecar) Leave(ctx context.Context, progress func(string)) (err error) {
+	if s.id, err = s.cfg.Identity(); err != nil {
+		return err
+	}
+
+	if err = os.MkdirAll(s.cfg.Directory(), 0o755); err == nil {
+		err = os.WriteFile(s.leftMarker(), nil, 0o644)
+	}
+	if err != nil {
+		return fmt.Errorf("cannot tell the running sidecar to stay out, so nothing was changed: %w; use sudo, or the sidecar's own --dir", err)
+	}
+	return s.leave(ctx, progress)
+}
+
+// leave drains the server in all its pools, waits until the clients have left or the time is up, and removes it. A server
+// that cannot be drained stays, so that its clients keep getting an answer.
+func (s *Sidecar) leave(ctx context.Context, progress func(string)) (all error) {
+	var list []*departure
+	for _, pool := range s.cfg.Pools {
+		list = append(list, &departure{server: api.FleetServer{Pool: pool, Name: s.id.Name}})
+	}
+
+	s.awaitClients(ctx, list, progress)
+	if ctx.Err() != nil {
+		return errors.New("interrupted; any drain stays until the sidecar starts again")
+	}
+
+	for _, d := range list {
+		switch {
+		case d.gone:
+			progress(d.id() + " is not registered")
+		case !d.drained:
+			all = errors.Join(all, fmt.Errorf("%s stays in its pool, because it could not be drained: %w", d.id(), d.err))
+		default:
+			all = errors.Join(all, s.remove(ctx, d, progress))
+		}
+	}
+	return all
+}
+
+// awaitClients drains the server and follows the drains, until that has no more use or the time is up.
+func (s *Sidecar) awaitClients(ctx context.Context, list []*departure, progress func(string)) {
+	start, ttl := time.Now(), time.Duration(0)
+	deadline := func() time.Time {
+		if s.cfg.LeaveTimeout > 0 {
+			return start.Add(time.Duration(s.cfg.LeaveTimeout))
+		}
+		return start.Add(min(ttl+leaveMargin, maxLeaveTimeout))
+	}
+
+	var shownAt time.Time
+	for {
+		for _, d := range list {
+			call, cancel := context.WithDeadline(ctx, deadline())
+			ttl = max(ttl, s.drain(call, d))
+			cancel()
+		}
+
+		i := slices.IndexFunc(list, (*departure).isPending)
+		if i < 0 {
+			return
+		}
+
+		if time.Since(shownAt) >= progressInterval {
+			shownAt = time.Now()
+			progress(fmt.Sprintf("waiting up to %v for %s: %s", time.Until(deadline()).Round(time.Second), list[i].id(), list[i].text))
+		}
+		if !wait(ctx, leaveInterval, nil) || time.Now().After(deadline()) {
+			return
+		}
+	}
+}
+
+// isPending reports whether waiting can help. A drain that a safety rule refuses may pass once other servers have started.
+func (d *departure) isPending() bool {
+	hopeless := !d.drained && (isDenied(d.err) || cli.IsErrorKind(d.err, "forbidden"))
+	return !d.left && !d.gone && !hopeless
+}
+
+// drain drains the server in one pool if necessary, updates d, and returns the TTL of its answers.
+func (s *Sidecar) drain(ctx context.Context, d *departure) time.Duration {
+	state, _, err := cli.Decode[api.FleetDrain](cli.ReadResponse(s.writes.DrainServer(ctx, d.server)))
+	switch {
+	case err == nil:
+		d.drained, d.left, d.text, d.err = true, state.Left, state.Text, nil
+	case isMissing(err):
+		d.gone = true
+	case ctx.Err() == nil || d.err == nil: // the cause is worth more than the deadline
+		s.writes.PreferNext()
+		d.err = explain(err)
+		d.text = d.err.Error()
+	}
+	return time.Duration(state.MaxTTL) * time.Second
+}
+
+// remove deletes a drained server from one pool.
+func (s *Sidecar) remove(ctx context.Context, d *departure, progress func(string)) error {
+	if !d.left {
+		progress(fmt.Sprintf("the time is up, and %s may still have clients: %s", d.id(), d.text))
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, removeTimeout)
+	defer cancel()
+
+	for {
+		_, err := cli.ReadResponse(s.writes.RemoveServer(ctx, d.server))
+		if err == nil || isMissing(err) {
+			progress("removed " + d.id())
+			return nil
+		}
+		if !cli.IsTransient(err) || !wait(ctx, leaveInterval, nil) {
+			return fmt.Errorf("%s stays in its pool, drained, because it could not be removed: %w", d.id(), explain(err))
+		}
+	}
+}
+
+// isMissing reports whether a node has said that a pool or its endpoint does not exist.
+func isMissing(err error) bool {
+	return cli.IsErrorKind(err, "not-found") && !hasCode(err, message.NoRoute)
+}

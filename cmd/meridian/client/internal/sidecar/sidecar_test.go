@@ -1,0 +1,136 @@
+package sidecar
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
+	"path"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
+	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/policy/units"
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+// A scriptedNode answers the sidecar's routes with fixed replies, by the last word of their paths.
+type scriptedNode struct {
+	mu      sync.Mutex
+	replies map[string]any // an api.Problem is a refusal
+	calls   []string
+}
+
+func (n *scriptedNode) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	route := path.Base(r.URL.Path)
+	n.calls = append(n.calls, route)
+
+	w.Header().Set("Content-Type", "application/json")
+	if refusal, ok := n.replies[route].(api.Problem); ok {
+		w.Header().Set("Content-Type", "application/problem+json")
+		w.WriteHeader(refusal.Status)
+	}
+	_ = json.NewEncoder(w).Encode(n.replies[route])
+}
+
+// startNode returns a node, and the settings of a sidecar that registers there.
+func startNode(t *testing.T, replies map[string]any) (*scriptedNode, Config) {
+	node := &scriptedNode{replies: replies}
+	server := httptest.NewServer(node)
+	t.Cleanup(server.Close)
+	return node, Config{Addr: server.URL, Token: "token", Server: "192.0.2.10", Pools: []string{"web"}, Dir: t.TempDir()}
+}
+
+func newSidecar(t *testing.T, cfg Config) *Sidecar {
+	s, err := New(cfg, slog.New(slog.DiscardHandler))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+func TestLeaveRemovesOnlyWhatIsDrained(t *testing.T) {
+	for _, c := range []struct {
+		name          string
+		drain, remove any
+		removes       bool
+		wantErr       string
+	}{
+		{"the clients leave", api.FleetDrain{Left: true}, api.FleetResult{}, true, ""},
+		{"the clients stay", api.FleetDrain{Text: "traffic is at 50%"}, api.FleetResult{}, true, ""},
+		{"the last server", api.Problem{Status: 409, Kind: "unsafe", Detail: "no answer"}, nil, false, "could not be drained: no answer"},
+		{"a revoked token", api.Problem{Status: 401, Kind: "unauthenticated"}, nil, false, "revoked"},
+		{"an old node", api.Problem{Status: 404, Kind: "not-found", Code: "no-route"}, nil, false, "too old"},
+		{"not registered", api.Problem{Status: 404, Kind: "not-found"}, nil, false, ""},
+		{"the pool must not be empty", api.FleetDrain{Left: true}, api.Problem{Status: 409, Kind: "conflict"}, true, "stays in its pool, drained"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			node, cfg := startNode(t, map[string]any{"drain": c.drain, "remove": c.remove})
+			cfg.LeaveTimeout = units.Duration(2 * time.Second)
+
+			err := newSidecar(t, cfg).Leave(t.Context(), func(string) {})
+			if (err == nil) != (c.wantErr == "") || !strings.Contains(fmt.Sprint(err), c.wantErr) {
+				t.Errorf("error = %v, want %q", err, c.wantErr)
+			}
+
+			node.mu.Lock()
+			defer node.mu.Unlock()
+			if removes := slices.Contains(node.calls, "remove"); removes != c.removes {
+				t.Errorf("calls = %q, want a removal: %v", node.calls, c.removes)
+			}
+		})
+	}
+}
+
+func TestRunningSidecarStaysOutAfterLeave(t *testing.T) {
+	_, cfg := startNode(t, map[string]any{"drain": api.FleetDrain{Left: true}, "register": api.FleetResult{Changed: true}})
+	running := newSidecar(t, cfg)
+	if changed, err := running.registerUnlessLeft(t.Context()); !changed {
+		t.Fatalf("it did not register: %v", err)
+	}
+
+	if err := newSidecar(t, cfg).Leave(t.Context(), func(string) {}); err != nil {
+		t.Fatal(err)
+	}
+	if changed, _ := running.registerUnlessLeft(t.Context()); changed {
+		t.Error("it registered again")
+	}
+
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	running.stayRegistered(stopped) // as at a start
+	if changed, err := running.registerUnlessLeft(t.Context()); !changed {
+		t.Errorf("it did not register after a restart: %v", err)
+	}
+}
+
+func TestCommandsStayOnTheServer(t *testing.T) {
+	p := newProblems(slog.New(slog.DiscardHandler))
+	p.set("reload", feed.JobClose, webserver.Server{Command: "echo hunter2 >&2; exit 3", Dir: t.TempDir()}.Close(t.Context()))
+
+	if got := p.of(feed.JobClose); !strings.Contains(got, "exit status 3") || strings.Contains(got, "hunter2") {
+		t.Errorf("the cluster is told %q, want the status without the command or its output", got)
+	}
+}
+
+func TestIdentity(t *testing.T) {
+	for server, want := range map[string]string{
+		"192.0.2.10":                "{192.0.2.10 ip-192-0-2-10 [192.0.2.10]}",
+		"192.0.2.10 + 2001:DB8::10": "{192.0.2.10 ip-192-0-2-10 [192.0.2.10 2001:db8::10]}",
+		"2001:db8::":                "{2001:db8:: ip-2001-db8 [2001:db8::]}",
+	} {
+		if got, _ := (&Config{Server: server}).Identity(); fmt.Sprint(got) != want {
+			t.Errorf("%s: got %v, want %s", server, got, want)
+		}
+	}
+}

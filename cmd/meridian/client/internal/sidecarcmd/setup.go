@@ -1,0 +1,241 @@
+package sidecarcmd
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/sidecar"
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
+	"github.com/meridian-gtm/meridian/policy/feed"
+)
+
+// setupCommand returns meridian sidecar setup.
+func setupCommand(g *cli.GlobalFlags) *cobra.Command {
+	s := &setup{}
+	c := &cobra.Command{
+		Use:   "setup --addr URL,URL,URL",
+		Short: "Equip this server with a sidecar",
+		Long: `Find this server's address, web server and access log, write ` + defaultFile + `,
+start the service, and check each job. It edits none of your files, and prints the one line
+that the web server's configuration needs. Once that is there, it reloads the web server.
+
+It asks for the token, or reads it from standard input or --token-file. --addr lists the API
+addresses of all nodes, because a node can fail together with its region.
+
+Flags override what it finds, and the value none switches a job off, as in --log none. Run it
+again to change a setting or to repeat the checks. It exits with 1 if a job does not work yet.`,
+		Example: `  sudo meridian sidecar setup --addr https://ns1.example.com,https://ns2.example.com
+  sudo meridian sidecar setup --addr "$NODES" --pool web --token-file sidecar.token
+  sudo meridian sidecar setup --load`,
+		Args: func(_ *cobra.Command, args []string) error {
+			if len(args) > 0 { // it may be the token, so it is not shown
+				return errors.New("meridian sidecar setup takes no arguments; it asks for the token, or reads it from standard input or --token-file")
+			}
+			return nil
+		},
+		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			s.cmd = cmd
+			if s.settings, err = readSettings(cmd, g, false); err != nil {
+				return err
+			}
+			return s.run(cmd.Context())
+		},
+	}
+
+	c.Flags().StringVar(&s.tokenFile, "token-file", "", "read the token from this `file`, or with - from standard input")
+	c.Flags().BoolVar(&s.dryRun, "dry-run", false, "show what was found, and change nothing")
+	c.Flags().BoolVarP(&s.yes, "yes", "y", false, "ask for no confirmation, and do not wait for the web server's line")
+	return c
+}
+
+// setup is one run of meridian sidecar setup.
+type setup struct {
+	settings
+	cmd         *cobra.Command
+	tokenFile   string
+	dryRun, yes bool
+}
+
+func (s *setup) say(format string, args ...any) {
+	fmt.Fprintf(s.cmd.OutOrStdout(), format+"\n", args...)
+}
+
+// isInteractive reports whether somebody can be asked.
+func (s *setup) isInteractive() bool { return !s.yes && cli.IsTerminal(s.cmd.InOrStdin()) }
+
+// ask returns the answer to a question on the terminal.
+func (s *setup) ask(question string) (string, error) {
+	fmt.Fprint(s.cmd.ErrOrStderr(), question)
+	answer, err := bufio.NewReader(s.cmd.InOrStdin()).ReadString('\n')
+	return strings.TrimSpace(answer), err
+}
+
+// run takes the steps in order. It changes nothing until the cluster has accepted the settings.
+func (s *setup) run(ctx context.Context) error {
+	if err := s.complete(ctx); err != nil {
+		return err
+	}
+
+	checker, err := sidecar.NewChecker(s.Config)
+	if err != nil {
+		return err
+	}
+
+	warnings, err := checker.Admission(ctx)
+	if err != nil {
+		return err
+	}
+
+	s.show()
+	cli.PrintWarnings(s.cmd.OutOrStdout(), warnings)
+	if s.dryRun {
+		s.showLine()
+		s.say("\nNothing was changed.")
+		return nil
+	}
+	if err := s.confirm(); err != nil {
+		return err
+	}
+
+	running, err := s.start(ctx)
+	if err != nil {
+		return err
+	}
+
+	s.awaitLine(ctx)
+	return s.check(ctx, checker, running)
+}
+
+// show prints the settings.
+func (s *setup) show() {
+	id, _ := s.Identity() // the checker has it
+	row := func(name, value string) { s.say("  %-10s %s", name, value) }
+
+	s.say("The sidecar's settings:")
+	row("server", id.Server)
+	row(feed.JobLogs, orOff(strings.Join(s.Logs, ", "), "--log FILE"))
+
+	closing := ""
+	if s.Has(feed.JobClose) {
+		closing = fmt.Sprintf("%s, with: %s", cmp.Or(s.WebServer, "your server"), s.Web().ReloadCommand())
+	}
+	row(feed.JobClose, orOff(closing, "--web-server or --close-command"))
+
+	registration := ""
+	if s.Has(feed.JobRegister) {
+		registration = fmt.Sprintf("as %s in %s, until the machine shuts down", id.Name, strings.Join(s.Pools, ", "))
+	}
+	row(feed.JobRegister, orOff(registration, "--pool POOL"))
+
+	load := ""
+	if s.Load {
+		load = "requests per second"
+	}
+	row(feed.JobLoad, orOff(load, "--load"))
+}
+
+// orOff returns the description of a job, or if that is empty, how to switch it on.
+func orOff(text, flags string) string {
+	if text == "" {
+		return "off (" + flags + ")"
+	}
+	return text
+}
+
+// confirm asks whether the settings of a new sidecar are right.
+func (s *setup) confirm() error {
+	if s.hasFile || !s.isInteractive() {
+		return nil
+	}
+
+	answer, err := s.ask("Continue? [Y/n] ")
+	if answer = strings.ToLower(answer); err != nil || (answer != "" && answer != "y" && answer != "yes") {
+		return errors.New("cancelled; nothing was changed. To correct a setting, see meridian sidecar setup --help")
+	}
+	return nil
+}
+
+// start writes the files and starts the service, or says how to. It reports whether the sidecar runs with these settings.
+func (s *setup) start(ctx context.Context) (running bool, _ error) {
+	if s.Has(feed.JobClose) {
+		if err := s.Web().Prepare(); err != nil {
+			return false, withSudoHint(err)
+		}
+	}
+
+	changed, err := s.save()
+	if err != nil {
+		return false, err
+	}
+	if changed {
+		s.say("Wrote %s.", s.file)
+	}
+
+	if !hasUnit(ctx, s.file) {
+		command := "meridian sidecar"
+		if s.file != defaultFile {
+			command += " --config " + cli.ShellQuote(s.file)
+		}
+		s.say("No systemd unit runs this sidecar. Start or restart it yourself, and keep it running:\n\n  %s", command)
+		return false, nil
+	}
+
+	if running, err = startUnit(ctx, changed || s.Has(feed.JobRegister)); running {
+		s.say("The service %s is running.", unit)
+	} else if err == nil {
+		s.say("The service %s starts once the machine has booted.", unit)
+	}
+	return running, err
+}
+
+// showLine prints the line that the web server's configuration needs, if it needs one.
+func (s *setup) showLine() {
+	if web := s.Web(); web.Kind != "" {
+		line, where := web.Line()
+		s.say("\nAdd this line to %s of %s:\n\n  %s", where, web.Kind, line)
+	}
+}
+
+// awaitLine prints the line unless it is in place, and on a terminal waits until it is.
+func (s *setup) awaitLine(ctx context.Context) {
+	web := s.Web()
+	isMissing := func() bool { return errors.Is(web.Inspect(ctx), webserver.ErrNotIncluded) }
+	if web.CanInspect() && web.Inspect(ctx) == nil {
+		return
+	}
+
+	s.showLine()
+	for question := "\nPress Enter once it is there, or type skip: "; s.isInteractive() && isMissing(); {
+		if answer, err := s.ask(question); err != nil || answer != "" {
+			return
+		}
+		question = "It is not there yet. Press Enter to look again, or type skip: "
+	}
+}
+
+// check tries each job, and returns an error if one does not work.
+func (s *setup) check(ctx context.Context, checker sidecar.Checker, running bool) error {
+	s.say("\nChecking the jobs:")
+	var failed []string
+	for _, job := range s.Jobs() {
+		text, err := checker.Check(ctx, job, running)
+		if err != nil {
+			failed = append(failed, job)
+			s.say("  %-10s FAILS: %v", job, err)
+		} else {
+			s.say("  %-10s ok: %s", job, text)
+		}
+	}
+
+	if failed != nil {
+		return fmt.Errorf("the sidecar is set up, but not all jobs work yet (%s); correct that, and run this again to check", strings.Join(failed, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,127 @@
+package webserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+)
+
+// maxImports limits the files that are read for one Caddyfile, whose imports may form a cycle.
+const maxImports = 1000
+
+var (
+	comment     = regexp.MustCompile(`(?m)(^|\s)#.*$`)
+	caddyImport = regexp.MustCompile(`(?m)^\s*import\s+"?([^\s"]+)`)
+)
+
+// ErrNotIncluded is the error for a configuration that lacks [Server.Line].
+var ErrNotIncluded = errors.New("the web server's configuration lacks the sidecar's line")
+
+// CanInspect reports whether the server's configuration is known.
+func (s Server) CanInspect() bool { return s.Kind != "" && s.Config != "" }
+
+// Inspect returns an error unless the server's configuration includes the sidecar's file. It changes nothing.
+func (s Server) Inspect(ctx context.Context) error {
+	if !s.CanInspect() {
+		return nil
+	}
+
+	text, err := kinds[s.Kind].read(ctx, s.Config)
+	if err != nil {
+		return err
+	}
+
+	if text = withoutComments(text); !strings.Contains(text, s.reference()) && !strings.Contains(text, s.File()) {
+		line, where := s.Line()
+		return fmt.Errorf("%w; add this to %s: %s", ErrNotIncluded, where, line)
+	}
+	return nil
+}
+
+// Rehearse returns an error if nginx would reject the text that closes connections, because a block sets keepalive_timeout
+// already. Other servers always accept theirs. Reload the server afterwards, in case somebody else did so meanwhile.
+func (s Server) Rehearse(ctx context.Context) error {
+	if s.Kind != Nginx || !s.CanInspect() || s.MayBeClosing() {
+		return nil
+	}
+
+	trial := s.trialFile()
+	defer os.Remove(trial)
+	if err := s.writeTo(trial, true); err != nil {
+		return err
+	}
+
+	if _, err := shell(ctx, nginxCommand(s.Config)+" -q -t"); err != nil {
+		return fmt.Errorf("nginx would reject %q; a block with the sidecar's line must not set that itself, so move it to the http block: %w", kinds[Nginx].closing, err)
+	}
+	return nil
+}
+
+// trialFile returns the file of Rehearse, which the same line includes.
+func (s Server) trialFile() string { return filepath.Join(s.Dir, "nginx-trial.conf") }
+
+// withoutComments removes the comments from a configuration.
+func withoutComments(text string) string { return comment.ReplaceAllString(text, "") }
+
+// readNginx has nginx print its configuration.
+func readNginx(ctx context.Context, config string) (string, error) {
+	out, err := shell(ctx, nginxCommand(config)+" -T")
+	return string(out), err
+}
+
+// readHAProxy reads a file or a directory of files, and those in conf.d beside it, where some packages put more.
+func readHAProxy(_ context.Context, config string) (string, error) {
+	info, err := os.Stat(config)
+	if err != nil {
+		return "", err
+	}
+
+	files, _ := filepath.Glob(filepath.Join(filepath.Dir(config), "conf.d", "*.cfg"))
+	if info.IsDir() {
+		more, _ := filepath.Glob(filepath.Join(config, "*.cfg"))
+		files = append(files, more...)
+	} else {
+		files = append(files, config)
+	}
+
+	var all strings.Builder
+	for _, file := range files {
+		data, err := os.ReadFile(file)
+		if err != nil {
+			return "", err
+		}
+		fmt.Fprintf(&all, "%s\n", data)
+	}
+	return all.String(), nil
+}
+
+// readCaddy reads a Caddyfile and the files that it imports.
+func readCaddy(_ context.Context, config string) (string, error) {
+	var all strings.Builder
+	files := []string{config}
+	for i := 0; i < min(len(files), maxImports); i++ {
+		data, err := os.ReadFile(files[i])
+		if err != nil && i == 0 { // a pattern may match a directory
+			return "", err
+		}
+		fmt.Fprintf(&all, "%s\n", data)
+
+		for _, m := range caddyImport.FindAllStringSubmatch(withoutComments(string(data)), -1) {
+			imported, _ := filepath.Glob(resolve(filepath.Dir(files[i]), m[1])) // a snippet's name matches nothing
+			files = append(files, imported...)
+		}
+	}
+	return all.String(), nil
+}
+
+// resolve returns a path that may be relative to dir as an absolute one.
+func resolve(dir, path string) string {
+	if filepath.IsAbs(path) {
+		return path
+	}
+	return filepath.Join(dir, path)
+}

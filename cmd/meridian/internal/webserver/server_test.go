@@ -1,0 +1,89 @@
+package webserver
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+func writeFile(t *testing.T, path, text string) {
+	t.Helper()
+	if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestFailedReloadLeavesAFileWithWhichTheServerStarts(t *testing.T) {
+	s := Server{Kind: Nginx, Command: "exit 1", Dir: filepath.Join(t.TempDir(), "new")}
+	if err := s.Close(t.Context()); err == nil {
+		t.Fatal("the reload did not fail")
+	}
+	if got := readText(s.Dir, "nginx.conf"); got != header {
+		t.Errorf("the file has %q, want only the header", got)
+	}
+
+	if err := s.KeepAlive(t.Context()); err == nil || !s.MayBeClosing() {
+		t.Errorf("error = %v and MayBeClosing = %v, want both until a reload succeeds", err, s.MayBeClosing())
+	}
+
+	s.Command = "true"
+	if err := s.KeepAlive(t.Context()); err != nil || s.MayBeClosing() {
+		t.Errorf("error = %v and MayBeClosing = %v, want neither", err, s.MayBeClosing())
+	}
+}
+
+func TestCommandLearnsWhatToDoButNotTheToken(t *testing.T) {
+	t.Setenv("MERIDIAN_TOKEN", "secret")
+	s := Server{Dir: t.TempDir()}
+	s.Command = `echo "$MERIDIAN_CONNECTIONS$MERIDIAN_TOKEN" >>` + filepath.Join(s.Dir, "calls")
+
+	if err := errors.Join(s.Close(t.Context()), s.KeepAlive(t.Context())); err != nil {
+		t.Fatal(err)
+	}
+	if got := readText(s.Dir, "calls"); got != "close\nkeep-alive\n" {
+		t.Errorf("the command saw %q", got)
+	}
+}
+
+func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
+	dir := t.TempDir()
+	s := Server{Kind: Caddy, Config: filepath.Join(dir, "Caddyfile"), Dir: "/etc/meridian/sidecar"}
+	line, _ := s.Line()
+	writeFile(t, s.Config, "import *.site\r\n")
+
+	writeFile(t, filepath.Join(dir, "www.site"), "import Caddyfile\nexample.com {\n\t# "+line+"\n}\n")
+	if err := s.Inspect(t.Context()); !errors.Is(err, ErrNotIncluded) {
+		t.Errorf("with the line in a comment: %v", err)
+	}
+
+	writeFile(t, filepath.Join(dir, "www.site"), "example.com {\n\t"+line+"\n}\n")
+	if err := s.Inspect(t.Context()); err != nil {
+		t.Errorf("with the line in an imported file: %v", err)
+	}
+}
+
+func TestReloadSuitsTheProcess(t *testing.T) {
+	for _, c := range []struct{ kind, args, unit, want string }{
+		{Nginx, "nginx: master process /usr/sbin/nginx -g daemon on; master_process on;", "nginx.service", "nginx -c /etc/nginx/nginx.conf -s reload"},
+		{Nginx, "nginx: master process nginx -p app -c conf/a;b.conf", "", "nginx -c '/srv/app/conf/a;b.conf' -p /srv/app -s reload"},
+		{HAProxy, "haproxy -Ws -f /a.cfg -f conf.d -p /run/h.pid", "haproxy.service", "haproxy -c -q -f /a.cfg -f /srv/conf.d && systemctl kill --kill-who=main --signal=USR2 haproxy.service"},
+		{HAProxy, "haproxy -W -f /a.cfg -p /run/h.pid", "supervisor.service", "haproxy -c -q -f /a.cfg && pkill -USR2 --pidfile /run/h.pid --exact haproxy"},
+		{Caddy, "caddy run", "", "caddy reload --adapter caddyfile --config /srv/Caddyfile"},
+		{Caddy, "caddy run --environ --config=/etc/caddy/Caddyfile", "", "caddy reload --adapter caddyfile --config /etc/caddy/Caddyfile"},
+	} {
+		p := process{kind: c.kind, args: strings.Fields(c.args), dir: "/srv", unit: c.unit}
+		if got := p.describe().ReloadCommand(); got != c.want {
+			t.Errorf("%s: got %q, want %q", c.args, got, c.want)
+		}
+	}
+}
+
+func TestOtherUsersProcessesAreNotTrusted(t *testing.T) {
+	for _, kind := range Kinds {
+		if isTrusted(kind, "54321") || !isTrusted(kind, "0") {
+			t.Errorf("%s: want root's trusted, and not a stranger's", kind)
+		}
+	}
+}
