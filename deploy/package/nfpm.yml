@@ -17,6 +17,8 @@ contents:
   - {src: meridian, dst: /usr/bin/meridian}
   - {src: meridian.service, dst: /lib/systemd/system/meridian.service, packager: deb}
   - {src: meridian.service, dst: /usr/lib/systemd/system/meridian.service, packager: rpm}
+  - {src: meridian-sidecar.service, dst: /lib/systemd/system/meridian-sidecar.service, packager: deb}
+  - {src: meridian-sidecar.service, dst: /usr/lib/systemd/system/meridian-sidecar.service, packager: rpm}
   - {src: completion.bash, dst: /usr/share/bash-completion/completions/meridian}
   - {src: completion.fish, dst: /usr/share/fish/vendor_completions.d/meridian.fish}
   - {src: completion.zsh, dst: /usr/share/zsh/vendor-completions/_meridian, packager: deb}

@@ -21,6 +21,7 @@ create_files() {
 		install -m 0640 -g meridian /usr/share/meridian/node.yaml /etc/meridian/node.yaml
 		echo 'Meridian is installed. Run "sudo meridian init --region REGION" on one machine.'
 		echo 'On the others, run "sudo meridian join --region REGION".'
+		echo 'On a server that Meridian sends clients to, run "sudo meridian sidecar setup".'
 	fi
 	# After a manual install, only root may be able to read these.
 	for path in /etc/meridian /etc/meridian/node.yaml; do
@@ -45,6 +46,13 @@ upgrade_running_node() {
 		echo "Meridian could not $action into the new version. See: journalctl -u meridian" >&2
 }
 
+# A restart drains and removes nothing.
+upgrade_running_sidecar() {
+	systemctl --quiet is-active meridian-sidecar.service || return 0
+	"$(command -v deb-systemd-invoke || echo systemctl)" restart meridian-sidecar.service ||
+		echo "Meridian's sidecar could not restart. See: journalctl -u meridian-sidecar" >&2
+}
+
 create_user
 create_files
 if grep -qs '^ExecStart=/usr/local/' /etc/systemd/system/meridian.service; then
@@ -52,4 +60,5 @@ if grep -qs '^ExecStart=/usr/local/' /etc/systemd/system/meridian.service; then
 	echo '/usr/local/bin/meridian, then run: systemctl reenable meridian && systemctl restart meridian' >&2
 elif [ -d /run/systemd/system ] && systemctl daemon-reload; then
 	upgrade_running_node
+	upgrade_running_sidecar
 fi

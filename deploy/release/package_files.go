@@ -6,10 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"time"
 )
 
@@ -49,15 +51,18 @@ func packageFiles(binary string) (fileSet, error) {
 		return nil, err
 	}
 
-	unit, err := os.ReadFile("deploy/systemd/meridian.service")
-	if err != nil {
-		return nil, err
-	}
-	if files["meridian.service"], err = packagedUnit(unit); err != nil {
-		return nil, err
+	for _, name := range slices.Sorted(maps.Keys(unitEdits)) {
+		unit, err := os.ReadFile("deploy/systemd/" + name)
+		if err != nil {
+			return nil, err
+		}
+		if files[name], err = packagedUnit(name, unit); err != nil {
+			return nil, err
+		}
 	}
 
 	for _, shell := range []string{"bash", "zsh", "fish"} {
+		var err error
 		if files["completion."+shell], err = output(exec.Command(binary, "completion", shell)); err != nil {
 			return nil, err
 		}
@@ -76,22 +81,29 @@ func (f fileSet) addManual() error {
 	})
 }
 
-// unitEdits turn the unit for manual installs into the packaged one, whose system user reads node.yaml directly.
-var unitEdits = []struct{ pattern, replacement string }{
-	{`\A(#.*\n)+`, "# To change this unit, run: systemctl edit meridian\n"},
-	{`Documentation=.*`, "Documentation=man:meridian-serve(1)"},
-	{`ExecStart=.*`, "ExecStart=/usr/bin/meridian serve --config /etc/meridian/node.yaml"},
-	{`# It does not pick up changes.*`, "# It also rereads node.yaml."},
-	{`DynamicUser=yes`, "User=meridian\nGroup=meridian\nRemoveIPC=yes\nRestrictSUIDSGID=yes"},
-	{`#.*\nLoadCredential=.*\n`, ""},
+// unitEdits turn the units for manual installs into the packaged ones. The node's system user reads node.yaml directly.
+var unitEdits = map[string][]struct{ pattern, replacement string }{
+	"meridian.service": {
+		{`\A(#.*\n)+`, "# To change this unit, run: systemctl edit meridian\n"},
+		{`Documentation=.*`, "Documentation=man:meridian-serve(1)"},
+		{`ExecStart=.*`, "ExecStart=/usr/bin/meridian serve --config /etc/meridian/node.yaml"},
+		{`# It does not pick up changes.*`, "# It also rereads node.yaml."},
+		{`DynamicUser=yes`, "User=meridian\nGroup=meridian\nRemoveIPC=yes\nRestrictSUIDSGID=yes"},
+		{`#.*\nLoadCredential=.*\n`, ""},
+	},
+	"meridian-sidecar.service": {
+		{`\A(#.*\n)+`, "# To change this unit, run: systemctl edit meridian-sidecar\n"},
+		{`Documentation=.*`, "Documentation=man:meridian-sidecar(1)"},
+		{`/usr/local/bin/`, "/usr/bin/"},
+	},
 }
 
-// packagedUnit applies unitEdits, and returns an error if one no longer matches.
-func packagedUnit(unit []byte) ([]byte, error) {
-	for _, edit := range unitEdits {
+// packagedUnit applies the unitEdits for a name, and returns an error if one no longer matches.
+func packagedUnit(name string, unit []byte) ([]byte, error) {
+	for _, edit := range unitEdits[name] {
 		pattern := regexp.MustCompile(edit.pattern)
 		if !pattern.Match(unit) {
-			return nil, fmt.Errorf("meridian.service no longer matches %s; update unitEdits", pattern)
+			return nil, fmt.Errorf("%s no longer matches %s; update unitEdits", name, pattern)
 		}
 		unit = pattern.ReplaceAllLiteral(unit, []byte(edit.replacement))
 	}

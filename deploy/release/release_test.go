@@ -49,12 +49,23 @@ func assertContains(t *testing.T, text string, wants ...string) {
 func TestPackagedUnit(t *testing.T) {
 	unit, err := os.ReadFile("../systemd/meridian.service")
 	if err == nil {
-		unit, err = packagedUnit(unit)
+		unit, err = packagedUnit("meridian.service", unit)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
 	assertContains(t, string(unit), "\nUser=meridian\n", "\nExecStart=/usr/bin/meridian ", "\nExecReload=", "\nProtectSystem=strict\n")
+}
+
+func TestPackagedSidecarUnit(t *testing.T) {
+	unit, err := os.ReadFile("../systemd/meridian-sidecar.service")
+	if err == nil {
+		unit, err = packagedUnit("meridian-sidecar.service", unit)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	assertContains(t, string(unit), "\nExecStart=/usr/bin/meridian sidecar\n", "\nExecStopPost=-/usr/bin/meridian sidecar reset\n")
 }
 
 func TestPackagesHaveTheWholeManual(t *testing.T) {
