@@ -49,11 +49,11 @@ export function FormButton({ label, title, needs = 'admin', button, missing, sav
 
 /** A role, and for operators and editors what it is limited to. */
 export function RoleFields({ role, setRole, scopes, setScopes, description, more = [] }: { more?: string[]; role: string; setRole: (r: string) => void; scopes: string[]; setScopes: (s: string[]) => void; description?: string }) {
-  const limits = role === 'operator' || role === 'editor' || role === 'observer'
+  const limits = role === 'operator' || role === 'editor' || role === 'observer' || role === 'sidecar'
   return (
     <Group align="flex-start" gap="sm">
-      <Select label="Role" data={[...roles, ...more]} value={role} onChange={(v) => { if (v) { setRole(v); if (v !== 'operator' && v !== 'editor' && v !== 'observer') setScopes([]) } }} allowDeselect={false} w={150} description={description} />
-      <TagsInput label="Limited to" description={limits ? 'For example zone/example.com, service/*.example.com, region/us-*, pool/web. To allow the use of a stored secret, list it too, such as secret/db. Leave empty for no limit.' : 'For operators and editors only'} disabled={!limits} value={scopes} onChange={setScopes} style={{ flex: 1, minWidth: 220 }} inputWrapperOrder={['label', 'input', 'description']} />
+      <Select label="Role" data={[...roles, ...more]} value={role} onChange={(v) => { if (v) { setRole(v); if (v !== 'operator' && v !== 'editor' && v !== 'observer' && v !== 'sidecar') setScopes([]) } }} allowDeselect={false} w={150} description={description} />
+      <TagsInput label="Limited to" description={role === 'sidecar' ? 'Required. For example region/*, or pool/web to let servers register there.' : limits ? 'For example zone/example.com, service/*.example.com, region/us-*, pool/web. To allow the use of a stored secret, list it too, such as secret/db. Leave empty for no limit.' : 'For operators and editors only'} disabled={!limits} value={scopes} onChange={setScopes} style={{ flex: 1, minWidth: 220 }} inputWrapperOrder={['label', 'input', 'description']} />
     </Group>
   )
 }

@@ -56,8 +56,9 @@ function Make() {
     <>
       <FormButton label="New token" title="New token" button={{ variant: 'filled' }} action="Create" missing={!name.trim()} save={(reason) => make.mutateAsync(reason)} onOpen={() => setName('')}>
         <TextInput label="Name" placeholder="ci, terraform, grafana" value={name} onChange={(e) => setName(e.currentTarget.value)} required data-autofocus autoComplete="off" />
-        <RoleFields {...{ role, setRole, scopes, setScopes }} more={['drain-status', 'observer', 'agent']} />
+        <RoleFields {...{ role, setRole, scopes, setScopes }} more={['sidecar', 'drain-status', 'observer', 'agent']} />
         {role === 'agent' && <Text size="sm" c="dimmed">This token can only add agents to the cluster. An agent votes on health, and receives the secrets that its probes need.</Text>}
+        {role === 'sidecar' && <Text size="sm" c="dimmed">This token is for meridian sidecar on your servers. With the scope of a pool, its holder can add servers there, and so attract that pool's clients.</Text>}
         {role === 'observer' && <Text size="sm" c="dimmed">This token can send request counts and ask whether a server is drained. It can report loads only if you limit it to some pools or regions.</Text>}
         {role === 'drain-status' && <Text size="sm" c="dimmed">This token can only ask whether a server is drained. Give the token to your servers, so that each can find out when it is drained and close its client connections.</Text>}
         <Select label="Expires" data={lives} value={life} onChange={(v) => setLife(v ?? '')} allowDeselect={false} w={180} />

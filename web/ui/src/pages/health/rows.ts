@@ -15,6 +15,7 @@ export interface Row {
   urgency: number
   why: string
   controls: string[]
+  jobs?: Schemas['ServerJobs']
   details: EndpointHealth[] // the most urgent first; of a large fleet, only some are loaded
 }
 
@@ -43,6 +44,7 @@ export function rowOf({ server, state: summary, parts }: ServerHealth, loaded: M
     urgency: alike ? endpointUrgency(alike) : urgency[state],
     why: (worst && reason(worst)) || (parts.find((part) => part.why)?.why ?? ''),
     controls: [...parts, ...details].flatMap((part) => part.controls ?? []),
+    jobs: parts.find((part) => part.jobs)?.jobs,
     details,
   }
 }
@@ -70,8 +72,18 @@ function wholeAddress(word: string): string | undefined {
 /** The rows that have every word of a search. A whole IP address must match exactly. */
 export function searchRows(rows: Row[], search: string, servicesOf: (endpoints: string[]) => string[]): Row[] {
   const addresses = (row: Row) => [...row.server.addresses, ...row.details.flatMap((e) => e.addresses ?? [])]
+  const jobs = (row: Row) => [row.jobs?.names, row.jobs?.state]
   const text = (row: Row) =>
-    [row.server.name, row.server.endpoints, row.server.region, row.state, row.word, row.why, addresses(row)].join(' ')
+    [
+      row.server.name,
+      row.server.endpoints,
+      row.server.region,
+      row.state,
+      row.word,
+      row.why,
+      addresses(row),
+      jobs(row),
+    ].join(' ')
 
   for (const word of search.toLowerCase().split(/\s+/).filter(Boolean)) {
     const address = wholeAddress(word)
