@@ -1,10 +1,11 @@
 #!/bin/sh
 # Keeps this server registered in a pool. On SIGTERM or SIGINT, it drains the server and deletes it.
-# See docs/traffic/autoscaling.md.
+# meridian sidecar does the same with fewer permissions.
 #
 # Usage: register.sh POOL NAME ADDRESS
 #
 # MERIDIAN_ADDR lists API addresses, separated by commas. MERIDIAN_TOKEN needs the editor role for the pool.
+# The application must run until this script exits: with systemd, set After=nginx.service, KillMode=mixed and TimeoutStopSec=3min.
 pool=$1 name=$2 address=$3
 ttl=30 # the longest TTL of the pool's services
 

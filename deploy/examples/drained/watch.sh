@@ -7,6 +7,12 @@
 # MERIDIAN_ADDR lists API addresses, separated by commas. MERIDIAN_TOKEN needs the drain-status or observer role.
 # If RELOAD_EVERY is set, COMMAND runs again after that many seconds for as long as the answer is "yes".
 # For a private certificate authority, set CURL_CA_BUNDLE.
+#
+# For nginx, include FILE in each server block, and run:
+#   watch.sh 192.0.2.10 /etc/nginx/drained.conf 'keepalive_timeout 0;' nginx -s reload
+# For Caddy, import FILE in each site, with the TEXT 'header Connection close'. For HAProxy, set RELOAD_EVERY=30, and with
+# the TEXT drained, add this to each frontend:
+#   http-after-response set-header Connection close if { str(drained) -m str -f FILE }
 set -u
 [ $# -ge 4 ] || { echo "usage: $0 ENDPOINT FILE TEXT COMMAND..." >&2; exit 2; }
 : "${MERIDIAN_ADDR:?}" "${MERIDIAN_TOKEN:?}"
