@@ -13,7 +13,7 @@ var remedies = []struct {
 	{regexp.MustCompile(`use --replace-records \(or \?replaceRecords=true\)`), "set replace_records = true"},
 	{regexp.MustCompile(`without --keep-records`), "without keep_records"},
 	{regexp.MustCompile(`: meridian delete service/\S+ --keep-records`), ": apply keep_records = true on the meridian_service, then remove the service, and then import the records"},
-	{regexp.MustCompile(`import its zone first \(meridian zone import FILE\)`), "add a meridian_zone, and refer to its id in the name or list it in depends_on"},
+	{regexp.MustCompile(`import its zone first \(meridian zone import FILE\)(, or create a new one \(meridian zone create ZONE\))?`), "add a meridian_zone, and refer to its id in the name or list it in depends_on"},
 	{regexp.MustCompile(`see meridian zone list`), "check the name, or add a meridian_zone and refer to its id"},
 	{regexp.MustCompile(`(create it first|store the value with): meridian secret set [\w.-]+`), "add a meridian_secret, and refer to its id"},
 	{regexp.MustCompile(`use \{secret: NAME\}, and `), "write { secret = NAME }; "},

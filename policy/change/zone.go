@@ -204,7 +204,7 @@ func (tx *txn) checkServices(services []policy.Service) error {
 			if z == nil && policy.ServiceNameMistake(n) != "" {
 				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone: %s", n, policy.ServiceNameMistake(n))
 			} else if z == nil {
-				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE)", n)
+				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE), or create a new one (meridian zone create ZONE)", n)
 			} else if err := tx.checkServiceConflict(s, n, z); err != nil && len(tx.replaceableTypes(s, n, z)) > 0 {
 				p.AddCoded(message.NeedsReplace, fmt.Sprintf("/services/%d", i), "%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)", err)
 			} else if err != nil {

@@ -150,7 +150,7 @@ func TestFlattenedAddressesCannotBeRemoved(t *testing.T) {
 func TestServiceOutsideEveryZone(t *testing.T) {
 	cl := newTestCluster(t)
 	cl.accept(PutZone{zone(t, "example.com")})
-	cl.reject(apierr.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
+	cl.reject(apierr.Invalid, "/services/0: www.example.org is not in any hosted zone; import its zone first (meridian zone import FILE), or create a new one (meridian zone create ZONE)", PutConfig{Config: serviceConfig(pool("p", ""), "www.example.org")})
 	cl.reject(apierr.Invalid, "com is not in any hosted zone", PutConfig{Config: serviceConfig(pool("p", ""), "com")})
 	cl.accept(PutConfig{Config: serviceConfig(pool("p", ""), "www.example.com")})
 	cl.reject(apierr.Conflict, "service www.example.com steers www.example.com in zone example.com; delete the service first", DeleteZone{name("example.com")})

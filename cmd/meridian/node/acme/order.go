@@ -188,7 +188,7 @@ func proofLocation(s *policy.State, host string) (name, zone dnszone.Name, err e
 	for range maxAliases {
 		z := s.ZoneFor(name)
 		if z == nil {
-			return "", "", fmt.Errorf("no zone here holds %s, so the ACME challenge record cannot be published; import its zone (meridian zone import FILE)", name)
+			return "", "", fmt.Errorf("no zone here holds %s, so the ACME challenge record cannot be published; import its zone (meridian zone import FILE), or create a new one (meridian zone create ZONE)", name)
 		}
 		if o := z.Owner(name); o != nil && o.Find(dnszone.TypeCNAME) != nil {
 			name = dnszone.Name(zonefile.Canonical(dnszone.TypeCNAME, o.Find(dnszone.TypeCNAME).Data[0]))
