@@ -43,7 +43,7 @@ func zoneShape() *Shape {
 		{Key: "nameservers", Name: "nameservers", Description: "The full names in the NS records.", Required: true, Shape: &Shape{ListItems: &text}},
 		optional("ttl", seconds, "The TTL of the NS records, in seconds. The default is %d.", d.TTL),
 		optional("primary", text, "The primary name server in the SOA record. The default is the first of nameservers in alphabetical order."),
-		optional("hostmaster", text, "The contact in the SOA record, with a dot for the @. The default is hostmaster, followed by the zone's name."),
+		optional("hostmaster", text, "The contact in the SOA record, with a dot for the @, and with any dots before that escaped, as in `\"first\\\\.last.example.com\"`. The default is hostmaster, followed by the zone's name."),
 		optional("refresh", seconds, "The seconds between a secondary's checks. The default is %d.", d.Refresh),
 		optional("retry", seconds, "The seconds before a secondary repeats a failed check. The default is %d.", d.Retry),
 		optional("expire", seconds, "The seconds for which a secondary answers without a successful check. The default is %d.", d.Expire),
@@ -56,7 +56,7 @@ func zoneShape() *Shape {
 func DecodeZone(o Object) (Zone, error) {
 	z := zoneDefaults
 	if contact, _ := o["hostmaster"].(string); strings.Contains(contact, "@") {
-		return z, invalid("/hostmaster", "write the hostmaster's email address with a dot in place of the @, as in hostmaster.example.com")
+		return z, invalid("/hostmaster", "write the hostmaster's email address with a dot in place of the @, and with any dots before that escaped, as in %s", Quote(mailboxName(contact)))
 	}
 	if err := Decode(o, &z); err != nil {
 		return z, err
@@ -70,6 +70,16 @@ func DecodeZone(o Object) (Zone, error) {
 	d := z.defaults()
 	z.Primary, z.Hostmaster = cmp.Or(z.Primary, d.Primary), cmp.Or(z.Hostmaster, d.Hostmaster)
 	return z, nil
+}
+
+// mailboxName returns the DNS name that stands for an email address (RFC 1035 section 8), or an example if there is none.
+func mailboxName(address string) string {
+	mailbox, domain, _ := strings.Cut(address, "@")
+	name := strings.ReplaceAll(strings.ReplaceAll(mailbox, `\.`, "."), ".", `\.`) + "." + domain
+	if _, err := dnszone.ParseName(name); err != nil || domain == "" || strings.ContainsAny(name, "@<> ") {
+		return `first\.last.example.com`
+	}
+	return name
 }
 
 // defaults returns the value that each optional attribute has if it is left out.
