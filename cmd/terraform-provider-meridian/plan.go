@@ -27,7 +27,7 @@ type planner interface {
 
 // ModifyPlan decides what a resource's change is, and previews it.
 func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPlanRequest, res *resource.ModifyPlanResponse) {
-	w := &write{prior: attributesOf(req.State.Raw), planned: attributesOf(req.Plan.Raw), config: attributesOf(req.Config.Raw), lastOwner: lastOwner(ctx, req.Private)}
+	w := &write{resource: r, prior: attributesOf(req.State.Raw), planned: attributesOf(req.Plan.Raw), config: attributesOf(req.Config.Raw), lastOwner: lastOwner(ctx, req.Private)}
 	w.object, _ = r.objectOf(w.planned) // ValidateConfig has reported any error
 	w.id = cmp.Or(w.prior.text("id"), r.ID(w.object))
 	w.newID = r.renamedID(w)
@@ -60,7 +60,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		r.report(&res.Diagnostics, diag.SeverityError, fmt.Sprintf("Cannot change %s %s", r.Text, w.id), foreign)
 	case r.refusesSharedPool(ctx, w, replacedBy != nil, &res.Diagnostics):
 	case replacedBy != nil: // Terraform asks again for the creation, but shows no warnings of that
-		deletion := &write{id: w.id, prior: w.prior, lastOwner: w.lastOwner, replaces: true}
+		deletion := &write{resource: r, id: w.id, prior: w.prior, lastOwner: w.lastOwner, replaces: true}
 		r.warnOfLateRename(w, &res.Diagnostics)
 		both := *w
 		both.newID, both.replaces = r.ID(w.object), true
@@ -235,6 +235,7 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 		if text := otherEffectsText(result); text != "" {
 			diags.AddWarning(fmt.Sprintf("Answers are affected by the change to %s %s", r.Text, w.id), text)
 		}
+	case errors.Is(err, errDrift): // the apply reports it
 	case w.deletes() && !refusedAs(err, "unsafe"): // its users usually go in the same plan
 	case refusedAs(err, "forbidden"), refusedAs(err, "stale"), refusedAs(err, "not-found"): // a token that only plans, or a race
 	case refused || errors.Is(err, errExists) || errors.Is(err, errForeign):

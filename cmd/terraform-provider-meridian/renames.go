@@ -57,9 +57,12 @@ func (r *managedResource) warnOfLateRename(w *write, diags *diag.Diagnostics) {
 }
 
 // rename returns the batch items that move a record set to w.newID.
-func (c recordSetChanges) rename(_ context.Context, _ *session, w *write) ([]any, error) {
+func (c recordSetChanges) rename(ctx context.Context, s *session, w *write) ([]any, error) {
 	deletion, err := c.edit(&write{id: w.id, prior: w.prior})
 	if err != nil {
+		return nil, err
+	}
+	if deletion.Prerequisites, err = c.check(ctx, s, w); err != nil {
 		return nil, err
 	}
 
@@ -72,6 +75,7 @@ func (c recordSetChanges) rename(_ context.Context, _ *session, w *write) ([]any
 		return []any{tfconfig.Object{"editZone": creation}, tfconfig.Object{"editZone": deletion}}, nil
 	}
 
+	creation.Prerequisites = append(creation.Prerequisites, deletion.Prerequisites...)
 	creation.Updates = append(deletion.Updates, creation.Updates...) // one edit, so that only the result must be valid
 	return []any{tfconfig.Object{"editZone": creation}}, nil
 }
@@ -84,12 +88,9 @@ func (c endpointChanges) rename(ctx context.Context, s *session, w *write) ([]an
 		return nil, errExists
 	}
 
-	deletion, err := c.change(ctx, s, &write{id: w.id, prior: w.prior, lastOwner: w.lastOwner})
-	if err != nil {
-		return nil, err
-	}
-
-	creation, err := c.change(ctx, s, &write{id: w.newID, object: w.object, planned: w.planned})
+	revision, err := c.check(ctx, s, w)
+	deletion := endpointDeletion(w.id, revision)
+	creation := endpointPut(s, w, w.newID, 0)
 	if w.changes("pool") || w.changes("address") || w.changes("hostname") {
 		return []any{creation, deletion}, err // the old one may be a service's last
 	}

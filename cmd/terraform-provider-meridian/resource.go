@@ -39,6 +39,8 @@ type store interface {
 
 // write is one creation, update or deletion.
 type write struct {
+	resource *managedResource
+
 	id     string
 	newID  string          // set if an update changes the ID
 	object tfconfig.Object // in the user's words and the API's spelling; nil for a deletion
@@ -181,7 +183,13 @@ func (r *managedResource) read(ctx context.Context, id string, state attributes)
 	if err != nil || o == nil {
 		return nil, err
 	}
-	if o, err = r.Canonical(o); err != nil { // a write would drop what this version does not know
+	return r.canonical(o)
+}
+
+// canonical returns an object that the cluster has sent in canonical form.
+func (r *managedResource) canonical(o tfconfig.Object) (tfconfig.Object, error) {
+	o, err := r.Canonical(o)
+	if err != nil { // a write would drop what this version does not know
 		return nil, errors.Join(errors.New("the provider cannot read an object that the cluster returned: the cluster may be newer than the provider; upgrade the provider"), err)
 	}
 	return o, nil
@@ -221,6 +229,7 @@ func lastOwner(ctx context.Context, private privateState) (owner string) {
 // apply carries out a write, and reports whether it succeeded.
 func (r *managedResource) apply(ctx context.Context, verb string, w *write, private privateState, diags *diag.Diagnostics) bool {
 	var err error
+	w.resource = r
 	w.object, err = r.objectOf(w.planned)
 	w.id = w.prior.text("id")
 	w.lastOwner = lastOwner(ctx, private)

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"net/http"
 	"regexp"
+	"strings"
 	"sync"
 	"time"
 
@@ -105,7 +106,12 @@ func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool
 	r.deletion = w.deletes()
 	exists := r.Kind == "stale" && w.creates()
 	for i, p := range r.Problems {
-		exists = exists || p.Pointer == "/changes/0/editZone/prerequisites/0"
+		switch {
+		case p.Pointer == "/changes/0/editZone/prerequisites/0" && (w.creates() || w.newID != ""):
+			exists = true
+		case r.Kind == "conflict" && strings.Contains(p.Pointer, "/editZone/prerequisites/"):
+			r.Kind = "stale" // the records have changed since they were checked
+		}
 		r.Problems[i].Pointer = itemPointer.ReplaceAllString(p.Pointer, "")
 	}
 

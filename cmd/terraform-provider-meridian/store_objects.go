@@ -69,6 +69,9 @@ func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconf
 			return nil, foreignEndpointError(e)
 		}
 	}
+	if err := w.checkDrift(current.Object); err != nil {
+		return nil, err
+	}
 
 	if w.deletes() {
 		return tfconfig.Object{"ifMatch": revision, "deleteObject": tfconfig.Object{
@@ -78,9 +81,25 @@ func (o objectChanges) change(ctx context.Context, s *session, w *write) (tfconf
 
 	object := maps.Clone(w.object)
 	object["owner"] = s.owner
+	if o.kind.Name == "pool" {
+		object["endpoints"] = endpointsToWrite(w, current.Object)
+	}
+
 	return tfconfig.Object{"ifMatch": revision, "putObject": tfconfig.Object{
 		o.kind.Name: object, "force": w.planned.flag("force"), "replaceRecords": w.planned.flag("replace_records"), "keepRecords": w.planned.flag("keep_records"),
 	}}, nil
+}
+
+// endpointsToWrite returns the planned endpoints of a pool, and the servers that have registered since the plan.
+func endpointsToWrite(w *write, current tfconfig.Object) []tfconfig.Object {
+	prior, _ := w.resource.objectOf(w.prior) // it was validated before it was stored
+	list := endpointsIn(w.object)
+	for _, e := range endpointsIn(current) {
+		if isRegistered(e) && findEndpoint(prior, e["name"]) == nil && findEndpoint(w.object, e["name"]) == nil {
+			list = append(list, e)
+		}
+	}
+	return list
 }
 
 // findService returns the service that has a DNS name, which need not be its first. The result is empty if none has.
@@ -103,6 +122,16 @@ func findService(ctx context.Context, s *session, name string) (tfconfig.Owned, 
 // foreignEndpointError returns the error for a write of a pool that would change or delete another owner's endpoint.
 func foreignEndpointError(e tfconfig.Owned) error {
 	return fmt.Errorf("its endpoint %q is managed by %q: %w. Have that owner remove the endpoint first", e.Object["name"], e.Owner, errForeign)
+}
+
+// endpointsIn returns the endpoints that a pool lists.
+func endpointsIn(pool tfconfig.Object) []tfconfig.Object {
+	items, _ := pool["endpoints"].([]any)
+	list := make([]tfconfig.Object, len(items))
+	for i, item := range items {
+		list[i], _ = item.(tfconfig.Object)
+	}
+	return list
 }
 
 // findEndpoint returns the endpoint with the given name that a pool lists, or nil.
@@ -149,26 +178,40 @@ func (e endpointChanges) read(ctx context.Context, s *session, id string, state 
 }
 
 func (e endpointChanges) change(ctx context.Context, s *session, w *write) (tfconfig.Object, error) {
-	owner := s.owner + tfconfig.EndpointOwnerSuffix
-	var revision uint64
-	if !w.creates() {
-		var current tfconfig.Owned
-		var err error
-		if current, revision, err = e.fetch(ctx, s, w.id); err != nil {
-			return nil, err
-		}
-		if err := checkOwner(current.Owner, owner, w); err != nil {
-			return nil, err
-		}
-	}
-
-	pool, name, _ := strings.Cut(w.id, "/")
+	revision, err := e.check(ctx, s, w)
 	if w.deletes() {
-		return tfconfig.Object{"ifMatch": revision, "deleteEndpoint": tfconfig.Object{"pool": pool, "name": name}}, nil
+		return endpointDeletion(w.id, revision), err
+	}
+	return endpointPut(s, w, w.id, revision), err
+}
+
+// check returns an error unless a write may change the existing endpoint, and the revision for which that holds.
+func (e endpointChanges) check(ctx context.Context, s *session, w *write) (revision uint64, err error) {
+	if w.creates() {
+		return 0, nil
 	}
 
+	current, revision, err := e.fetch(ctx, s, w.id)
+	if err != nil {
+		return 0, err
+	}
+	if err := checkOwner(current.Owner, s.owner+tfconfig.EndpointOwnerSuffix, w); err != nil {
+		return 0, err
+	}
+	return revision, w.checkDrift(current.Object)
+}
+
+// endpointDeletion returns the batch item that deletes an endpoint.
+func endpointDeletion(id string, revision uint64) tfconfig.Object {
+	pool, name, _ := strings.Cut(id, "/")
+	return tfconfig.Object{"ifMatch": revision, "deleteEndpoint": tfconfig.Object{"pool": pool, "name": name}}
+}
+
+// endpointPut returns the batch item that stores the endpoint of a write under an ID.
+func endpointPut(s *session, w *write, id string, revision uint64) tfconfig.Object {
+	pool, _, _ := strings.Cut(id, "/")
 	endpoint := maps.Clone(w.object)
 	delete(endpoint, "pool")
-	endpoint["owner"] = owner
-	return tfconfig.Object{"ifMatch": revision, "putEndpoint": tfconfig.Object{"pool": pool, "endpoint": endpoint, "replaceRecords": w.planned.flag("replace_records")}}, nil
+	endpoint["owner"] = s.owner + tfconfig.EndpointOwnerSuffix
+	return tfconfig.Object{"ifMatch": revision, "putEndpoint": tfconfig.Object{"pool": pool, "endpoint": endpoint, "replaceRecords": w.planned.flag("replace_records")}}
 }

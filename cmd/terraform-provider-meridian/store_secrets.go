@@ -41,16 +41,20 @@ func (secretStore) read(ctx context.Context, s *session, id string, _ attributes
 }
 
 func (store secretStore) write(ctx context.Context, s *session, w *write) error {
-	if w.deletes() {
-		return absentIfNotFound(w.record(s.DeleteSecret(ctx, w.id, nil)))
+	current, err := store.read(ctx, s, w.id, nil)
+	switch {
+	case err != nil:
+		return err
+	case w.creates() && current != nil:
+		return errExists
+	case current == nil || w.deletes() || w.changes("binding") || w.object["binding"] != nil: // otherwise the binding stays
+		if err := w.checkDrift(current); err != nil {
+			return err
+		}
 	}
 
-	if w.creates() {
-		if current, err := store.read(ctx, s, w.id, nil); err != nil {
-			return err
-		} else if current != nil {
-			return errExists
-		}
+	if w.deletes() {
+		return absentIfNotFound(w.record(s.DeleteSecret(ctx, w.id, nil)))
 	}
 
 	var secret api.SecretName

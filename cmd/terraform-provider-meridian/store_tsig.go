@@ -57,6 +57,14 @@ func (tsigStore) read(ctx context.Context, s *session, id string, _ attributes) 
 }
 
 func (store tsigStore) write(ctx context.Context, s *session, w *write) error {
+	current, err := store.read(ctx, s, w.id, nil)
+	if err != nil {
+		return err
+	}
+	if err := w.checkDrift(current); err != nil {
+		return err
+	}
+
 	if w.deletes() {
 		return absentIfNotFound(w.record(s.DeleteTSIGKey(ctx, w.id, nil)))
 	}
@@ -80,9 +88,7 @@ func (store tsigStore) write(ctx context.Context, s *session, w *write) error {
 	}
 
 	if w.creates() {
-		if current, err := store.read(ctx, s, w.id, nil); err != nil {
-			return err
-		} else if current != nil {
+		if current != nil {
 			return errExists
 		}
 		return w.record(s.CreateTSIGKey(ctx, nil, api.TSIGKeyWrite{
@@ -91,7 +97,7 @@ func (store tsigStore) write(ctx context.Context, s *session, w *write) error {
 	}
 
 	grants := append([]string{}, key.Grants...)
-	err := w.record(s.EditTSIGKey(ctx, w.id, nil, api.TSIGKeyEdit{Grants: &grants, UpdatesPerMinute: &key.UpdatesPerMinute, SkipReview: &key.SkipReview}))
+	err = w.record(s.EditTSIGKey(ctx, w.id, nil, api.TSIGKeyEdit{Grants: &grants, UpdatesPerMinute: &key.UpdatesPerMinute, SkipReview: &key.SkipReview}))
 	retires := !w.planned.flag("keep_previous_secret")
 	if err == nil && retires && (setsSecret(w) || w.prior.flag("keep_previous_secret")) { // a key has two secrets at most
 		err = w.record(s.RetireTSIGSecret(ctx, w.id, nil))

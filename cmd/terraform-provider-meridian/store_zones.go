@@ -48,6 +48,9 @@ func (z zoneChanges) change(ctx context.Context, s *session, w *write) (tfconfig
 		if current, serial, revision, err = z.fetch(ctx, s, w.id); err != nil {
 			return nil, err
 		}
+		if err := w.checkDrift(current); err != nil {
+			return nil, err
+		}
 	}
 
 	if w.deletes() {
@@ -92,28 +95,49 @@ func replaceWith(set api.RRset) api.Update {
 	return api.Update{Op: "replace", Name: set.Name, Type: set.Type, Ttl: &set.Ttl, Records: set.Records}
 }
 
-// recordSetChanges is the changeSource for record sets. It uses no revision, so writes to one zone never conflict.
+// recordSetChanges is the changeSource for record sets. It relies on prerequisites instead of the zone's revision, so that
+// writes to different record sets never conflict.
 type recordSetChanges struct{}
 
 func (recordSetChanges) attributes() map[string]schema.Attribute { return nil }
 
 func (recordSetChanges) revisionKey(id string) objectKey { return objectKey{"record_set", id} }
 
-func (recordSetChanges) read(ctx context.Context, s *session, id string, _ attributes) (tfconfig.Object, error) {
+// fetch returns a record set's attributes, and the prerequisite that its records stay as they are. If there is no such
+// record set, the attributes are nil.
+func (recordSetChanges) fetch(ctx context.Context, s *session, id string) (tfconfig.Object, api.Prerequisite, error) {
 	zone, name, typ, err := tfconfig.SplitRecordSetID(id)
+	if err != nil {
+		return nil, api.Prerequisite{}, err
+	}
+
+	var set api.RRset
+	if _, err := s.get(ctx, &set, "zones", zone, "rrsets", name, typ); err != nil {
+		return nil, api.Prerequisite{Require: "rrsetAbsent", Name: name, Type: typ}, absentIfNotFound(err)
+	}
+	return tfconfig.RecordSetOf(zone, set), api.Prerequisite{Require: "rrsetEquals", Name: name, Type: typ, Records: set.Records}, nil
+}
+
+func (c recordSetChanges) read(ctx context.Context, s *session, id string, _ attributes) (tfconfig.Object, error) {
+	o, _, err := c.fetch(ctx, s, id)
+	return o, err
+}
+
+func (c recordSetChanges) change(ctx context.Context, s *session, w *write) (tfconfig.Object, error) {
+	edit, err := c.edit(w)
+	if err == nil && !w.creates() {
+		edit.Prerequisites, err = c.check(ctx, s, w)
+	}
+	return tfconfig.Object{"editZone": edit}, err
+}
+
+// check returns an error unless a write may change the existing record set, and the prerequisites under which that holds.
+func (c recordSetChanges) check(ctx context.Context, s *session, w *write) ([]api.Prerequisite, error) {
+	current, unchanged, err := c.fetch(ctx, s, w.id)
 	if err != nil {
 		return nil, err
 	}
-	var set api.RRset
-	if _, err := s.get(ctx, &set, "zones", zone, "rrsets", name, typ); err != nil {
-		return nil, absentIfNotFound(err)
-	}
-	return tfconfig.RecordSetOf(zone, set), nil
-}
-
-func (c recordSetChanges) change(_ context.Context, _ *session, w *write) (tfconfig.Object, error) {
-	edit, err := c.edit(w)
-	return tfconfig.Object{"editZone": edit}, err
+	return []api.Prerequisite{unchanged}, w.checkDrift(current)
 }
 
 // edit returns the edit of the zone for a write that keeps the ID.
