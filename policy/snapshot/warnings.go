@@ -145,7 +145,7 @@ func (s *Snapshot) ServiceWarnings(id string) []string {
 
 // treeWarnings returns the warnings that apply equally to all services with the same tree.
 func (s *Snapshot) treeWarnings(svc *Service, tree *steer.Tree) []string {
-	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.standbyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.weightWarnings(svc), s.ttlWarnings(svc), s.insideWarnings(svc))
+	return slices.Concat(s.orderWarnings(svc, tree), svc.familyWarnings(tree), svc.standbyWarnings(tree), svc.aliasWarnings(tree), svc.splitHorizonWarnings(tree), s.weightWarnings(svc), svc.idleWeightWarnings(tree), s.ttlWarnings(svc), s.insideWarnings(svc))
 }
 
 // unmatchableReason explains why no client can match certain IPv6 prefixes.
