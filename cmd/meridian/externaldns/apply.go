@@ -19,6 +19,7 @@ type plan struct {
 type nameChange struct {
 	name        string
 	remove, add []record
+	outdated    bool // the name's service must be written even if no record changes
 }
 
 // groupByName splits a plan into one change per name, with adjusted records.
@@ -98,7 +99,11 @@ func (p *Provider) write(ctx context.Context, changes []*nameChange, in planInte
 	}
 
 	for _, c := range changes {
-		p.log.Info("changed records", "name", c.name, "removed", len(c.remove), "added", len(c.add))
+		if c.outdated {
+			p.log.Info("updated a service to follow its annotations", "name", c.name)
+		} else {
+			p.log.Info("changed records", "name", c.name, "removed", len(c.remove), "added", len(c.add))
+		}
 	}
 	return nil, nil
 }

@@ -50,6 +50,10 @@ type batchBuilder struct {
 func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
 	b := &batchBuilder{m, map[rrsetKey]*api.RRset{}, map[string]*policy.Pool{}, map[string]bool{}, in, nil}
 	for _, c := range changes {
+		if c.outdated {
+			b.steered[c.name] = true
+		}
+
 		for _, r := range c.remove {
 			if err := b.remove(r); err != nil {
 				return batch{}, fmt.Errorf("%s %s: %w", r.Name, r.Type, err)
@@ -84,7 +88,7 @@ func (b *batchBuilder) validateRecord(r record) error {
 	case b.mirror.zoneFor(r.subjectName()) != nil:
 		return errors.New("ExternalDNS tracks each name that it owns with a TXT record, but for the zone's apex that record's name falls outside the zone; run ExternalDNS with --txt-prefix=_%{record_type}. to keep it inside")
 	}
-	return errors.New("the record's name is in no zone that this provider manages; import the zone into Meridian, and check that the provider's --zone flag does not leave it out")
+	return errors.New("the record's name is in no zone that this provider manages; create or import the zone in Meridian, and check that the provider's --zone flag does not leave it out")
 }
 
 // remove validates r and adds its removal to the batch.
@@ -133,7 +137,7 @@ func (b *batchBuilder) zoneItems(deleted bool) (items []batchItem) {
 
 // configItems returns the batch items that write the changed pools and services, and then delete those left empty.
 func (b *batchBuilder) configItems() []batchItem {
-	if len(b.pools) == 0 {
+	if len(b.steered) == 0 {
 		return nil
 	}
 
@@ -153,6 +157,11 @@ func (b *batchBuilder) configItems() []batchItem {
 			service := serviceFor(name, members[name])
 			service.Owner = b.mirror.owner
 			put.Document.Services = append(put.Document.Services, service)
+
+			b.noteService(name, service, members[name])
+			if warning := weightWarning(members[name]); warning != "" {
+				b.warnings = append(b.warnings, name+": "+warning)
+			}
 		case b.mirror.services[name] != nil:
 			drop("service/" + name)
 		}

@@ -185,6 +185,16 @@ func (m *mirror) zoneFor(name string) *mirroredZone {
 // rrset returns an RRset of a managed zone, or an empty one if it does not exist.
 func (m *mirror) rrset(key rrsetKey) api.RRset { return m.zoneFor(key.name).rrsets[key] }
 
+// recordsAt lists the records of a name in a managed zone.
+func (m *mirror) recordsAt(name string) []record {
+	list := steeredRecords(name, m.members[name])
+	for _, typ := range managedTypes {
+		key := rrsetKey{name, typ}
+		list = append(list, recordsOf(key, m.rrset(key))...)
+	}
+	return list
+}
+
 // records lists everything in the managed zones that ExternalDNS understands.
 func (m *mirror) records() []record {
 	list := []record{}

@@ -1,59 +1,12 @@
 package externaldns
 
 import (
-	"maps"
+	"context"
 	"reflect"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
-	"github.com/meridian-gtm/meridian/policy/dnszone"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
-
-// serviceFor builds the service that the provider creates for a name. If the members have several priorities, it fails
-// over from the lowest number to the highest.
-func serviceFor(name string, members []member) policy.Service {
-	owner, _ := dnszone.ParseName(name) // validateRecord has parsed it
-	service := policy.Service{Name: owner}
-	byPriority := map[int][]member{}
-	for _, m := range members {
-		byPriority[m.rank()] = append(byPriority[m.rank()], m)
-		if ttl := units.Seconds(m.ttl); ttl > 0 && (service.TTL == nil || ttl < service.TTL.Max) {
-			service.TTL = &policy.TTL{Max: ttl, Min: ttl}
-		}
-	}
-
-	if len(byPriority) <= 1 {
-		service.Steer = steeringFor(members)
-		return service
-	}
-
-	for _, priority := range slices.Sorted(maps.Keys(byPriority)) {
-		service.Steer.Failover = append(service.Steer.Failover, policy.Branch{Steering: steeringFor(byPriority[priority])})
-	}
-	return service
-}
-
-// steeringFor returns the tree for members of one priority. It picks the nearest pool if every member has a region, and
-// otherwise splits traffic by weight.
-func steeringFor(members []member) policy.Steering {
-	var branches []policy.Branch
-	for _, m := range members {
-		if len(branches) == 0 || branches[len(branches)-1].Pool != m.pool.Name {
-			branches = append(branches, policy.Branch{Steering: policy.Steering{Pool: m.pool.Name}, Weight: new(0)})
-		}
-		weight := branches[len(branches)-1].Weight
-		*weight = max(*weight, m.endpoint.WeightOr1())
-	}
-
-	switch {
-	case len(branches) == 1:
-		return branches[0].Steering
-	case slices.ContainsFunc(members, func(m member) bool { return m.endpoint.Region == "" }):
-		return policy.Steering{Weighted: branches}
-	}
-	return policy.Steering{Nearest: branches}
-}
 
 // ownsService reports whether the provider may write a name's service: there is none, or the provider created it and
 // nobody has edited it or taken it over since.
@@ -62,7 +15,41 @@ func (m *mirror) ownsService(name string) bool {
 	if service == nil {
 		return true
 	}
-	want := serviceFor(name, members)
-	want.Owner = service.Owner // an earlier version set none
-	return !isForeign(service.Owner) && slices.ContainsFunc(members, func(m member) bool { return m.ownService }) && reflect.DeepEqual(*service, want)
+	if isForeign(service.Owner) || !slices.ContainsFunc(members, func(m member) bool { return m.ownService }) {
+		return false
+	}
+	return sameService(*service, serviceFor(name, members)) || leftByEarlierVersion(name, *service, members)
+}
+
+// sameService reports whether two services are equal apart from their owners, which an earlier version did not set.
+func sameService(a, b policy.Service) bool {
+	a.Owner = b.Owner
+	return reflect.DeepEqual(a, b)
+}
+
+// isOutdated reports whether the provider owns a name's service, and would now write it differently.
+func (m *mirror) isOutdated(name string) bool {
+	service := m.services[name]
+	return service != nil && !sameService(*service, serviceFor(name, m.members[name])) && m.ownsService(name)
+}
+
+// updateServices writes the outdated services of the wanted records again, and returns a warning for each that it
+// cannot. ExternalDNS would ask for no change, because the records are as it wants them.
+func (p *Provider) updateServices(ctx context.Context, wanted []record) (warnings []string) {
+	seen := map[string]bool{}
+	for _, r := range wanted {
+		if seen[r.Name] || !r.steered() || !p.mirror.isOutdated(r.Name) {
+			continue
+		}
+
+		seen[r.Name] = true
+		refusal, err := p.write(ctx, []*nameChange{{name: r.Name, outdated: true}}, intentOf(nil))
+		if refusal != nil {
+			warnings = append(warnings, r.Name+": its service does not follow the annotations, because the update was refused: "+refusal.Error())
+		} else if err != nil {
+			p.log.Error("cannot update a service; the provider will retry", "name", r.Name, "error", err)
+			break
+		}
+	}
+	return warnings
 }

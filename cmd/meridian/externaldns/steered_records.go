@@ -27,6 +27,7 @@ type claim struct {
 	priority   string // a whole number, or empty if the record has none
 	ownService bool   // the provider created the name's service
 	guest      bool   // the name does not own the pool
+	digest     string // of the service that the provider wrote, if that has reserves; see noteService
 }
 
 func (c claim) String() string {
@@ -36,6 +37,9 @@ func (c claim) String() string {
 	}
 	if c.guest {
 		v.Set("guest", "true")
+	}
+	if c.digest != "" {
+		v.Set("digest", c.digest)
 	}
 	return v.Encode()
 }
@@ -50,7 +54,7 @@ func (c claim) rank() int {
 func parseClaim(label string) claim {
 	v, _ := url.ParseQuery(label)
 	ttl, _ := strconv.ParseUint(v.Get("ttl"), 10, 32)
-	return claim{v.Get("set"), uint32(ttl), v.Get("priority"), v.Get("service") == "true", v.Has("guest")}
+	return claim{v.Get("set"), uint32(ttl), v.Get("priority"), v.Get("service") == "true", v.Has("guest"), v.Get("digest")}
 }
 
 // member is an endpoint that a name has claimed.
@@ -111,10 +115,14 @@ func steeredRecords(name string, members []member) (list []record) {
 	return list
 }
 
-// editablePool returns the builder's copy of a record's pool, creating it on first use, and marks the name as changed.
+// editablePool returns the builder's copy of a record's pool, and marks the name as changed.
 func (b *batchBuilder) editablePool(r record) *policy.Pool {
-	name := r.property(poolProperty)
 	b.steered[r.Name] = true
+	return b.copyOfPool(r.property(poolProperty))
+}
+
+// copyOfPool returns the builder's copy of a pool, creating it on first use.
+func (b *batchBuilder) copyOfPool(name string) *policy.Pool {
 	if b.pools[name] == nil {
 		pool := policy.Pool{Name: name, Owner: b.mirror.owner}
 		if old := b.mirror.pools[name]; old != nil {
@@ -195,7 +203,7 @@ func (b *batchBuilder) addSteered(r record) error {
 		}
 
 		pool.Endpoints[i].Owner = b.mirror.owner
-		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, r.property(priorityProperty), b.mirror.ownsService(r.Name), guest}.String()
+		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, r.property(priorityProperty), b.mirror.ownsService(r.Name), guest, ""}.String()
 	}
 
 	return nil

@@ -36,6 +36,8 @@ type Provider struct {
 	mu     sync.Mutex
 	mirror mirror
 	guard  removalGuard
+	flawed flawedRecords
+	warned map[string]bool // the warnings about the records that ExternalDNS last asked for
 }
 
 // New returns a provider that manages the named zones, or all zones if there are none. It reads them from the cluster
@@ -97,7 +99,7 @@ func (p *Provider) handleListRecords(w http.ResponseWriter, r *http.Request) {
 }
 
 // handleAdjustEndpoints returns the records as they would read back once stored. It drops names outside the managed
-// zones, which another provider may serve.
+// zones, which another provider may serve, and new records that are flawed. It also updates outdated services.
 func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request) {
 	var wanted []record
 
@@ -108,16 +110,45 @@ func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request)
 		return
 	}
 
+	ctx := context.WithoutCancel(r.Context())
+	_ = p.mirror.refresh(ctx) // an older copy will do, and the other requests report the error
+
 	adjusted := []record{}
+	var flawed []record
+	var warnings []string
 	for _, r := range wanted {
-		r = p.mirror.adjusted(r)
-		if p.mirror.zoneFor(r.Name) != nil {
-			adjusted = append(adjusted, r)
+		if p.mirror.zoneFor(normalizeName(r.Name)) == nil {
+			continue
+		}
+
+		warning, isFlawed := r.checkProperties()
+		if warning != "" {
+			warnings = append(warnings, warning)
+		}
+		if isFlawed {
+			flawed = append(flawed, r)
+		} else {
+			adjusted = append(adjusted, p.mirror.adjusted(r))
 		}
 	}
 
+	adjusted = append(adjusted, p.flawed.admit(&p.mirror, flawed, adjusted)...)
 	p.guard.noteWanted(adjusted)
+	p.warnOnce(append(warnings, p.updateServices(ctx, adjusted)...))
 	p.writeJSON(w, adjusted)
+}
+
+// warnOnce logs the warnings that the previous call did not have, because ExternalDNS sends the same records at every
+// interval.
+func (p *Provider) warnOnce(warnings []string) {
+	current := map[string]bool{}
+	for _, text := range warnings {
+		if !p.warned[text] && !current[text] {
+			p.log.Warn(text)
+		}
+		current[text] = true
+	}
+	p.warned = current
 }
 
 func (p *Provider) handleApplyChanges(w http.ResponseWriter, r *http.Request) {
@@ -130,7 +161,12 @@ func (p *Provider) handleApplyChanges(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	list, held := p.guard.filter(changes.groupByName(&p.mirror))
+	list := changes.groupByName(&p.mirror)
+	for _, c := range list {
+		p.flawed.keepPublished(&p.mirror, c)
+	}
+
+	list, held := p.guard.filter(list)
 	if err := errors.Join(held, p.applyPlan(context.WithoutCancel(r.Context()), list)); err != nil {
 		p.writeError(w, err)
 		return

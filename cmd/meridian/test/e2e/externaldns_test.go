@@ -128,6 +128,18 @@ func TestE2EExternalDNS(t *testing.T) {
 	syncExternalDNS(t, webhook, "eu", wantedAddress(app, "192.0.2.3", "region=eu-central", "pool=app-eu", "weight=5"))
 	answers(app, 0, "192.0.2.1")
 	answers(app, 1, "192.0.2.3")
+	syncExternalDNS(t, webhook, "eu", wantedAddress(app, "192.0.2.3", "region=eu-central", "pool=app-eu", "weight=0"))
+	answers(app, 1, "192.0.2.1")
+
+	t.Log("A misspelled pool changes the set identifier, just as the address changes. The record stays, but a new one is left out.")
+	syncExternalDNS(t, webhook, "eu", wantedAddress(app, "192.0.2.4", "region=eu-central", "pol=app-eu", "weight=1"),
+		wantedAddress("new.example.com", "192.0.2.4", "priorty=2"))
+	answers(app, 1, "192.0.2.4")
+	answers("new.example.com", 1)
+	if out, _ := c.RunCLI(0, "get", "records", "example.com"); strings.Contains(out, "new.example.com") {
+		t.Errorf("the record that was left out has an ownership record:\n%s", out)
+	}
+
 	syncExternalDNS(t, webhook, "eu")
 	answers(app, 1, "192.0.2.1")
 	syncExternalDNS(t, webhook, "us")
