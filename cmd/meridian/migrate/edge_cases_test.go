@@ -1,6 +1,7 @@
 package migrate
 
 import (
+	"fmt"
 	"reflect"
 	"strings"
 	"testing"
@@ -207,6 +208,21 @@ func TestRoute53Details(t *testing.T) {
 	for _, text := range []string{first, strings.Replace(first, `"IsTruncated": true`, `"NextToken": "eyJ"`, 1)} {
 		if r := importRoute53(t, text); !r.LeftOut() || !strings.Contains(notesText(r), "ResourceRecordSets is truncated") {
 			t.Errorf("a first page alone: %s", notesText(r))
+		}
+	}
+}
+
+func TestRoute53RecordSetWithoutTTL(t *testing.T) {
+	for field, want := range map[string]uint32{`"TTL": null,`: policy.DefaultTTL, "": policy.DefaultTTL, `"TTL": 0,`: 0} {
+		r := importRoute53(t, `{"ResourceRecordSets": [
+{"Name": "example.com.", "Type": "SOA", "TTL": 900, "ResourceRecords": [{"Value": "ns.example.net. h.example.net. 1 2 3 4 5"}]},
+{"Name": "example.com.", "Type": "NS", "TTL": 900, "ResourceRecords": [{"Value": "ns.example.net."}]},
+{"Name": "www.example.com.", "Type": "A", `+field+` "ResourceRecords": [{"Value": "192.0.2.1"}]}]}`)
+
+		got := r.Zones[0].Owner(dnszone.MustName("www.example.com")).Find(dnszone.TypeA).TTL
+		noted := strings.Contains(fmt.Sprint(r.Notes), "without a TTL")
+		if got != want || noted != (want != 0) {
+			t.Errorf("with %q: TTL = %d, want %d; notes: %v", field, got, want, r.Notes)
 		}
 	}
 }

@@ -22,7 +22,7 @@ type Route53Files struct {
 // recordSet is a Route 53 ResourceRecordSet.
 type recordSet struct {
 	Name, Type, SetIdentifier, Region, Failover, HealthCheckId string
-	TTL                                                        uint32
+	TTL                                                        *uint32
 	Weight                                                     *int
 	MultiValueAnswer                                           bool
 	GeoLocation                                                *struct{ ContinentCode, CountryCode, SubdivisionCode string }
@@ -43,6 +43,17 @@ type recordSet struct {
 	origin
 	owner  dnszone.Name
 	copied bool // an alias that was replaced by its target's static records
+}
+
+// ttl returns the set's TTL. If it has none, that is 0 for an alias, which takes its target's, and otherwise the default.
+func (r *recordSet) ttl() uint32 {
+	switch {
+	case r.TTL != nil:
+		return *r.TTL
+	case r.AliasTarget != nil:
+		return 0
+	}
+	return policy.DefaultTTL
 }
 
 // hasRoutingPolicy reports whether the set is one of several among which Route 53 chooses.
@@ -159,6 +170,7 @@ func (r *route53Importer) noteUnusedFields(s *recordSet) {
 		{s.Failover != "" && s.Failover != "PRIMARY" && s.Failover != "SECONDARY", "has a Failover value other than PRIMARY or SECONDARY"},
 		{s.AliasTarget != nil && len(s.ResourceRecords) > 0, "has both an alias and values; the values are skipped"},
 		{s.AliasTarget == nil && len(s.ResourceRecords) == 0, "has a record set without values"},
+		{s.TTL == nil && s.AliasTarget == nil && len(s.ResourceRecords) > 0, fmt.Sprintf("has a record set without a TTL; the default of %d s is used", policy.DefaultTTL)},
 		{s.HealthCheckId != "" && !s.needsService(), "has a health check but no routing policy; it stays a static record, unmonitored"},
 	} {
 		if c.is {
@@ -180,7 +192,7 @@ func (r *route53Importer) addStaticZone(list []recordSet) {
 		if s.needsService() {
 			continue
 		}
-		if err := addRecords(zone, s.owner, s.Type, s.TTL, recordValues(&s)); err != nil {
+		if err := addRecords(zone, s.owner, s.Type, s.ttl(), recordValues(&s)); err != nil {
 			r.noteSkipped(s.at, "%s %s: %v", s.owner, s.Type, err)
 		}
 	}

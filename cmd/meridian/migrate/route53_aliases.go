@@ -17,7 +17,7 @@ func (r *route53Importer) copyStaticTargets(list []recordSet) {
 			name, _ := parseRoute53Name(s.AliasTarget.DNSName) // translateRecordSet reports an invalid name
 			if target := r.setsOf(setKey{name, s.Type}); len(target) == 1 && !target[0].needsService() {
 				s.ResourceRecords = target[0].ResourceRecords
-				s.TTL = target[0].TTL
+				s.TTL = new(target[0].ttl())
 				s.copied = true
 				changed = true
 				r.note(s.at, "%s %s: the alias became a copy of the records of %s, and will not follow changes to them", s.owner, s.Type, name)

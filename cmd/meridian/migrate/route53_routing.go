@@ -17,7 +17,7 @@ import (
 // translateRecordSet returns the tree for one record set: a pool whose single endpoint has all the values or, for an
 // alias within the zone, the target's tree. It returns nil on failure.
 func (r *route53Importer) translateRecordSet(s *recordSet) *route53Tree {
-	t := &route53Tree{ttl: s.TTL}
+	t := &route53Tree{ttl: s.ttl()}
 	name := s.owner.String()
 	if s.hasRoutingPolicy() {
 		name += "-" + s.SetIdentifier
