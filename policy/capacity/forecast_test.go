@@ -393,3 +393,16 @@ func TestLossWithoutAMonitorMovesNobody(t *testing.T) {
 		}
 	}
 }
+
+func TestLossOfRegionWithoutMeasuredClients(t *testing.T) {
+	s := compile(t, nil, stateOf(t, threeRegions, ""))
+	measured := counts(america + "=900")
+	r, err := s.Compare(s, &capacity.Demand{Queries: measured, Requests: measured}).Losses(snapshot.LossQuery{Targets: []string{"region/eu"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if f := r.Losses[0]; f.Moved != 0 || !slices.Equal(f.Sources, []string{capacity.Requests, capacity.Population}) {
+		t.Errorf("%v of the clients move, weighted by %v; want 0, by requests and then population", f.Moved, f.Sources)
+	}
+}

@@ -126,14 +126,29 @@ func (m *Model) sourceVolumes(transfers []transfer) map[string]float64 {
 	}
 
 	if len(sources) == 0 { // nobody moves, according to these sources
-		for _, u := range m.units {
-			for _, a := range u.audiences {
-				sources[a.Source] += a.Share
-			}
+		return m.allSourceVolumes()
+	}
+	return sources
+}
+
+// allSourceVolumes returns the volume of all clients, by the source of their weights.
+func (m *Model) allSourceVolumes() map[string]float64 {
+	sources := map[string]float64{}
+	for _, u := range m.units {
+		for _, a := range u.audiences {
+			sources[a.Source] += a.Share
 		}
 	}
-
 	return sources
+}
+
+// withSourcesOfAll adds to the sources of the clients that move those of all clients, of whom they are a share. The two
+// differ if no client of a lost target was measured.
+func (m *Model) withSourcesOfAll(moving []string) []string {
+	all := MainSources(m.allSourceVolumes())
+	return slices.DeleteFunc(slices.Clone(Sources), func(source string) bool {
+		return !slices.Contains(moving, source) && !slices.Contains(all, source)
+	})
 }
 
 // sumByCountry divides the moves between different regions among the countries of their clients. all holds the

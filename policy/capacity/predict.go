@@ -72,6 +72,7 @@ func (m *Model) Lose(targets []string, candidates []Peak) []*Forecast {
 		l := &losses[i]
 		list[i] = m.forecast(l.transfers, l.endpoints, l.worst)
 		list[i].Unmonitored = l.unmonitored
+		list[i].Sources = m.withSourcesOfAll(list[i].Sources)
 		m.noteInside(list[i], inside, l.endpoints)
 		list[i].Lost, list[i].At = targets[i], candidates[l.at].At
 		if l.total {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"math"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,11 +23,7 @@ func PrintForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 
 	fmt.Fprintln(w, title)
 	if details {
-		moved := FormatPercent(f.Moved) + " of clients move"
-		if f.AddedKm != nil {
-			moved += ", " + distanceText(*f.AddedKm) + " on average"
-		}
-		fmt.Fprintf(w, "  %s (%s).\n", moved, capacity.DescribeSources(f.Sources))
+		printMoved(w, f)
 	} else if f.AddedKm != nil { // a preview has given each service's own share
 		fmt.Fprintf(w, "  The clients that move go %s on average.\n", distanceText(*f.AddedKm))
 	}
@@ -99,6 +96,22 @@ func printRoutes(w io.Writer, moves []api.ForecastMove) {
 		list := countries[route]
 		fmt.Fprintf(w, "  %s: %s of clients, most from %s\n", route, FormatPercent(shares[route]), strings.Join(list[:min(len(list), 5)], ", "))
 	}
+}
+
+// printMoved prints the share of the clients that move, and what it is weighted by.
+func printMoved(w io.Writer, f *api.Forecast) {
+	moved := FormatPercent(f.Moved) + " of clients move"
+	measured := slices.DeleteFunc(slices.Clone(f.Sources), func(source string) bool { return source == capacity.Population })
+	if f.Moved < 0.001 && len(measured) > 0 && len(measured) < len(f.Sources) {
+		fmt.Fprintf(w, "  %s (%s).\n", moved, capacity.DescribeSources(measured))
+		fmt.Fprintln(w, "  Where no clients were measured, loads are predicted by population.")
+		return
+	}
+
+	if f.AddedKm != nil {
+		moved += ", " + distanceText(*f.AddedKm) + " on average"
+	}
+	fmt.Fprintf(w, "  %s (%s).\n", moved, capacity.DescribeSources(f.Sources))
 }
 
 // originText says where a target's current load came from, and how old it is.

@@ -1,0 +1,21 @@
+package cli
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/web/api"
+)
+
+func TestForecastNamesTheSourceOfItsShare(t *testing.T) {
+	for moved, want := range map[float64]string{
+		0:   "0 % of clients move (weighted by request counts).\n  Where no clients were measured",
+		0.5: "50 % of clients move (weighted by request counts and population).",
+	} {
+		var out strings.Builder
+		PrintForecast(&out, "If region/eu is lost", &api.Forecast{Moved: moved, Sources: []string{"requests", "population"}}, true)
+		if !strings.Contains(out.String(), want) {
+			t.Errorf("want %q in:\n%s", want, &out)
+		}
+	}
+}
