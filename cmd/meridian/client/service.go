@@ -1,12 +1,14 @@
 package client
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -187,7 +189,45 @@ func (o *serviceOptions) create(cmd *cobra.Command, g *cli.GlobalFlags) error {
 	if s.Zone != nil {
 		next = cli.DelegationHint(s.Zone.Name)
 	}
-	return c.Apply(cmd, g, s.Steps, next)
+	if err := c.Apply(cmd, g, s.Steps, next); err != nil {
+		return err
+	}
+
+	if !o.noProbe {
+		awaitVerdicts(ctx, conn, c.Plan.Changes)
+	}
+	return nil
+}
+
+// verdictWait limits the wait for the first verdicts, which usually come within the recommended monitor's interval.
+const verdictWait = 8 * time.Second
+
+// awaitVerdicts waits until the servers of the pools that edits have added are no longer of unknown health, since a
+// trial of their checks gives them no verdict. It gives up silently, because status then says what is missing.
+func awaitVerdicts(ctx context.Context, conn *cli.Connection, edits []api.Edit) {
+	var pools []string
+	for _, e := range edits {
+		if addsPool(e) {
+			pools = append(pools, strings.TrimPrefix(e.Object, "pool/"))
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, verdictWait)
+	defer cancel()
+
+	unknown := func(h api.EndpointHealth) bool { return h.Measured == "unknown" }
+	for len(pools) > 0 {
+		health, _, err := cli.Decode[api.HealthList](cli.ReadResponse(conn.ListHealth(ctx, &api.ListHealthParams{Pool: strings.Join(pools, ",")})))
+		if err != nil || !slices.ContainsFunc(health.Items, unknown) {
+			return
+		}
+
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(200 * time.Millisecond):
+		}
+	}
 }
 
 // applyHint returns what apply needs besides the document of a dry run, or "".

@@ -1,13 +1,17 @@
 package client
 
 import (
+	"fmt"
 	"log/slog"
+	"net/http"
 	"net/http/httptest"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -54,6 +58,31 @@ func TestCreateCommands(t *testing.T) {
 	run(create+"a.old.gtm.example.org", cli.ExitError, "--replace-records")
 	run(create+"a.old.gtm.example.org --replace-records", cli.ExitOK, "not delegated yet", "ns2.gtm.example.org. 3600 A 192.0.2.2")
 	run("zone create gtm.example.org", cli.ExitError, "exists already")
+}
+
+func TestServiceCreateWaitsForVerdicts(t *testing.T) {
+	t.Parallel()
+	node := loadedNode(t)
+	direct := apiServer(t, node)
+
+	var polls atomic.Int32
+	addr := serveFunc(t, func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/probe") {
+			fmt.Fprint(w, `{"ok":true}`)
+			return
+		}
+		if strings.HasSuffix(r.URL.Path, "/health") && polls.Add(1) == 2 {
+			node.SetVerdict("app-us-east/"+node.State().Pools.Ref("app-us-east").Spec.Endpoints[0].Name+"@app", policy.Up)
+		}
+		direct.Config.Handler.ServeHTTP(w, r)
+	})
+
+	if out, code := runLine(t, addr, "service create app.example.com --check tcp://:80 --server us-east=192.0.2.10", ""); code != 0 {
+		t.Fatalf("exit code %d, want 0: %s", code, out)
+	}
+	if out, _ := runLine(t, direct.URL, "get health --pool app-us-east", ""); strings.Contains(out, "unknown") || polls.Load() != 2 {
+		t.Errorf("after %d polls, want 2, the health is:\n%s", polls.Load(), out)
+	}
 }
 
 func TestCertificateAdvice(t *testing.T) {
