@@ -52,7 +52,7 @@ func getCommand(g *cli.GlobalFlags) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "get KIND [NAME]",
 		Short: "Show objects, health, drains, or the whole configuration",
-		Long: `List objects of one kind, or show one by name. KIND, singular or plural, is one of
+		Long: `List objects of one kind, or show one, also as KIND/NAME. KIND, singular or plural, is one of
 ` + strings.Join(names[:len(names)/3], ", ") + `,
 ` + strings.Join(names[len(names)/3:2*len(names)/3], ", ") + `,
 ` + strings.Join(names[2*len(names)/3:], ", ") + `.
@@ -100,6 +100,7 @@ goes down, it reports that once and tries the next address or waits.`,
 			return nil
 		},
 		RunE: func(cmd *cobra.Command, args []string) error {
+			args = splitObjectID(args)
 			return w.Run(cmd, g, func() error { return runGet(cmd, g, args, names, records, health, limit, period) })
 		},
 	}
@@ -114,6 +115,18 @@ goes down, it reports that once and tries the next address or waits.`,
 	c.Flags().IntVar(&limit, "limit", 1000, "maximum number of record sets or latency subjects (0 for all)")
 	c.Flags().Var((*cli.DurationFlag)(&period), "history", "show an endpoint's health over this period, such as 24h (max 2160h)")
 	return c
+}
+
+// splitObjectID turns a sole argument such as region/us-east into a kind and a name. It returns other arguments unchanged.
+func splitObjectID(args []string) []string {
+	kind, name, _ := strings.Cut(args[0], "/")
+	switch {
+	case len(args) > 1 || name == "":
+		return args
+	case kind == "endpoint" || kind == "address":
+		return []string{"health", name}
+	}
+	return []string{kind, name}
 }
 
 // runGet prints the resource that args name. names lists the valid kinds, for errors.

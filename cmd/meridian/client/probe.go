@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -16,14 +17,14 @@ import (
 func probeCommand(g *cli.GlobalFlags) *cobra.Command {
 	var request api.ProbeRequest
 	c := &cobra.Command{
-		Use:   "probe POOL/ENDPOINT",
+		Use:   "probe POOL/ENDPOINT|ADDRESS",
 		Short: "Probe a server now and show the timings",
 		Long: `Run an endpoint's health check once and show the result. This does not affect its verdict.
 Use --vantage to probe from another node. The result names the address from which the probe
 left. The machine's routes choose it, so it may not be the node's own.
 
 Exits with 2 if the probe fails.`,
-		Example: `  meridian probe web-us-east/a
+		Example: `  meridian probe 192.0.2.10
   meridian probe web-us-east/a --vantage ns2`,
 		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
 		Args: func(_ *cobra.Command, args []string) error {
@@ -38,7 +39,12 @@ Exits with 2 if the probe fails.`,
 				return err
 			}
 
-			r, err := cli.ReadResponse(conn.ProbeEndpoint(cmd.Context(), args[0], request))
+			endpoint, err := endpointToProbe(cmd.Context(), conn, args[0])
+			if err != nil {
+				return err
+			}
+
+			r, err := cli.ReadResponse(conn.ProbeEndpoint(cmd.Context(), endpoint, request))
 			if err != nil {
 				return err
 			}
@@ -64,6 +70,30 @@ Exits with 2 if the probe fails.`,
 	_ = c.RegisterFlagCompletionFunc("vantage", completeEach(g, cli.MemberNames)) // fails only for an unknown flag
 	_ = c.RegisterFlagCompletionFunc("monitor", completeEach(g, kindNames("monitors")))
 	return c
+}
+
+// endpointToProbe returns the endpoint that an argument names. An address or a hostname must belong to only one.
+func endpointToProbe(ctx context.Context, conn *cli.Connection, text string) (string, error) {
+	if !looksLikeHost(text) {
+		return text, nil
+	}
+
+	servers, err := serversAt(ctx, conn, text)
+	if err != nil {
+		return "", err
+	}
+
+	var endpoints []string
+	for _, server := range servers.Items {
+		for _, id := range server.Endpoints {
+			endpoints = append(endpoints, strings.TrimPrefix(id, "endpoint/"))
+		}
+	}
+
+	if len(endpoints) != 1 {
+		return "", fmt.Errorf("%q is in several pools, which may check it differently; write one of %s", text, cli.ShortList(endpoints))
+	}
+	return endpoints[0], nil
 }
 
 // printProbe prints a probe's result, with one timeline bar for each phase.

@@ -1,6 +1,7 @@
 package client
 
 import (
+	"context"
 	"fmt"
 	"io"
 	"slices"
@@ -20,15 +21,21 @@ func looksLikeHost(text string) bool {
 	return !strings.Contains(text, "/") && strings.ContainsAny(text, ".:")
 }
 
+// serversAt returns the servers with an address or a hostname. It fails if there is none.
+func serversAt(ctx context.Context, conn *cli.Connection, address string) (api.ServerList, error) {
+	servers, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &api.ListServersParams{Address: address})))
+	if err == nil && len(servers.Items) == 0 {
+		err = fmt.Errorf("no server has the address %q; meridian server list shows them all", address)
+	}
+	return servers, err
+}
+
 // getServerHealth prints the server with an address, and its probes in each pool. Programs get its endpoints' health.
 func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, address string) error {
 	ctx, out := cmd.Context(), cmd.OutOrStdout()
-	servers, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &api.ListServersParams{Address: address})))
+	servers, err := serversAt(ctx, conn, address)
 	if err != nil {
 		return err
-	}
-	if len(servers.Items) == 0 {
-		return fmt.Errorf("no server has the address %q; meridian server list shows them all", address)
 	}
 
 	var failing, working []api.EndpointHealth
