@@ -119,7 +119,12 @@ type journal struct {
 
 // JournalCommand returns the command that prints the last lines of a unit. more holds further arguments.
 func JournalCommand(ctx context.Context, unit string, lines int, more ...string) *exec.Cmd {
-	args := []string{"--unit=" + unit, fmt.Sprint("--lines=", lines), "--output=cat", "--quiet"}
+	if !strings.HasSuffix(unit, ".service") {
+		unit += ".service"
+	}
+
+	// --unit would add systemd's own messages about the unit, which would count as requests.
+	args := []string{"_SYSTEMD_UNIT=" + unit, fmt.Sprint("--lines=", lines), "--output=cat", "--quiet"}
 	return exec.CommandContext(ctx, "journalctl", append(args, more...)...)
 }
 
