@@ -59,12 +59,12 @@ type windowTracker interface {
 	WindowClosed(names []string) (since time.Time, closed bool)
 }
 
-// shouldClose returns the DrainStatus.Close of the server with a name and some endpoints, and when the last of its
-// answers that have stopped expires. It asks no other node.
-func (s *server) shouldClose(node windowTracker, name string, endpoints []string) (closing bool, expiresAt time.Time) {
+// shouldClose returns the DrainStatus.Close of the server with a name and some endpoints, and how long its sidecar can
+// wait before it asks again. It asks no other node.
+func (s *server) shouldClose(node windowTracker, name string, endpoints []string) (closing bool, next time.Duration) {
 	snap, err := s.cfg.Node.Snapshot()
 	if err != nil {
-		return false, expiresAt
+		return false, quickCheckIn
 	}
 
 	a := assess.WithLogs(snap, s.stateClock(), s.loggedRequests())
@@ -72,18 +72,30 @@ func (s *server) shouldClose(node windowTracker, name string, endpoints []string
 	isAddress := err == nil
 
 	// The windows cost more to find, and most servers are in the answers.
-	left, failedAlone := a.ShouldClose(endpoints), isAddress && a.FailedAlone(addr, endpoints)
-	if !left && !failedAlone {
-		return false, expiresAt
+	ttl, served := a.ServedTTL(endpoints)
+	left := !served && a.ShouldClose(endpoints)
+	failedAlone := isAddress && a.FailedAlone(addr, endpoints)
+	switch {
+	case left || failedAlone:
+	case served: // a TTL window would have to close first
+		return false, min(max(time.Duration(ttl)*time.Second, quickCheckIn), slowCheckIn)
+	case a.Impaired(endpoints): // its clients may get a place to go at any time
+		return false, quickCheckIn
+	default:
+		return false, slowCheckIn
 	}
 
-	expiresAt, closed := node.WindowClosed(endpoints)
-	if !isAddress {
-		return closed, expiresAt
+	expiresAt, closing := node.WindowClosed(endpoints)
+	if isAddress {
+		var expired bool
+		expiresAt, expired = node.WindowClosed([]string{name})
+		closing = expired && ((left && closing) || failedAlone) && !snap.AnswersWith(addr)
 	}
 
-	expiresAt, expired := node.WindowClosed([]string{name})
-	return expired && ((left && closed) || failedAlone) && !snap.AnswersWith(addr), expiresAt
+	if wait := expiresAt.Sub(s.cfg.Now()) + windowMargin; !closing && wait > 0 {
+		return false, min(wait, slowCheckIn)
+	}
+	return closing, quickCheckIn
 }
 
 // drainStatus returns the DrainStatus.State of a server whose endpoints have the given drains. Closing connections

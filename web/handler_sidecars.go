@@ -20,10 +20,11 @@ import (
 const (
 	checkInRoute = "POST /sidecar/check-in"
 
-	// checkInInterval is the usual time between a sidecar's check-ins. A server is told to close only once its TTL window
-	// has closed, so a node can ask for one more at that moment, instead of being asked all the time.
-	checkInInterval = 5 * time.Second
-	windowMargin    = 50 * time.Millisecond
+	// A server is told to close only once its TTL window has closed, so its sidecar can ask seldom, and once more just after
+	// that moment. It asks often only while the answer can change at any time.
+	slowCheckIn  = 10 * time.Second
+	quickCheckIn = 2 * time.Second
+	windowMargin = 50 * time.Millisecond
 
 	maxJobs         = 16
 	maxJobProblem   = 300 // bytes
@@ -59,7 +60,7 @@ func (s *server) CheckInSidecar(c *gin.Context) {
 	}
 
 	fleet := callerOf(c).scopes.Fleet()
-	out := api.SidecarOrders{Endpoints: endpoints, Next: checkInInterval.Seconds()}
+	out := api.SidecarOrders{Endpoints: endpoints, Next: slowCheckIn.Seconds()}
 	out.Leaving = slices.ContainsFunc(endpoints, func(id string) bool { return state.FleetDrains(fleet, id) != nil })
 
 	loads, err := loadsByEndpoint(state, endpoints, in.Loads)
@@ -72,12 +73,9 @@ func (s *server) CheckInSidecar(c *gin.Context) {
 
 	closes := slices.ContainsFunc(in.Jobs, func(job api.SidecarJob) bool { return job.Name == feed.JobClose })
 	if node, ok := s.cfg.Node.(windowTracker); ok && closes {
-		var expiresAt time.Time
-		out.Close, expiresAt = s.shouldClose(node, name, s.endpointsByHost(state)[name])
-		out.Drained = out.Close && isDrained(state, endpoints[0])
-		if left := expiresAt.Sub(s.cfg.Now()); !out.Close && left > -windowMargin {
-			out.Next = min(checkInInterval, left+windowMargin).Seconds()
-		}
+		closing, next := s.shouldClose(node, name, s.endpointsByHost(state)[name])
+		out.Close, out.Next = closing, next.Seconds()
+		out.Drained = closing && isDrained(state, endpoints[0])
 	}
 
 	s.writeJSON(c, http.StatusOK, out)

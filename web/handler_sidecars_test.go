@@ -53,11 +53,19 @@ func TestCheckInFollowsDrained(t *testing.T) {
 		return decode[api.SidecarOrders](r.send("POST", "/sidecar/check-in", `{"server":"192.0.2.11","jobs":[`+jobs+`]}`))
 	}
 
-	r.drain(drainUSEast).wantStatus(201)
+	r.merge("services: [{name: www.example.com, ttl: 5, steer: {failover: [{pool: web-us-east}, {pool: web-eu}]}}]")
 	r.becomeSidecar("web", `"region/us-east"`)
+	if got := checkIn(`{"name":"close"}`); got.Close || got.Next != 5 {
+		t.Errorf("in the answers: got %+v, want no closing, and a check-in within the TTL", got)
+	}
+
+	sidecar := r.bearer
+	r.bearer = ""
+	r.drain(drainUSEast).wantStatus(201)
+	r.bearer = sidecar
 
 	node.windowOpen, node.closedAt = true, webtest.Start.Add(time.Hour)
-	if got := checkIn(`{"name":"close"}`); got.Close || got.Next != 5 {
+	if got := checkIn(`{"name":"close"}`); got.Close || got.Next != 10 {
 		t.Errorf("early in the window: got %+v, want no closing, and the usual interval", got)
 	}
 

@@ -34,6 +34,24 @@ func (a *Assessment) ShouldClose(endpoints []string) bool {
 	return removed
 }
 
+// ServedTTL returns the largest TTL with which any service answers with one of some endpoints. served is false if none does.
+func (a *Assessment) ServedTTL(endpoints []string) (ttl uint32, served bool) {
+	own := setOf(endpoints)
+	for _, svc := range a.snap.ServicesOf(endpoints) {
+		svc.EachServedEndpoint(func(id string, seconds uint32) {
+			if own[id] {
+				ttl, served = max(ttl, seconds), true
+			}
+		})
+	}
+	return ttl, served
+}
+
+// Impaired reports whether a failure or control takes all clients from one of some endpoints, or may do so.
+func (a *Assessment) Impaired(endpoints []string) bool {
+	return slices.ContainsFunc(a.members(endpoints), func(m member) bool { return impaired(m.pool, m.Member) })
+}
+
 // A member is an endpoint with its position in its pool.
 type member struct {
 	*steer.Member

@@ -104,7 +104,7 @@ func (s *Shipper) Rate(now time.Time) (rate float64, measured bool) {
 	}
 
 	end := s.recent[len(s.recent)-1].to
-	return float64(requests) / end.Sub(s.recent[0].from).Seconds(), now.Sub(end) <= 2*ratePeriod
+	return float64(requests) / end.Sub(s.recent[0].from).Seconds(), now.Sub(end) <= 3*ratePeriod
 }
 
 // addTotal adds the current period to those from which Rate is computed. The caller must hold s.mu.

@@ -14,9 +14,12 @@ import (
 )
 
 const (
-	// retryInterval is the time after a call that failed, and the longest between two check-ins.
-	retryInterval = 5 * time.Second
-	minInterval   = 50 * time.Millisecond
+	retryInterval = 5 * time.Second // after a call that failed
+	loadInterval  = 5 * time.Second // between the check-ins that carry a load
+
+	// The limits on the time between check-ins, which a node chooses.
+	minInterval = 50 * time.Millisecond
+	maxInterval = time.Minute
 
 	// moveInterval is the least time between two moves away from a node that is behind. It may be the only one in reach.
 	moveInterval = 15 * time.Second
@@ -40,14 +43,23 @@ func (s *Sidecar) keepCheckingIn(ctx context.Context) {
 			signal(s.unregistered)
 		}
 
-		next := retryInterval
-		if err == nil {
-			next = min(max(time.Duration(orders.Next*float64(time.Second)), minInterval), retryInterval)
-		}
-		if !wait(ctx, next, s.registered) {
+		if !wait(ctx, s.nextCheckIn(orders, err), s.registered) {
 			return
 		}
 	}
+}
+
+// nextCheckIn returns how long to wait after a check-in.
+func (s *Sidecar) nextCheckIn(orders api.SidecarOrders, err error) time.Duration {
+	if err != nil {
+		return retryInterval
+	}
+
+	longest := maxInterval
+	if s.cfg.Load {
+		longest = loadInterval
+	}
+	return min(max(time.Duration(orders.Next*float64(time.Second)), minInterval), longest)
 }
 
 // checkIn reports the jobs. After a refusal, or a reply from a node that is behind, the next call asks another node first.

@@ -13,7 +13,7 @@ import (
 )
 
 // idleInterval is the time between the reports of logs that have no requests.
-const idleInterval = 5 * time.Second
+const idleInterval = 10 * time.Second
 
 // newFeeds returns a feed for the logs of each service, and one for those of none.
 func (s *Sidecar) newFeeds(stdin io.Reader) (feeds []*logfeed.Feed) {

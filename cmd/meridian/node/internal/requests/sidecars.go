@@ -18,7 +18,7 @@ const (
 	// RecordInterval is the time between calls of [Watcher.Record].
 	RecordInterval = 5 * time.Second
 
-	checkInLife   = 15 * time.Second // a sidecar may miss two check-ins
+	checkInLife   = 20 * time.Second // twice the longest time between a sidecar's check-ins
 	loadLife      = 30 * time.Second
 	commitTimeout = 5 * time.Second
 	maxRemembered = 500 // sidecars in one change
@@ -102,7 +102,7 @@ func (w *Watcher) newSidecars(s *policy.State) (list []feed.Source) {
 	room := min(maxRemembered, feed.MaxSources-s.Sources.Len())
 	for server, one := range w.checkIns.current(time.Now()) {
 		source := feed.Source{Target: server, Sidecar: true}
-		if len(list) < room && one.Age <= RecordInterval && !s.Sources.Has(source.ID()) && w.endpointsByName(s)[server] != nil {
+		if len(list) < room && one.Age <= checkInLife/2 && !s.Sources.Has(source.ID()) && w.endpointsByName(s)[server] != nil {
 			list = append(list, source)
 		}
 	}

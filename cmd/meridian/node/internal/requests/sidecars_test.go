@@ -16,11 +16,11 @@ import (
 
 var sidecar = feed.Source{Target: address, Sidecar: true}
 
-// watchSidecar lets the sidecar check in with a node every five seconds, or with none if that is negative. It returns what
+// watchSidecar lets the sidecar check in with a node every ten seconds, or with none if that is negative. It returns what
 // the second node found wrong with it in each second.
 func (c *cluster) watchSidecar(seconds, node int, jobs ...assess.Job) (lapses []assess.Code) {
 	for second := range seconds {
-		if node >= 0 && second%5 == 0 {
+		if node >= 0 && second%10 == 0 {
 			c.nodes[node].CheckIn(address, jobs, nil)
 		}
 
@@ -54,7 +54,7 @@ func TestSidecarIsSilentOnlyOnceItHasStopped(t *testing.T) {
 		if got := c.watchSidecar(5, 1, assess.Job{Name: "logs", Problem: "no file"}); got[4] != assess.SidecarFailing {
 			t.Errorf("a problem that it reported to another node than before gave %q", got)
 		}
-		if got := c.watchSidecar(30, -1); got[29] != assess.SidecarSilent {
+		if got := c.watchSidecar(40, -1); got[39] != assess.SidecarSilent {
 			t.Errorf("its end gave %q", got)
 		}
 		if got := c.watchSidecar(1, 0); got[0] != "" {
@@ -76,7 +76,7 @@ func TestLogIsSilentOnlyOnceItHasStopped(t *testing.T) {
 		if c.run(10); isSilent() {
 			t.Error("the log is silent soon after its node restarted")
 		}
-		if c.run(10); !isSilent() {
+		if c.run(15); !isSilent() {
 			t.Error("the log is not silent, although it has not reported since")
 		}
 	})

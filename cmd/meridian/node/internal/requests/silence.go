@@ -10,7 +10,7 @@ import (
 
 // silentAfter is how long no node may have a current report of a source before it counts as silent. That covers the
 // restart of a node, and the time that a sidecar needs to find another.
-const silentAfter = 15 * time.Second
+const silentAfter = 20 * time.Second
 
 // A sighting is what a watcher remembers of one source between polls.
 type sighting struct {
