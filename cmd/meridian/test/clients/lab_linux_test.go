@@ -20,6 +20,7 @@ type lab struct {
 	*harness.Cluster
 	clients, servers *harness.Namespace
 	cert, key        string // of the web servers
+	token            string // of the sidecars
 }
 
 // startLab starts the nodes and the resolver.
@@ -42,6 +43,12 @@ func startLab(t *testing.T, cert, key string) *lab {
 
 	harness.Eventually(t, time.Minute, "three voters", func() error { return l.CheckVoters(3) })
 	l.Must(l.CallAPI(0, http.MethodPut, "/zones/example.com", "text/dns", harness.DemoZone, nil))
+
+	var made struct{ Token string }
+	harness.Eventually(t, time.Minute, "the cluster knows the role sidecar", func() error {
+		return l.CallAPI(0, http.MethodPost, "/tokens", "application/json", []byte(`{"name":"web","role":"sidecar","scopes":["region/*"]}`), &made)
+	})
+	l.token = made.Token
 
 	config := filepath.Join(l.Dir, "unbound.conf")
 	harness.WriteFile(t, config, harness.UnboundConfig(l.Dir, resolverAddr, "53", nameservers)+onlyExampleCom)

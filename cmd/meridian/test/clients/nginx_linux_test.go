@@ -21,7 +21,7 @@ http {
 		listen %[3]s:443 ssl http2;
 		ssl_certificate %[4]s;
 		ssl_certificate_key %[5]s;
-		include %[1]s/drained.conf;
+		include %[1]s/sidecar/nginx*.conf;
 		add_header Cache-Control no-store always;
 
 		location / {
@@ -56,9 +56,7 @@ func (l *lab) startServer(role, addr string, r remedy) *server {
 		ageLimit = settingsOf(l.T, "nginx")[0]
 	}
 
-	drained := filepath.Join(s.dir, "drained.conf")
 	config := fmt.Sprintf(nginxConfig, s.dir, ageLimit, addr, l.cert, l.key, role, filepath.Join(harness.Root, scriptSource))
-	harness.WriteFile(l.T, drained, "")
 	harness.WriteFile(l.T, filepath.Join(s.dir, "nginx.conf"), config)
 
 	l.servers.AddAddress(addr, "eth0")
@@ -71,12 +69,20 @@ func (l *lab) startServer(role, addr string, r remedy) *server {
 		return conn.Close()
 	})
 
-	if r.watch && role == "primary" {
-		env := []string{"MERIDIAN_ADDR=http://" + l.Nodes[0].APIAddr, "MERIDIAN_TOKEN=" + harness.AdminToken, "no_proxy=*"}
-		watch := []string{filepath.Join(harness.Root, "deploy/examples/drained/watch.sh"), addr, drained, "keepalive_timeout 0;"}
-		l.servers.Start(env, append(watch, s.nginx("-s", "reload")...)...)
+	if r.sidecar && role == "primary" {
+		s.startSidecar()
 	}
 	return s
+}
+
+// startSidecar starts a sidecar that only closes connections.
+func (s *server) startSidecar() {
+	meridian, err := harness.Binary()
+	s.lab.Must(err)
+
+	env := []string{"MERIDIAN_ADDR=http://" + s.lab.Nodes[0].APIAddr, "MERIDIAN_TOKEN=" + s.lab.token, "no_proxy=*"}
+	s.lab.servers.Start(env, meridian, "sidecar", "--server", s.addr, "--dir", filepath.Join(s.dir, "sidecar"),
+		"--web-server", "nginx", "--web-server-config", filepath.Join(s.dir, "nginx.conf"))
 }
 
 // nginx returns the server's command line, with more arguments.

@@ -24,9 +24,9 @@ const (
 
 // remedy is a selection of the advice in docs/start/prepare.md.
 type remedy struct {
-	name            string
-	ageLimit, watch bool
-	settings        string // of the clients
+	name              string
+	ageLimit, sidecar bool
+	settings          string // of the clients
 }
 
 var wholePage = remedy{"All three", true, true, "prepared"}
@@ -34,7 +34,7 @@ var wholePage = remedy{"All three", true, true, "prepared"}
 var remedies = []remedy{
 	{"None", false, false, "default"},
 	{"Age limit", true, false, "default"},
-	{"`watch.sh`", false, true, "default"},
+	{"Sidecar", false, true, "default"},
 	{"Client settings", false, false, "prepared"},
 	wholePage,
 }

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/internal/webserver"
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
 )
 
@@ -79,11 +80,13 @@ type trafficLab struct {
 	dir, addr, metrics, h2 string
 	manual                 string // the pages on drains, with this lab's names and paths
 	token                  string // of the role observer
+	server, sidecarToken   string
+	stopSidecar            func()
 }
 
 // TestTrafficLeaves drains a server that has keep-alive clients. The wait must not end while they stay, and must end
-// within two TTLs with the manual's recipe, or a minute later for its query. nginx is measured by its log, and HAProxy by
-// Prometheus and then by its log too. In the last round the shipper or the exporter is dead.
+// within two TTLs once the sidecar closes them, or a minute later for its query. nginx is measured by its log, and HAProxy by
+// Prometheus and then by its log too. In the last round the log or the exporter is silent.
 func TestTrafficLeaves(t *testing.T) {
 	if os.Getenv("MERIDIAN_TRAFFIC") == "" {
 		t.Skip("run make traffic")
@@ -104,7 +107,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	c.StartAndConfigure(harness.SteadyMonitor, int(trafficTTL.Seconds()))
 	host, target := harness.LoopbackHost(), "region/"+c.Regions[0].Name
 	_, port, _ := net.SplitHostPort(c.Regions[0].Addr)
-	lab := &trafficLab{Cluster: c, dir: t.TempDir(), addr: net.JoinHostPort(host, port), metrics: harness.FreeAddr(t, "127.0.0.1")}
+	lab := &trafficLab{Cluster: c, server: server, dir: t.TempDir(), addr: net.JoinHostPort(host, port), metrics: harness.FreeAddr(t, "127.0.0.1")}
 	lab.h2 = harness.FreeAddr(t, "127.0.0.1")
 	meridian, err := harness.Binary()
 	c.Must(err)
@@ -113,12 +116,16 @@ func testTrafficLeaves(t *testing.T, server string) {
 	config := strings.Replace(c.DefaultConfig(harness.SteadyMonitor, int(trafficTTL.Seconds())), c.Regions[0].Host()+"}", host+"}", 1) +
 		"drillPlans: [{name: leave, steps: [{name: out, drain: [" + target + "]}, {name: quiet, untilBelow: 1%, timeout: 2m}]}]\n"
 	c.Must(c.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(config), nil))
-	lab.token = regexp.MustCompile(`mer_\S+`).FindString(lab.shell(harness.AdminToken, lab.recipe(`meridian token create \S+ --role observer .*`)))
-	observe := func() func() { return lab.start(lab.token, "sh", "-c", lab.recipe(`meridian observe /.*`)) }
-	var killSource func()
+	secret := regexp.MustCompile(`mer_\S+`)
+	lab.token = secret.FindString(lab.cli("token", "create", "prometheus", "--role", "observer", "--scope", target))
+	lab.sidecarToken = secret.FindString(lab.shell(harness.AdminToken, lab.recipe(`meridian token create \S+ --role sidecar .*`)))
+
+	var logs []string // the flags of that job
+	killSource := func() { lab.runSidecar(true, nil) }
 	patience := 2 * trafficTTL
 	if server == "nginx" {
-		killSource = observe()
+		logs = []string{"--log", log}
+		lab.runSidecar(false, logs)
 	} else {
 		killSource = lab.pullLoads()
 		patience += 75 * time.Second
@@ -129,7 +136,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	startClients := func() {
 		harness.Eventually(t, time.Minute, "the server is in the answers", func() error {
 			state, _ := os.ReadFile(flag)
-			if list, err := resolveWWW(resolver); err != nil || list[0] != host || strings.TrimSpace(string(state)) != "" {
+			if list, err := resolveWWW(resolver); err != nil || list[0] != host || strings.Count(string(state), "\n") > 1 {
 				return fmt.Errorf("%v, %v, %q", list, err, state)
 			}
 			return nil
@@ -153,11 +160,11 @@ func testTrafficLeaves(t *testing.T, server string) {
 	out, err := c.RunCLI(1, "drain", target, "--reason", "test", "--wait", "--until-below", "1%", "--timeout", (2*trafficTTL + 5*time.Second).String())
 	t.Log(out)
 	if err == nil || !strings.Contains(out, "traffic is at") {
-		t.Fatalf("without the recipe: %v", err)
+		t.Fatalf("without the job close: %v", err)
 	}
 	lab.cli("undrain", target)
 
-	lab.start(lab.token, "sh", "-c", lab.recipe(`.*watch.sh \S+ `+regexp.QuoteMeta(flag)+` .*`))
+	lab.runSidecar(true, logs)
 	if server == "nginx" {
 		c.Must(os.Rename(log, log+".1"))
 		c.Must(exec.Command("sh", "-c", "kill -USR1 $(cat "+lab.dir+"/pid)").Run())
@@ -173,7 +180,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .* --until-below .*`), "30m", timeout.String(), 1))
 	}
 	out = drain(patience)
-	t.Logf("with the recipe, after %v:\n%s", time.Since(began), out)
+	t.Logf("with the job close, after %v:\n%s", time.Since(began), out)
 	if !strings.Contains(out, "\nsafe to power off: ") || !strings.Contains(out, "99% gone: after") || !strings.Contains(out, poweredOff) {
 		t.Error("the output lacks the tail")
 	}
@@ -192,7 +199,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	lab.cli("undrain", target)
 
 	if server == "haproxy" {
-		observe()
+		lab.runSidecar(true, []string{"--log", log})
 	}
 	startClients()
 	awaitClients()
@@ -289,42 +296,61 @@ func (l *trafficLab) start(token string, args ...string) (stop func()) {
 	return stop
 }
 
-// startServer starts nginx or HAProxy with the recipes in the manual, and returns the file that watch.sh writes.
+// runSidecar replaces the sidecar with one that has some flags, and perhaps the job close.
+func (l *trafficLab) runSidecar(closes bool, flags []string) {
+	meridian, err := harness.Binary()
+	l.Must(err)
+
+	host, _, _ := net.SplitHostPort(l.addr)
+	args := append([]string{meridian, "sidecar", "--server", host, "--dir", l.dir}, flags...)
+	if closes {
+		args = append(args, "--web-server", l.server, "--web-server-config", filepath.Join(l.dir, "server.conf"))
+	}
+	if closes && l.server == "haproxy" {
+		args = append(args, "--close-command", "kill -USR2 $(cat "+filepath.Join(l.dir, "pid")+")")
+	}
+
+	if l.stopSidecar != nil {
+		l.stopSidecar()
+	}
+	l.stopSidecar = l.start(l.sidecarToken, args...)
+}
+
+// startServer starts nginx or HAProxy with the sidecar's line, and returns the file that this includes.
 func (l *trafficLab) startServer(name, meridian string) (flag string) {
 	program := harness.RequireProgram(l.T, name)
 	config := filepath.Join(l.dir, "server.conf")
 	pid := filepath.Join(l.dir, "pid")
-	host, _, _ := net.SplitHostPort(l.addr)
 
 	var pages string
-	for _, page := range []string{"traffic/drain.md", "recipes/haproxy-prometheus.md", "start/prepare.md"} {
+	for _, page := range []string{"traffic/drain.md", "recipes/haproxy-prometheus.md", "traffic/sidecar.md"} {
 		pages += harness.ReadRepoFile(l.T, "docs/"+page)
 	}
 
 	l.manual = strings.NewReplacer(
-		"/etc/"+name, l.dir, "/var/log/nginx", l.dir, "ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name,
-		"\nmeridian ", "\n"+meridian+" ", "watch.sh 192.0.2.10", filepath.Join(harness.Root, "deploy/examples/drained/watch.sh")+" "+host,
-		"nginx -s reload", program+" -c "+config+" -s reload", "systemctl reload haproxy", "sh -c 'kill -USR2 $(cat "+pid+")'",
+		"ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name, "\nmeridian ", "\n"+meridian+" ",
 	).Replace(pages)
 
-	flag = l.dir + map[string]string{"nginx": "/drained.conf", "haproxy": "/drained.acl"}[name]
+	web := webserver.Server{Kind: name, Dir: l.dir}
+	line, _ := web.Line()
+	l.Must(web.Prepare())
+
 	fill := strings.NewReplacer(
 		"{dir}", l.dir, "{addr}", l.addr, "{h2}", l.h2, "{metrics}", l.metrics, "{app}", l.Regions[0].Addr,
-		"{recipe}", l.recipe(`(include|http-after-response) .*`+regexp.QuoteMeta(flag)+`.*`), "{probes}", l.recipe(`use_backend .*`),
+		"{recipe}", line, "{probes}", l.recipe(`use_backend .*`),
 	)
-	harness.WriteFile(l.T, flag, "")
 	harness.WriteFile(l.T, filepath.Join(l.dir, "access.log"), "")
 
 	if name == "nginx" {
 		harness.WriteFile(l.T, config, fill.Replace(trafficNginx))
 		l.Must(os.Chmod(filepath.Dir(l.dir), 0o755)) // the workers reopen the log
 		l.start("", program, "-c", config)
-		return flag
+		return web.File()
 	}
 
 	harness.WriteFile(l.T, config, fill.Replace(trafficHAProxy))
 	l.start("", "sh", "-c", fmt.Sprintf("echo $$ >%s; exec %s -W -f %s >>%s/access.log", pid, program, config, l.dir))
-	return flag
+	return web.File()
 }
 
 // pullLoads starts a Prometheus that scrapes HAProxy, and reports the manual's query as the endpoint's load. It returns
