@@ -53,11 +53,13 @@ func TestPackages(t *testing.T) {
 	base := os.Getenv("MERIDIAN_DEBIAN_ROOT")
 	if base == "" {
 		base = t.TempDir()
-		hostShell(t, base, "debootstrap --variant=minbase --include=systemd,dbus,curl,sudo,knot-dnsutils,bind9-dnsutils,iproute2 bookworm .")
+		hostShell(t, base, "debootstrap --variant=minbase --include=systemd,dbus,curl,sudo,knot-dnsutils,bind9-dnsutils,iproute2,nginx,haproxy,caddy bookworm .")
+		hostShell(t, base, "systemctl --root=. disable nginx haproxy caddy")
 	}
 
 	t.Run("deb", func(t *testing.T) { debLifeCycle(bootDebian(t, base, dir)) })
 	t.Run("init", func(t *testing.T) { initAndJoin(t, base, dir) })
+	t.Run("sidecar", func(t *testing.T) { sidecarsUnderSystemd(t, base, dir) })
 	t.Run("oldest", func(t *testing.T) {
 		hostShell(t, harness.Root, buildOldest, "DIR="+dir, "ARCH="+runtime.GOARCH, "OLD="+harness.ReleasedCommits[0])
 		debFromOldest(bootDebian(t, base, dir))
