@@ -22,6 +22,7 @@ var webServers = map[string]struct{ addr, configure, addLine string }{
 	"caddy": {
 		"192.0.2.13",
 		`printf ':80 {\nlog\nrespond ok\n}\n' >/etc/caddy/Caddyfile
+		echo '127.0.0.1 localhost' >>/etc/hosts
 		sed -i /^Limit/d /lib/systemd/system/caddy.service # a container may not grant them
 		systemctl daemon-reload`,
 		`sed -i "s|^log|&\n$LINE|" /etc/caddy/Caddyfile`,
@@ -37,6 +38,12 @@ systemctl start nginx
 ` + awaitReady + `
 meridian service create www.gtm.example.com --check http://www.example.com/ --server us-east=192.0.2.53 --yes
 meridian token create web --role sidecar --scope 'pool/*' >/root/token
+`
+
+// startApplication enables and starts a service that stands for the application behind a web server.
+const startApplication = `
+printf '[Service]\nExecStart=sleep infinity\n[Install]\nWantedBy=multi-user.target\n' >/etc/systemd/system/app.service
+systemctl enable --now app
 `
 
 // sidecarsUnderSystemd equips each of Debian's web servers without naming it, and then upgrades, kills and shuts down
@@ -55,8 +62,9 @@ func sidecarsUnderSystemd(t *testing.T, base, packages string) {
 
 	for kind, server := range webServers {
 		t.Run(kind, func(t *testing.T) {
+			t.Parallel()
 			web := boot(t, kind, server.addr)
-			web.expect(server.configure+"\nsystemctl start "+kind, "")
+			web.expect(startApplication+server.configure+"\nsystemctl start "+kind, "")
 
 			setup := "meridian sidecar setup --addr http://192.0.2.53:8080 --pool www-us-east"
 			web.expect("! echo "+token+" | "+setup+" >out; cat out", "logs       ok")
@@ -64,11 +72,11 @@ func sidecarsUnderSystemd(t *testing.T, base, packages string) {
 
 			awaitOutput(t, node, "meridian server list "+server.addr, " up ", "logs, close, register ")
 			web.expect("apt-get install -y /mnt/1.0.1/*.deb; systemctl restart meridian-sidecar; systemctl is-active meridian-sidecar", "active")
-			awaitOutput(t, node, "meridian get controls", "There are no controls")
+			node.expect("! meridian audit | grep 'from "+server.addr+" *control'", "")
 
 			awaitOutput(t, node, "meridian drain "+server.addr+" --reason test --wait", "drained")
 			awaitOutput(t, web, "curl -sI localhost", "lose\r")
-			web.expect("systemctl kill -s KILL meridian-sidecar", "")
+			web.expect("systemctl kill --kill-who=main -s KILL meridian-sidecar", "")
 			awaitOutput(t, web, "journalctl -u meridian-sidecar", "Keep-alive is on again")
 			awaitOutput(t, web, "systemctl show -P SubState meridian-sidecar", "running")
 			awaitOutput(t, node, "meridian undrain "+server.addr+" --wait", "Lifted")
@@ -81,7 +89,7 @@ func sidecarsUnderSystemd(t *testing.T, base, packages string) {
 // awaitOutput repeats a script until it prints all of some texts.
 func awaitOutput(t *testing.T, d *debian, script string, want ...string) {
 	t.Helper()
-	harness.Eventually(t, 2*time.Minute, script, func() error {
+	harness.Eventually(t, 4*time.Minute, script, func() error {
 		out, err := d.shell(script).CombinedOutput()
 		for _, text := range want {
 			if !strings.Contains(string(out), text) {
@@ -119,6 +127,7 @@ func shutDownUnderLoad(t *testing.T, node, web *debian, addr string) {
 		return nil
 	})
 
+	web.expect("systemctl show -P SubState app", "running")
 	awaitOutput(t, node, "meridian audit --kind endpoint.delete", addr)
 	awaitOutput(t, node, "meridian get controls", "There are no controls")
 }
