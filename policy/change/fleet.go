@@ -101,6 +101,10 @@ func (tx *txn) registerServer(fleet string, b PutEndpoint) error {
 		if err := checkFleetOwns(fleet, pool, &old); err != nil {
 			return err
 		}
+		if id := tx.operatorsControl(pool, &old); id != "" && !slices.Equal(old.Addrs(), addresses) {
+			return apierr.Errorf(apierr.Conflict, "%s keeps its addresses until an operator lifts %s, which they would escape", policy.EndpointID(pool.Name, old.Name), id)
+		}
+
 		if named {
 			e = old
 			rest.Endpoints = append(rest.Endpoints, old)
@@ -116,6 +120,16 @@ func (tx *txn) registerServer(fleet string, b PutEndpoint) error {
 
 	tx.noteRegistrant(pool, &e)
 	return tx.replacePool(next, fmt.Sprintf("/endpoints/%d", next.EndpointIndex(e.Name)))
+}
+
+// operatorsControl returns the ID of a control on a single server that covers an endpoint and is not a fleet's, or "".
+func (tx *txn) operatorsControl(pool *policy.Pool, e *policy.Endpoint) string {
+	for id, c := range tx.Controls.Refs {
+		if c.Fleet == "" && c.TargetsServer() && c.Selection().Covers(tx.Region(e.RegionOr(pool)), pool, e) {
+			return id
+		}
+	}
+	return ""
 }
 
 // checkAddressesInScope rejects an address that an endpoint outside the caller's scopes has. Reports name a server by its

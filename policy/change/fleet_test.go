@@ -103,6 +103,10 @@ func TestFleetCannotShakeOffAnOperatorsDrain(t *testing.T) {
 		}
 	}
 
+	moved := registration(1, "")
+	moved.Endpoint.Address = netip.MustParseAddr("10.0.0.9") // which would free the drained one for another name
+	cl.rejectChange(apierr.Conflict, "keeps its addresses", bySidecar(moved))
+
 	cl.acceptChange(bySidecar(renamed))
 	wantDrained("a new name", "i-9")
 	if cl.usEndpoint("i-1") != nil {
