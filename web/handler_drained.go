@@ -21,7 +21,7 @@ func (s *server) GetDrained(c *gin.Context, params api.GetDrainedParams) {
 	state := s.cfg.Node.State()
 	name, effects := policy.ObservableName(params.Endpoint), state.ActiveControls("")
 	endpoints := s.endpointsByHost(state)[name]
-	if !s.requireSidecarScope(c, endpoints) {
+	if !s.requireSidecarScope(c, params.Endpoint, endpoints) {
 		return
 	}
 

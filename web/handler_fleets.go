@@ -39,23 +39,36 @@ func (s *server) RegisterServer(c *gin.Context) {
 		return
 	}
 
-	fleet := callerOf(c).scopes.Fleet()
-	result := api.FleetResult{Warnings: []string{}}
-	if !isRegistered(s.cfg.Node.State(), fleet, in.Pool, &e) {
-		out, ok := s.proposeForFleet(c, body, "the server has started")
-		if !ok {
+	fleet, id := callerOf(c).scopes.Fleet(), policy.EndpointID(in.Pool, in.Name)
+	changed := !isRegistered(s.cfg.Node.State(), fleet, in.Pool, &e)
+	if changed {
+		if _, ok := s.proposeForFleet(c, body, "the server has started"); !ok {
 			return
 		}
-		result = api.FleetResult{Changed: true, Warnings: append(result.Warnings, out.Warnings...)}
 	}
 
-	for _, drain := range s.cfg.Node.State().FleetDrains(fleet, policy.EndpointID(in.Pool, in.Name)) {
+	for _, drain := range s.cfg.Node.State().FleetDrains(fleet, id) {
 		if _, ok := s.proposeForFleet(c, change.DeleteControl{ID: drain.ID}, "the server has started again"); !ok {
 			return
 		}
-		result = api.FleetResult{Changed: true, Warnings: []string{}} // any were about this drain
+		changed = true
 	}
-	s.writeJSON(c, http.StatusOK, result)
+	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: changed, Warnings: registrationWarnings(s.cfg.Node.State(), id)})
+}
+
+// registrationWarnings returns what a sidecar is told about its endpoint. A change's own warnings would reveal more, such
+// as who drained it and why.
+func registrationWarnings(state *policy.State, id string) []string {
+	warnings := []string{}
+	for pool, e := range state.EndpointsNamed(id) {
+		if pool.MonitorsOf(e) == nil {
+			warnings = append(warnings, "pool "+pool.Name+" has no monitor, so this server gets clients at once, and keeps them if it fails")
+		}
+		if c := state.Controls.Ref(state.ActiveControls("").EffectOn(pool, e).Drained); c != nil && c.Fleet == "" {
+			warnings = append(warnings, id+" gets no clients until an operator lifts the drain "+c.ID)
+		}
+	}
+	return warnings
 }
 
 // previewRegistration responds with what a registration would do.
@@ -65,12 +78,14 @@ func (s *server) previewRegistration(c *gin.Context, body change.PutEndpoint) {
 	}
 
 	who, before := callerOf(c), s.cfg.Node.State()
-	after, out, err := s.dryRun(change.Change{Actor: who.actor, Scopes: who.scopes, Body: body})
+	after, _, err := s.dryRun(change.Change{Actor: who.actor, Scopes: who.scopes, Body: body})
 	if err != nil {
 		s.writeError(c, err)
 		return
 	}
-	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: after.Pools.Sum() != before.Pools.Sum(), Warnings: append([]string{}, out.Warnings...)})
+
+	warnings := registrationWarnings(after, policy.EndpointID(body.Pool, body.Endpoint.Name))
+	s.writeJSON(c, http.StatusOK, api.FleetResult{Changed: after.Pools.Sum() != before.Pools.Sum(), Warnings: warnings})
 }
 
 // fleetEndpoint returns the endpoint that a request describes.
@@ -131,7 +146,8 @@ func (s *server) DrainServer(c *gin.Context) {
 	case closed && judged.Tail == nil:
 		out.Left, out.Text = true, "cached answers have expired, and its traffic is not measured"
 	case judged.Verdict != nil && (closed || w.ClosedWhereReachable):
-		out.Left, out.Text = judged.Verdict.Result == tail.Safe || judged.Verdict.Result == tail.Quiet, judged.Verdict.Text
+		verdict := tail.Verdict{Result: judged.Verdict.Result}
+		out.Left, out.Text = verdict.Left(), judged.Verdict.Text
 	}
 	s.writeJSON(c, http.StatusOK, out)
 }
@@ -149,8 +165,13 @@ func (s *server) RemoveServer(c *gin.Context) {
 }
 
 // readFleetServer reads a request's body, and checks that its pool is within the caller's scopes. If it returns false, it
-// has responded with an error.
+// has responded with an error. These routes answer from this node's state, so that must be current.
 func (s *server) readFleetServer(c *gin.Context) (in api.FleetServer, ok bool) {
+	if s.cfg.Behind != nil && s.cfg.Behind() > 0 {
+		s.writeError(c, apierr.Errorf(apierr.Unavailable, "this node is behind the cluster, or has no leader; use another node"))
+		return in, false
+	}
+
 	_, err := readJSON(c, maxSmallBody, &in)
 	if err == nil {
 		var p apierr.Problems

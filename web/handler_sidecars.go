@@ -55,7 +55,7 @@ func (s *server) CheckInSidecar(c *gin.Context) {
 		s.writeError(c, unknownEndpoint(in.Server))
 		return
 	}
-	if !s.requireScope(c, endpoints...) {
+	if !s.requireSidecarScope(c, in.Server, endpoints) {
 		return
 	}
 
@@ -79,6 +79,18 @@ func (s *server) CheckInSidecar(c *gin.Context) {
 	}
 
 	s.writeJSON(c, http.StatusOK, out)
+}
+
+// requireSidecarScope reports whether the caller is no sidecar, or has the scopes of all of a server's endpoints. If not, it
+// responds with an error, which does not reveal them.
+func (s *server) requireSidecarScope(c *gin.Context, server string, endpoints []string) bool {
+	who, state := callerOf(c), s.cfg.Node.State()
+	if who.role != policy.RoleSidecar || !slices.ContainsFunc(endpoints, func(id string) bool { return !who.scopes.Allow(state, id) }) {
+		return true
+	}
+
+	s.writeError(c, apierr.Errorf(forbidden, "the server %q is out of scope: %s is limited to %s, and needs the server's region or all of its pools", server, who.name, strings.Join(who.scopes, ", ")))
+	return false
 }
 
 // isDrained reports whether a drain is in force on an endpoint.

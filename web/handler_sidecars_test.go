@@ -2,6 +2,9 @@ package web_test
 
 import (
 	"fmt"
+	"log/slog"
+	"net/http"
+	"net/http/httptest"
 	"slices"
 	"strings"
 	"testing"
@@ -9,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/feed"
+	"github.com/meridian-gtm/meridian/web"
 	"github.com/meridian-gtm/meridian/web/api"
 	"github.com/meridian-gtm/meridian/web/webtest"
 )
@@ -116,10 +120,17 @@ func TestSidecarSeesOnlyItsScope(t *testing.T) {
 	r.merge(`monitors: [{name: other, http: {port: 80, path: /private}}]`)
 	r.becomeSidecar("web", `"pool/web-us-east"`)
 
-	r.post("/sidecar/check-in", `{"server":"198.51.100.1","jobs":[]}`).wantProblem(403, "forbidden")
-	r.call("GET", "/drained?endpoint=198.51.100.1", "").wantProblem(403, "forbidden")
-	r.call("GET", "/probe-traits?endpoint=198.51.100.1", "").wantProblem(403, "forbidden")
-	r.call("PUT", "/observations", `{"observations":[{"client":"91.10.3.77","endpoint":"198.51.100.1"}]}`, "Content-Type", "application/json").wantProblem(403, "forbidden")
+	for _, res := range []response{
+		r.post("/sidecar/check-in", `{"server":"198.51.100.1"}`),
+		r.call("GET", "/drained?endpoint=198.51.100.1", ""),
+		r.call("GET", "/probe-traits?endpoint=198.51.100.1", ""),
+		r.call("PUT", "/observations", `{"observations":[{"client":"91.10.3.77","endpoint":"198.51.100.1"}]}`, "Content-Type", "application/json"),
+	} {
+		if p := res.wantProblem(403, "forbidden"); strings.Contains(p.Detail, "web-eu") {
+			t.Errorf("the refusal names another team's pool: %s", p.Detail)
+		}
+	}
+
 	r.post("/sidecar/register", strings.Replace(newServer, "web-us-east", "web-eu", 1)).wantProblem(403, "forbidden")
 
 	if got := decode[api.ProbeTraits](r.call("GET", "/probe-traits?endpoint=192.0.2.11", "").wantStatus(200)); !slices.Equal(got.Paths, []string{"/healthz"}) {
@@ -161,9 +172,26 @@ func TestFleetWritesOnlyWhatChanges(t *testing.T) {
 	r.bearer = ""
 	operators := decode[api.ControlCreated](r.drain(`{"target":"endpoint/web-us-east/i-1","action":"drain","reason":"repair"}`).wantStatus(201)).Id
 	r.becomeSidecar("next", `"pool/web-us-east","fleet/web"`)
-	r.send("POST", "/sidecar/register", newServer)
+	if got := decode[api.FleetResult](r.send("POST", "/sidecar/register", newServer)).Warnings; len(got) != 1 || strings.Contains(got[0], "repair") {
+		t.Errorf("warnings = %q, want one about the operator's drain, without its reason", got)
+	}
 	if controls := r.node.State().Controls; controls.Len() != 1 || !controls.Has(operators) {
 		t.Errorf("%d controls are left after a start with the next token, want only the operator's", controls.Len())
+	}
+}
+
+func TestNodeThatIsBehindLeavesFleetsToOthers(t *testing.T) {
+	r := newStatusRig(t)
+	asSidecar("register")(r)
+	behind := web.New(web.Config{Node: r.node, Log: slog.New(slog.DiscardHandler), Behind: func() time.Duration { return time.Minute }})
+
+	for _, route := range []string{"register", "drain", "remove"} {
+		req, res := httptest.NewRequest("POST", "/api/v1/sidecar/"+route, strings.NewReader(newServer)), httptest.NewRecorder()
+		req.Header.Set("Authorization", "Bearer "+r.bearer)
+		req.Header.Set("Content-Type", "application/json")
+		if behind.ServeHTTP(res, req); res.Code != http.StatusServiceUnavailable {
+			t.Errorf("%s: status %d, want 503, after which a sidecar tries the next node", route, res.Code)
+		}
 	}
 }
 

@@ -66,7 +66,7 @@ func (s *server) sources(ctx context.Context) api.SourceList {
 	logged := s.loggedRequests()
 	for _, r := range logged.Reporters {
 		if r.Sidecar && state.Sources.Has(r.ID()) {
-			items[r.ID()] = api.TrafficSource{Id: r.ID(), Kind: sidecarKind, Target: r.Target, LastAt: clockTime(r.HeardAt), Silent: !r.Current}
+			items[r.ID()] = api.TrafficSource{Id: r.ID(), Kind: sidecarKind, Target: r.Target, LastAt: clockTime(r.HeardAt), Silent: r.Silent || r.HeardAt == 0}
 		}
 	}
 
@@ -149,7 +149,7 @@ func (s *server) GetProbeTraits(c *gin.Context, params api.GetProbeTraitsParams)
 	}
 
 	endpoints := s.endpointsByName(state)[policy.ObservableName(params.Endpoint)]
-	if !s.requireSidecarScope(c, endpoints) {
+	if !s.requireSidecarScope(c, params.Endpoint, endpoints) {
 		return
 	}
 
@@ -243,8 +243,8 @@ func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) b
 		}
 	}
 
-	for _, list := range objects {
-		if !s.requireScope(c, list...) {
+	for name, list := range objects {
+		if !s.requireSidecarScope(c, name, list) || !s.requireScope(c, list...) {
 			return false
 		}
 	}

@@ -66,11 +66,6 @@ var scopedRoutes = map[string]bool{
 	"PUT /observations": true, "DELETE /sources": true, "DELETE /load/peaks": true,
 }
 
-// requireSidecarScope is like requireScope for a read, which scopes limit only for a sidecar.
-func (s *server) requireSidecarScope(c *gin.Context, objects []string) bool {
-	return callerOf(c).role != policy.RoleSidecar || s.requireScope(c, objects...)
-}
-
 // requireScope reports whether all objects are within the caller's scopes, and responds with 403 if not. It is for
 // requests that propose no change, since applying a change checks the scopes anyway.
 func (s *server) requireScope(c *gin.Context, objects ...string) bool {
