@@ -23,6 +23,9 @@ const (
 	probeCredit = 60
 
 	ratePeriod = 5 * time.Second // over which Rate averages
+
+	// maxUnparsed is how many lines in a row may have another format, such as a server's messages when it starts.
+	maxUnparsed = 50
 )
 
 // A Shipper counts the requests of one source. Count and Rate may be called concurrently with the other
@@ -40,6 +43,7 @@ type Shipper struct {
 	mu       sync.Mutex
 	counts   map[group]tally        // requests in the current period
 	unparsed map[string]BadLine     // by file, in the current period
+	streaks  map[string]int         // by file: the lines that could not be parsed since the last request
 	settled  map[string]bool        // the files that have shown a client, or were reported for showing none
 	noClient map[string]string      // by file: a request without a client in the current period
 	probes   map[netip.Addr]float64 // by member: the connections taken for probes, less those that were due since
@@ -87,6 +91,21 @@ func (s *Shipper) Quiet() bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return len(s.counts) == 0 && s.replay == nil && !s.behind
+}
+
+// Unparsable returns the sorted files of which no recent line could be parsed.
+func (s *Shipper) Unparsable() (files []string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+
+	for file, n := range s.streaks {
+		if n > maxUnparsed {
+			files = append(files, file)
+		}
+	}
+
+	slices.Sort(files)
+	return files
 }
 
 // Rate returns the requests per second in the latest periods. measured is false if those were not read, or are old.
@@ -150,6 +169,7 @@ func (s *Shipper) Count(file, line string) {
 	if s.counts == nil {
 		s.counts = map[group]tally{}
 		s.unparsed = map[string]BadLine{}
+		s.streaks = map[string]int{}
 		s.settled = map[string]bool{}
 		s.noClient = map[string]string{}
 		s.probes = map[netip.Addr]float64{}
@@ -159,6 +179,11 @@ func (s *Shipper) Count(file, line string) {
 	}
 	if errors.Is(err, accesslog.ErrFormat) && s.unparsed[file].Err == nil {
 		s.unparsed[file] = BadLine{line, err}
+	}
+	if errors.Is(err, accesslog.ErrFormat) {
+		s.streaks[file]++
+	} else if err == nil {
+		delete(s.streaks, file)
 	}
 
 	if errors.Is(err, accesslog.ErrNotRequest) || s.takeProbe(r) || (r.Path != "" && slices.Contains(s.IgnoredPaths, r.Path)) {

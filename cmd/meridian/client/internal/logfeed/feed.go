@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
@@ -26,6 +27,7 @@ const retryAfterRefusal = 5 * time.Second
 // The subjects of Feed.Notify that are reported after every period. The others are reported only with an error.
 const (
 	Reading = "log"
+	Parsing = "format"
 	Sending = "API"
 )
 
@@ -135,4 +137,10 @@ func (f *Feed) closePeriod(from, to time.Time, unread error) {
 		unread = fmt.Errorf("%w; Meridian cannot tell how much traffic this endpoint gets until all of its access logs can be read and written", unread)
 	}
 	f.Notify(Reading, unread)
+
+	var unparsable error
+	if files := f.Unparsable(); files != nil {
+		unparsable = fmt.Errorf("no recent line of %s is in a known format, so errors go unnoticed", strings.Join(files, ", "))
+	}
+	f.Notify(Parsing, unparsable)
 }

@@ -42,6 +42,8 @@ func (s *Sidecar) newFeed(service string, stdin io.Reader) *logfeed.Feed {
 		switch subject {
 		case logfeed.Reading:
 			s.problems.set("reading "+cmp.Or(service, "logs"), feed.JobLogs, err)
+		case logfeed.Parsing:
+			s.problems.set("parsing "+cmp.Or(service, "logs"), feed.JobLogs, err)
 		case logfeed.Sending:
 			s.problems.set("sending "+cmp.Or(service, "logs"), feed.JobLogs, ownRefusal(err))
 		default:
