@@ -1,9 +1,11 @@
 package webserver
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -21,8 +23,41 @@ var (
 // ErrNotIncluded is the error for a configuration that lacks [Server.Line].
 var ErrNotIncluded = errors.New("the web server's configuration lacks the sidecar's line")
 
-// CanInspect reports whether the server's configuration is known.
-func (s Server) CanInspect() bool { return s.Kind != "" && s.Config != "" }
+// CanInspect reports whether the server's configuration is known. The usual reload implies the usual file.
+func (s Server) CanInspect() bool { return s.Kind != "" && (s.Config != "" || s.Command == "") }
+
+// readConfig returns the server's configuration with all that it includes, and without comments.
+func (s Server) readConfig(ctx context.Context) (string, error) {
+	config := s.Config
+	if s.Kind != Nginx { // which knows its own
+		config = cmp.Or(config, kinds[s.Kind].config)
+	}
+
+	text, err := kinds[s.Kind].read(ctx, config)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%w; name the web server's configuration with --web-server-config", err)
+	}
+	return withoutComments(text), err
+}
+
+// usesEnvironment reports whether the server is a Caddy whose configuration has variables. caddy reload would take their
+// values from the sidecar's environment, and so load something else than Caddy did.
+func (s Server) usesEnvironment(ctx context.Context) bool {
+	if s.Kind != Caddy {
+		return false
+	}
+
+	text, _ := s.readConfig(ctx) // without it, the reload fails too
+	return strings.Contains(text, "{$")
+}
+
+// checkReload returns an error if the usual reload would do harm.
+func (s Server) checkReload(ctx context.Context) error {
+	if s.Command == "" && s.usesEnvironment(ctx) {
+		return errors.New("the Caddyfile has variables, whose values the sidecar does not know; give it a --close-command that reloads Caddy with them, such as 'systemctl reload caddy'")
+	}
+	return nil
+}
 
 // Inspect returns an error unless the server's configuration includes the sidecar's file. It changes nothing.
 func (s Server) Inspect(ctx context.Context) error {
@@ -30,22 +65,22 @@ func (s Server) Inspect(ctx context.Context) error {
 		return nil
 	}
 
-	text, err := kinds[s.Kind].read(ctx, s.Config)
+	text, err := s.readConfig(ctx)
 	if err != nil {
 		return err
 	}
 
-	if text = withoutComments(text); !strings.Contains(text, s.reference()) && !strings.Contains(text, s.File()) {
+	if !strings.Contains(text, s.reference()) && !strings.Contains(text, s.File()) {
 		line, where := s.Line()
 		return fmt.Errorf("%w; add this to %s: %s", ErrNotIncluded, where, line)
 	}
-	return nil
+	return s.checkReload(ctx)
 }
 
 // Rehearse returns an error if nginx would reject the text that closes connections, because a block sets keepalive_timeout
 // already. Other servers always accept theirs. Reload the server afterwards, in case somebody else did so meanwhile.
 func (s Server) Rehearse(ctx context.Context) error {
-	if s.Kind != Nginx || !s.CanInspect() || s.MayBeClosing() {
+	if s.Kind != Nginx || !s.CanInspect() || s.IsToldToClose() {
 		return nil
 	}
 

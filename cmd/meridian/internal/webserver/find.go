@@ -2,6 +2,7 @@ package webserver
 
 import (
 	"cmp"
+	"context"
 	"os"
 	"os/user"
 	"path/filepath"
@@ -34,11 +35,20 @@ type process struct {
 
 // Find returns the web servers that run on this machine, or if there are none, those that have their usual configuration
 // file. It leaves out those in containers.
-func Find() (list []Found) {
+func Find(ctx context.Context) (list []Found) {
 	dirs, _ := filepath.Glob("/proc/[0-9]*")
 	for _, dir := range dirs {
-		if p, ok := readProcess(dir); ok && !slices.Contains(list, p.describe()) {
-			list = append(list, p.describe())
+		p, ok := readProcess(dir)
+		if !ok {
+			continue
+		}
+
+		found := p.describe()
+		if strings.HasPrefix(p.unit, Caddy) && found.usesEnvironment(ctx) {
+			found.Command = "systemctl reload " + wording.ShellQuote(p.unit)
+		}
+		if !slices.Contains(list, found) {
+			list = append(list, found)
 		}
 	}
 	if list != nil {

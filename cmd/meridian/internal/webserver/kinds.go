@@ -35,7 +35,7 @@ type kind struct {
 // caddyfile is Caddy's usual configuration file.
 const caddyfile = "/etc/caddy/Caddyfile"
 
-// No reload uses systemctl reload, which systemd refuses once the machine is shutting down.
+// The reloads avoid systemctl reload, which systemd refuses once the machine is shutting down.
 var kinds = map[string]kind{
 	Nginx: {
 		config: "/etc/nginx/nginx.conf", extension: ".conf", patterns: true,

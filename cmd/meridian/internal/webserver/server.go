@@ -86,10 +86,16 @@ func (s Server) Prepare() error {
 	return nil
 }
 
-// MayBeClosing reports whether the server was told to close its connections, and has not been told otherwise since.
-func (s Server) MayBeClosing() bool {
+// IsToldToClose reports whether the server was told to close its connections, and has not been told otherwise since.
+func (s Server) IsToldToClose() bool {
 	_, err := os.Stat(s.marker())
 	return err == nil
+}
+
+// MayBeClosing is like IsToldToClose, but also covers what a killed Rehearse leaves behind.
+func (s Server) MayBeClosing() bool {
+	_, err := os.Stat(s.trialFile())
+	return err == nil || s.IsToldToClose()
 }
 
 func (s Server) marker() string { return filepath.Join(s.Dir, markerName) }
@@ -160,6 +166,10 @@ func (s Server) writeTo(path string, closing bool) error {
 
 // reload runs the reload command, with what the server should do in MERIDIAN_CONNECTIONS.
 func (s Server) reload(ctx context.Context, want string) error {
+	if err := s.checkReload(ctx); err != nil {
+		return err
+	}
+
 	_, err := shell(ctx, s.ReloadCommand(), "MERIDIAN_CONNECTIONS="+want)
 	return err
 }

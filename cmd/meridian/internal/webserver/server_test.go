@@ -64,6 +64,35 @@ func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
 	}
 }
 
+func TestCaddyIsNotReloadedWithoutItsVariables(t *testing.T) {
+	s := Server{Kind: Caddy, Config: filepath.Join(t.TempDir(), "Caddyfile"), Dir: t.TempDir()}
+	line, _ := s.Line()
+	writeFile(t, s.Config, "{$DOMAIN:localhost} {\n\t"+line+"\n}\n")
+
+	for _, err := range []error{s.Inspect(t.Context()), s.Close(t.Context())} {
+		if err == nil || !strings.Contains(err.Error(), "has variables") {
+			t.Errorf("error = %v, want one about the variables", err)
+		}
+	}
+
+	s.Command = "true"
+	if err := errors.Join(s.Inspect(t.Context()), s.Close(t.Context())); err != nil {
+		t.Errorf("with a command of its own: %v", err)
+	}
+}
+
+func TestKeepAliveRemovesAKilledRehearsal(t *testing.T) {
+	s := Server{Kind: Nginx, Command: "true", Dir: t.TempDir()}
+	writeFile(t, s.trialFile(), kinds[Nginx].closing)
+	if !s.MayBeClosing() {
+		t.Error("the file goes unnoticed")
+	}
+
+	if err := s.KeepAlive(t.Context()); err != nil || s.MayBeClosing() {
+		t.Errorf("error = %v and MayBeClosing = %v, want neither", err, s.MayBeClosing())
+	}
+}
+
 func TestReloadSuitsTheProcess(t *testing.T) {
 	for _, c := range []struct{ kind, args, unit, want string }{
 		{Nginx, "nginx: master process /usr/sbin/nginx -g daemon on; master_process on;", "nginx.service", "nginx -c /etc/nginx/nginx.conf -s reload"},

@@ -162,7 +162,7 @@ func (c Checker) checkClose(ctx context.Context) (string, error) {
 	if err := web.Inspect(ctx); err != nil {
 		return "", err
 	}
-	if web.MayBeClosing() {
+	if web.IsToldToClose() {
 		return "the web server has been told to close its connections, so it is not reloaded now", nil
 	}
 	if err := web.Rehearse(ctx); err != nil {

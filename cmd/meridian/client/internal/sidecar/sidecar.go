@@ -71,6 +71,10 @@ func (s *Sidecar) Run(ctx context.Context, stdin io.Reader, leave <-chan struct{
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 
+	if web := s.cfg.Web(); web.Kind != "" && !web.CanInspect() {
+		line, where := web.Line()
+		s.log.Warn("without --web-server-config, the sidecar cannot check that "+where+" has its line", "line", line)
+	}
 	if s.closer != nil {
 		jobs.Go(func() { s.closer.run(ctx) })
 	}

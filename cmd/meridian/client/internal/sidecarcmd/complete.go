@@ -145,7 +145,7 @@ func (s *setup) findWebServer(ctx context.Context) error {
 		return nil
 	}
 
-	found := slices.DeleteFunc(webserver.Find(), func(f webserver.Found) bool {
+	found := slices.DeleteFunc(webserver.Find(ctx), func(f webserver.Found) bool {
 		return (s.WebServer != "" && f.Kind != s.WebServer) || (s.WebServerConfig != "" && f.Config != s.WebServerConfig)
 	})
 	if len(found) == 0 && s.WebServerConfig != "" {

@@ -6,7 +6,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
 	"strings"
+	"syscall"
 
 	"github.com/spf13/cobra"
 
@@ -222,6 +225,9 @@ func (s *setup) awaitLine(ctx context.Context) {
 
 // check tries each job, and returns an error if one does not work.
 func (s *setup) check(ctx context.Context, checker sidecar.Checker, running bool) error {
+	ctx, stop := signal.NotifyContext(ctx, syscall.SIGTERM, syscall.SIGHUP, os.Interrupt) // a check removes its files
+	defer stop()
+
 	s.say("\nChecking the jobs:")
 	var failed []string
 	for _, job := range s.Jobs() {
