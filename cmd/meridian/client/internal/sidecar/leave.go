@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -18,10 +19,15 @@ const (
 	// leaveMargin is how long a server waits for its clients beyond the TTL, unless Config.LeaveTimeout is set.
 	leaveMargin = 2 * time.Minute
 
+	// closeGrace is how long a server whose traffic is not measured goes on closing connections before it leaves.
+	closeGrace = 15 * time.Second
+
 	leaveInterval    = time.Second
 	progressInterval = 15 * time.Second
 	removeTimeout    = 30 * time.Second
 )
+
+var errNotDrained = errors.New("it could not be drained")
 
 // A departure is the progress of leaving one pool.
 type departure struct {
@@ -48,7 +54,12 @@ func (s *Sidecar) Leave(ctx context.Context, progress func(string)) (err error) 
 	if err != nil {
 		return fmt.Errorf("cannot tell the running sidecar to stay out, so nothing was changed: %w; use sudo, or the sidecar's own --dir", err)
 	}
-	return s.leave(ctx, progress)
+
+	err = s.leave(ctx, progress)
+	if errors.Is(err, errNotDrained) {
+		_ = os.Remove(s.leftMarker()) // the server stays, so the sidecar must keep it registered
+	}
+	return err
 }
 
 // leave drains the server in all its pools, waits until the clients have left or the time is up, and removes it. A server
@@ -69,7 +80,7 @@ func (s *Sidecar) leave(ctx context.Context, progress func(string)) (all error) 
 		case d.gone:
 			progress(d.id() + " is not registered")
 		case !d.drained:
-			all = errors.Join(all, fmt.Errorf("%s stays in its pool, because it could not be drained: %w", d.id(), d.err))
+			all = errors.Join(all, fmt.Errorf("%s stays in its pool, because %w: %w", d.id(), errNotDrained, d.err))
 		default:
 			all = errors.Join(all, s.remove(ctx, d, progress))
 		}
@@ -97,6 +108,7 @@ func (s *Sidecar) awaitClients(ctx context.Context, list []*departure, progress 
 
 		i := slices.IndexFunc(list, (*departure).isPending)
 		if i < 0 {
+			s.awaitClosing(ctx, list, deadline())
 			return
 		}
 
@@ -110,15 +122,33 @@ func (s *Sidecar) awaitClients(ctx context.Context, list []*departure, progress 
 	}
 }
 
+// awaitClosing gives the job close some time, if no log tells when the clients have left. It begins only as the TTL window
+// closes.
+func (s *Sidecar) awaitClosing(ctx context.Context, list []*departure, deadline time.Time) {
+	drained := slices.ContainsFunc(list, func(d *departure) bool { return d.drained })
+	if drained && s.cfg.Has(feed.JobClose) && !s.cfg.Has(feed.JobLogs) {
+		wait(ctx, min(closeGrace, time.Until(deadline)), nil)
+	}
+}
+
 // isPending reports whether waiting can help. A drain that a safety rule refuses may pass once other servers have started.
 func (d *departure) isPending() bool {
-	hopeless := !d.drained && (isDenied(d.err) || cli.IsErrorKind(d.err, "forbidden"))
+	hopeless := !d.drained && isFinal(d.err)
 	return !d.left && !d.gone && !hopeless
 }
 
 // drain drains the server in one pool if necessary, updates d, and returns the TTL of its answers.
 func (s *Sidecar) drain(ctx context.Context, d *departure) time.Duration {
-	state, _, err := cli.Decode[api.FleetDrain](cli.ReadResponse(s.writes.DrainServer(ctx, d.server)))
+	var state api.FleetDrain
+	var err error
+	for range s.writes.Addresses() { // one node may not know the server or the token yet
+		state, _, err = cli.Decode[api.FleetDrain](cli.ReadResponse(s.writes.DrainServer(ctx, d.server)))
+		if !isFinal(err) {
+			break
+		}
+		s.writes.PreferNext()
+	}
+
 	switch {
 	case err == nil:
 		d.drained, d.left, d.text, d.err = true, state.Left, state.Text, nil
@@ -156,4 +186,9 @@ func (s *Sidecar) remove(ctx context.Context, d *departure, progress func(string
 // isMissing reports whether a node has said that a pool or its endpoint does not exist.
 func isMissing(err error) bool {
 	return cli.IsErrorKind(err, "not-found") && !hasCode(err, message.NoRoute)
+}
+
+// isFinal reports whether err is a refusal that waiting does not end, if every node gives it.
+func isFinal(err error) bool {
+	return isMissing(err) || isDenied(err) || cli.IsErrorKind(err, "forbidden")
 }

@@ -92,6 +92,29 @@ func TestLeaveRemovesOnlyWhatIsDrained(t *testing.T) {
 	}
 }
 
+func TestLeaveDoubtsOneNodeThatLacksTheServer(t *testing.T) {
+	_, lagging := startNode(t, map[string]any{"drain": api.Problem{Status: 404, Kind: "not-found"}, "remove": api.FleetResult{}})
+	_, cfg := startNode(t, map[string]any{"drain": api.FleetDrain{Left: true}, "remove": api.FleetResult{}})
+	cfg.Addr = lagging.Addr + "," + cfg.Addr
+
+	for range 10 { // it starts with either node
+		var lines []string
+		if err := newSidecar(t, cfg).Leave(t.Context(), func(text string) { lines = append(lines, text) }); err != nil || !strings.HasPrefix(lines[0], "removed ") {
+			t.Fatalf("got %q, %v, want the server drained and removed", lines, err)
+		}
+	}
+}
+
+func TestRefusedLeaveKeepsTheServerRegistered(t *testing.T) {
+	_, cfg := startNode(t, map[string]any{"drain": api.Problem{Status: 403, Kind: "forbidden"}, "register": api.FleetResult{Changed: true}})
+	if err := newSidecar(t, cfg).Leave(t.Context(), func(string) {}); err == nil {
+		t.Fatal("it has left")
+	}
+	if changed, err := newSidecar(t, cfg).registerUnlessLeft(t.Context()); !changed {
+		t.Errorf("the running sidecar would not register again: %v", err)
+	}
+}
+
 func TestRunningSidecarStaysOutAfterLeave(t *testing.T) {
 	_, cfg := startNode(t, map[string]any{"drain": api.FleetDrain{Left: true}, "register": api.FleetResult{Changed: true}})
 	running := newSidecar(t, cfg)
