@@ -7,7 +7,10 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"path/filepath"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -36,7 +39,8 @@ type logFile struct {
 	readAt time.Time
 }
 
-// Open starts to follow a log at its current end.
+// Open starts to follow a log at its current end. If that is empty, the server may not have reopened it since a rotation,
+// so it also follows the newest rotated file.
 func Open(path string) (*Follower, error) {
 	file, err := openLog(path)
 	if err != nil {
@@ -44,12 +48,40 @@ func Open(path string) (*Follower, error) {
 	}
 
 	f := &Follower{path: path, files: []*logFile{file}, diskFull: diskFull}
-	file.offset = max(file.info.Size()-maxLine, 0) // far enough back to find the start of an incomplete line
-	if err := file.read(func(string) {}); err != nil {
-		f.Close()
-		return nil, err
+	if file.info.Size() == 0 {
+		if rotated, err := openLog(newestRotated(path)); err == nil {
+			f.files = []*logFile{rotated, file}
+		}
+	}
+
+	for _, file := range f.files {
+		file.offset = max(file.info.Size()-maxLine, 0) // far enough back to find the start of an incomplete line
+		if err := file.read(func(string) {}); err != nil {
+			f.Close()
+			return nil, err
+		}
 	}
 	return f, nil
+}
+
+// rotatedSuffix matches what logrotate appends to the name of a file that it does not compress: a number or a date.
+var rotatedSuffix = regexp.MustCompile(`^[.-]\d[\d-]*$`)
+
+// newestRotated returns the rotated version of a log that was written last, or "".
+func newestRotated(path string) (newest string) {
+	entries, _ := os.ReadDir(filepath.Dir(path)) // it may be allowed to open the log, but not to list its directory
+
+	var newestAt time.Time
+	for _, entry := range entries {
+		if suffix, ok := strings.CutPrefix(entry.Name(), filepath.Base(path)); !ok || !rotatedSuffix.MatchString(suffix) {
+			continue
+		}
+
+		if info, err := entry.Info(); err == nil && info.ModTime().After(newestAt) {
+			newest, newestAt = filepath.Join(filepath.Dir(path), entry.Name()), info.ModTime()
+		}
+	}
+	return newest
 }
 
 // openLog opens a log at its start. It rejects anything but a regular file.
