@@ -3,6 +3,7 @@ package accesslog
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"strings"
 )
 
@@ -33,7 +34,7 @@ func decodeObject(line string) (fields map[string]any, ok bool) {
 
 // parseObject reads a JSON line. If it is an envelope of Docker or the journal, it reads the line inside.
 func parseObject(fields map[string]any) (Request, error) {
-	if logger, _ := fields["logger"].(string); caddyRepeat.MatchString(logger) {
+	if logger, _ := fields["logger"].(string); caddyRepeat.MatchString(logger) || isCaddyMessage(fields) {
 		return Request{}, ErrNotRequest
 	}
 
@@ -53,6 +54,21 @@ func parseObject(fields map[string]any) (Request, error) {
 		return Parse(inner)
 	}
 	return Request{}, errNoKeys
+}
+
+// The loggers with which Caddy reports on itself, and its messages that have none. Other programs log requests in the same
+// shape, so that alone says nothing.
+var (
+	caddyLogger  = regexp.MustCompile(`^(admin|tls|pki)(\.|$)|^http\.(auto_https|acme_client|log)$`)
+	caddyMessage = regexp.MustCompile(`^(autosaved config|using (provided )?config|adapted config|serving initial config|config is unchanged|servers shutting down|enabling HTTP/3|server is listening)`)
+)
+
+// isCaddyMessage reports whether a JSON line is one of Caddy's messages about itself, which share a journal with its
+// access log.
+func isCaddyMessage(fields map[string]any) bool {
+	logger, _ := fields["logger"].(string)
+	message, _ := fields["msg"].(string)
+	return fields["ts"] != nil && firstStatus(fields) == "" && (caddyLogger.MatchString(logger) || caddyMessage.MatchString(message))
 }
 
 // firstText returns the value of the first key that has a string, or a list that begins with one.
