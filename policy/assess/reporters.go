@@ -99,7 +99,8 @@ func lapseFinder(code Code) finder {
 	}
 }
 
-// worksForClients reports whether one of some endpoints is in the answers, and is not known to be down.
+// worksForClients reports whether one of some endpoints is not known to be down, and is in the answers or still gets
+// requests.
 func (a *Assessment) worksForClients(endpoints []string) bool {
 	var up []string
 	for _, m := range a.members(endpoints) {
@@ -107,7 +108,9 @@ func (a *Assessment) worksForClients(endpoints []string) bool {
 			up = append(up, m.ID)
 		}
 	}
-	return up != nil && a.served(up...)
+
+	getsRequests := func(t Traffic) bool { return len(t.Endpoints) > 0 && slices.Contains(up, t.Endpoints[0]) }
+	return up != nil && (a.served(up...) || slices.ContainsFunc(a.logs.Traffic, getsRequests))
 }
 
 // describeLapse returns the cause of a finding about a reporter, or "" if that of its kind says it all.

@@ -3,6 +3,8 @@ package assess
 import (
 	"slices"
 	"testing"
+
+	"github.com/meridian-gtm/meridian/policy/feed"
 )
 
 // addReporter adds a sidecar or log for the server of the pool us.
@@ -20,5 +22,16 @@ func TestSilenceMattersOnlyOnServersThatWorkForClients(t *testing.T) {
 		if slices.ContainsFunc(d.assess().Findings(), func(f Finding) bool { return f.Code == LogSilent }) {
 			t.Errorf("after %q, the silent log is a finding", steps)
 		}
+	}
+}
+
+func TestFailingJobMattersWhileClientsRemain(t *testing.T) {
+	d := newDeployment(t)
+	d.addReporter(Reporter{Source: feed.Source{Sidecar: true}, Current: true, Jobs: []Job{{Name: feed.JobClose, Problem: "a command failed"}}})
+	d.logs.Traffic = []Traffic{{Endpoints: []string{"endpoint/us/a"}, Rate: 5}}
+	d.do("drain us")
+
+	if !slices.ContainsFunc(d.assess().Findings(), func(f Finding) bool { return f.Code == SidecarFailing }) {
+		t.Error("a drained server cannot close its clients' connections, and that is no finding")
 	}
 }
