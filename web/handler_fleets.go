@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"net/netip"
@@ -66,6 +67,12 @@ func registrationWarnings(state *policy.State, id string) []string {
 		}
 		if c := state.Controls.Ref(state.ActiveControls("").EffectOn(pool, e).Drained); c != nil && c.Fleet == "" {
 			warnings = append(warnings, id+" gets no clients until an operator lifts the drain "+c.ID)
+		}
+
+		for _, other := range state.EndpointsNamed(cmp.Or(e.Addrs()...).String()) {
+			if policy.OwnerName(other.Owner) != policy.OwnerName(e.Owner) {
+				return append(warnings, "this server is also in a pool where it did not register, so a shutdown does not move its clients; drain its address first")
+			}
 		}
 	}
 	return warnings
@@ -145,6 +152,8 @@ func (s *server) DrainServer(c *gin.Context) {
 	switch closed := w.State == policy.WindowDrained; {
 	case closed && judged.Tail == nil:
 		out.Left, out.Text = true, "cached answers have expired, and its traffic is not measured"
+	case closed && judged.Verdict != nil && len(judged.Verdict.ServedThrough) > 0: // waiting cannot help
+		out.Left, out.Text = true, "cached answers have expired, but other pools still send clients to its address"
 	case judged.Verdict != nil && (closed || w.ClosedWhereReachable):
 		verdict := tail.Verdict{Result: judged.Verdict.Result}
 		out.Left, out.Text = verdict.Left(), judged.Verdict.Text

@@ -180,6 +180,16 @@ func TestFleetWritesOnlyWhatChanges(t *testing.T) {
 	}
 }
 
+func TestRegistrationWarnsOfOtherPools(t *testing.T) {
+	r := newStatusRig(t)
+	r.becomeSidecar("web", `"pool/*"`)
+
+	got := decode[api.FleetResult](r.send("POST", "/sidecar/register", `{"pool":"web-eu","name":"i-1","addresses":["192.0.2.11"]}`)).Warnings
+	if len(got) != 1 || !strings.Contains(got[0], "a shutdown does not move its clients") {
+		t.Errorf("warnings = %q, want one about the pool that it cannot leave", got)
+	}
+}
+
 func TestNodeThatIsBehindLeavesFleetsToOthers(t *testing.T) {
 	r := newStatusRig(t)
 	asSidecar("register")(r)
