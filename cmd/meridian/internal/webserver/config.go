@@ -71,42 +71,14 @@ func (s Server) Inspect(ctx context.Context) error {
 	}
 
 	if !strings.Contains(text, s.reference()) && !strings.Contains(text, s.File()) {
-		line, where := s.Line()
+		line, where := s.Line(ctx)
 		return fmt.Errorf("%w; add this to %s: %s", ErrNotIncluded, where, line)
 	}
 	return s.checkReload(ctx)
 }
 
-// Rehearse returns an error if nginx would reject the text that closes connections, because a block sets keepalive_timeout
-// already. Other servers always accept theirs. Reload the server afterwards, in case somebody else did so meanwhile.
-func (s Server) Rehearse(ctx context.Context) error {
-	if s.Kind != Nginx || !s.CanInspect() || s.IsToldToClose() {
-		return nil
-	}
-
-	trial := s.trialFile()
-	defer os.Remove(trial)
-	if err := s.writeTo(trial, true); err != nil {
-		return err
-	}
-
-	if _, err := shell(ctx, nginxCommand(s.Config)+" -q -t"); err != nil {
-		return fmt.Errorf("nginx would reject %q; a block with the sidecar's line must not set that itself, so move it to the http block: %w", kinds[Nginx].closing, err)
-	}
-	return nil
-}
-
-// trialFile returns the file of Rehearse, which the same line includes.
-func (s Server) trialFile() string { return filepath.Join(s.Dir, "nginx-trial.conf") }
-
 // withoutComments removes the comments from a configuration.
 func withoutComments(text string) string { return comment.ReplaceAllString(text, "") }
-
-// readNginx has nginx print its configuration.
-func readNginx(ctx context.Context, config string) (string, error) {
-	out, err := shell(ctx, nginxCommand(config)+" -T")
-	return string(out), err
-}
 
 // readHAProxy reads a file or a directory of files, and those in conf.d beside it, where some packages put more.
 func readHAProxy(_ context.Context, config string) (string, error) {

@@ -40,7 +40,7 @@ var kinds = map[string]kind{
 	Nginx: {
 		config: "/etc/nginx/nginx.conf", extension: ".conf", patterns: true,
 		line: "include %s;", where: "each server block",
-		closing: "keepalive_timeout 0;",
+		closing: nginxDirectives[0] + ownDirective,
 		reload:  func(config string) string { return nginxCommand(config) + " -s reload" },
 		read:    readNginx,
 	},
@@ -59,14 +59,6 @@ var kinds = map[string]kind{
 		reload:  func(config string) string { return caddyCommand("reload", cmp.Or(config, caddyfile)) },
 		read:    readCaddy,
 	},
-}
-
-// nginxCommand returns the start of a command for the nginx with a configuration file, which may be empty.
-func nginxCommand(config string) string {
-	if config == "" {
-		return "nginx"
-	}
-	return "nginx -c " + wording.ShellQuote(config)
 }
 
 // caddyCommand returns a command of Caddy for a Caddyfile.

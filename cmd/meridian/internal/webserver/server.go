@@ -44,9 +44,9 @@ type Server struct {
 func (s Server) File() string { return filepath.Join(s.Dir, s.Kind+kinds[s.Kind].extension) }
 
 // Line returns the line that includes File, and where it belongs.
-func (s Server) Line() (line, where string) {
-	k := kinds[s.Kind]
-	return fmt.Sprintf(k.line, s.reference()), k.where
+func (s Server) Line(ctx context.Context) (line, where string) {
+	_, where = s.closing(ctx)
+	return fmt.Sprintf(kinds[s.Kind].line, s.reference()), where
 }
 
 // reference returns the path or pattern by which the configuration names File. A pattern lets the server start even if
@@ -81,7 +81,7 @@ func (s Server) Prepare() error {
 	}
 
 	if _, err := os.Stat(s.File()); s.Kind != "" && err != nil {
-		return s.write(false)
+		return s.write("")
 	}
 	return nil
 }
@@ -109,12 +109,14 @@ func (s Server) Close(ctx context.Context) error {
 	if err := os.WriteFile(s.marker(), nil, 0o644); err != nil {
 		return err
 	}
-	if err := s.write(true); err != nil {
+
+	text, _ := s.closing(ctx)
+	if err := s.write(text); err != nil {
 		return err
 	}
 
 	if err := s.reload(ctx, "close"); err != nil {
-		return errors.Join(err, s.write(false))
+		return errors.Join(err, s.write(""))
 	}
 	return nil
 }
@@ -124,7 +126,7 @@ func (s Server) KeepAlive(ctx context.Context) error {
 	if err := s.Prepare(); err != nil {
 		return err
 	}
-	if err := s.write(false); err != nil {
+	if err := s.write(""); err != nil {
 		return err
 	}
 
@@ -139,26 +141,21 @@ func (s Server) KeepAlive(ctx context.Context) error {
 	return nil
 }
 
-// write replaces the included file, if the server has one.
-func (s Server) write(closing bool) error {
+// write replaces the included file, if the server has one. text is empty for keep-alive.
+func (s Server) write(text string) error {
 	if s.Kind == "" {
 		return nil
 	}
-	return s.writeTo(s.File(), closing)
+	return writeIncluded(s.File(), text)
 }
 
-// writeTo replaces a file with the text that closes connections, or with none.
-func (s Server) writeTo(path string, closing bool) error {
-	text := header
-	if closing {
-		text += kinds[s.Kind].closing + "\n"
-	}
-
+// writeIncluded replaces a file that the server includes.
+func writeIncluded(path, text string) error {
 	err := atomicfile.Write(path, atomicfile.Options{Temp: ".new-*", Unique: true}, func(f *os.File) error {
-		_, err := f.WriteString(text)
+		_, err := f.WriteString(strings.TrimSpace(header+text) + "\n")
 		return errors.Join(err, f.Chmod(0o644))
 	})
-	if err != nil && !closing { // unlike a new file, that needs no room on the disk
+	if err != nil && text == "" { // unlike a new file, that needs no room on the disk
 		return os.Truncate(path, 0)
 	}
 	return err

@@ -50,7 +50,7 @@ func TestCommandLearnsWhatToDoButNotTheToken(t *testing.T) {
 func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
 	dir := t.TempDir()
 	s := Server{Kind: Caddy, Config: filepath.Join(dir, "Caddyfile"), Dir: "/etc/meridian/sidecar"}
-	line, _ := s.Line()
+	line, _ := s.Line(t.Context())
 	writeFile(t, s.Config, "import *.site\r\n")
 
 	writeFile(t, filepath.Join(dir, "www.site"), "import Caddyfile\nexample.com {\n\t# "+line+"\n}\n")
@@ -66,7 +66,7 @@ func TestInspectFollowsImportsAndSkipsComments(t *testing.T) {
 
 func TestCaddyIsNotReloadedWithoutItsVariables(t *testing.T) {
 	s := Server{Kind: Caddy, Config: filepath.Join(t.TempDir(), "Caddyfile"), Dir: t.TempDir()}
-	line, _ := s.Line()
+	line, _ := s.Line(t.Context())
 	writeFile(t, s.Config, "{$DOMAIN:localhost} {\n\t"+line+"\n}\n")
 
 	for _, err := range []error{s.Inspect(t.Context()), s.Close(t.Context())} {
@@ -90,6 +90,19 @@ func TestKeepAliveRemovesAKilledRehearsal(t *testing.T) {
 
 	if err := s.KeepAlive(t.Context()); err != nil || s.MayBeClosing() {
 		t.Errorf("error = %v and MayBeClosing = %v, want neither", err, s.MayBeClosing())
+	}
+}
+
+func TestNginxGetsADirectiveThatItLacks(t *testing.T) {
+	for config, want := range map[string]string{
+		"http { upstream app { keepalive_timeout 5s; } keepalive_time 20s; }":    "keepalive_timeout 0;",
+		"http { server { keepalive_timeout 65; } }":                              "keepalive_requests 1;",
+		"http { keepalive_timeout 65; keepalive_requests\t9; }":                  "keepalive_time 0;",
+		"http { keepalive_timeout 65; keepalive_requests 9; keepalive_time 9; }": "",
+	} {
+		if got := unusedDirective(config); got != want {
+			t.Errorf("%s: got %q, want %q", config, got, want)
+		}
 	}
 }
 

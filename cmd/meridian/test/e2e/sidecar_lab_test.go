@@ -29,9 +29,9 @@ events {}
 http {
   client_body_temp_path {dir}; proxy_temp_path {dir}; fastcgi_temp_path {dir}; uwsgi_temp_path {dir}; scgi_temp_path {dir};
   access_log {dir}/access.log; keepalive_requests 1000000; keepalive_timeout 1h;
+  # {line}
   server {
     listen {host}:{port};
-    # {line}
     location / { return 200 "{host}"; }
   }
 }

@@ -331,8 +331,8 @@ func (l *trafficLab) startServer(name, meridian string) (flag string) {
 		"ssh us-east poweroff", "echo "+poweredOff, "us-east", l.Regions[0].Name, "\nmeridian ", "\n"+meridian+" ",
 	).Replace(pages)
 
-	web := webserver.Server{Kind: name, Dir: l.dir}
-	line, _ := web.Line()
+	web := webserver.Server{Kind: name, Config: config, Dir: l.dir}
+	line, _ := web.Line(l.T.Context())
 	l.Must(web.Prepare())
 
 	fill := strings.NewReplacer(

@@ -13,7 +13,7 @@ import (
 
 // webServers has a script for each of Debian's web servers that makes it answer, and one that adds $LINE.
 var webServers = map[string]struct{ addr, configure, addLine string }{
-	"nginx": {"192.0.2.11", "", `sed -i "s|^\troot .*|&\n$LINE|" /etc/nginx/sites-available/default`},
+	"nginx": {"192.0.2.11", "", `sed -i "s|^http {|&\nkeepalive_timeout 65;\n$LINE|" /etc/nginx/nginx.conf`},
 	"haproxy": {
 		"192.0.2.12",
 		`printf 'frontend web\n bind :80\n http-request return status 200\n' >>/etc/haproxy/haproxy.cfg`,

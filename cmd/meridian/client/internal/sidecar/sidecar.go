@@ -40,13 +40,12 @@ type Sidecar struct {
 	feeds           []*logfeed.Feed
 	closer          *closer       // nil without the job
 	unregistered    chan struct{} // asks for a registration
-	registered      chan struct{} // asks for a check-in
 	movedAt         time.Time     // when a node that is behind was last left
 }
 
 // New returns a sidecar for valid settings. It sends nothing yet.
 func New(cfg Config, log *slog.Logger) (_ *Sidecar, err error) {
-	s := &Sidecar{cfg: cfg, log: log, problems: newProblems(log), unregistered: make(chan struct{}, 1), registered: make(chan struct{}, 1)}
+	s := &Sidecar{cfg: cfg, log: log, problems: newProblems(log), unregistered: make(chan struct{}, 1)}
 	if s.reports, err = cli.ConnectTo(cfg.Addr, cfg.Token, cfg.CA); err != nil {
 		return nil, err
 	}
@@ -72,7 +71,7 @@ func (s *Sidecar) Run(ctx context.Context, stdin io.Reader, leave <-chan struct{
 	defer stop()
 
 	if web := s.cfg.Web(); web.Kind != "" && !web.CanInspect() {
-		line, where := web.Line()
+		line, where := web.Line(ctx)
 		s.log.Warn("without --web-server-config, the sidecar cannot check that "+where+" has its line", "line", line)
 	}
 	if s.closer != nil {
