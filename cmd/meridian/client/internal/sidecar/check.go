@@ -121,7 +121,7 @@ func checkLog(ctx context.Context, log string) (string, error) {
 	case requests == 0:
 		return log + " can be read, but has no request yet, so its format is not checked", nil
 	}
-	return fmt.Sprintf("%s ends with %s", log, cli.CountText(requests, "request")), nil
+	return log + " has requests in a known format", nil
 }
 
 // readSample returns the last whole lines of a file or a journal.

@@ -43,7 +43,7 @@ func (s *Sidecar) keepCheckingIn(ctx context.Context) {
 			signal(s.unregistered)
 		}
 
-		if !wait(ctx, s.nextCheckIn(orders, err), s.registered) {
+		if !wait(ctx, s.nextCheckIn(orders, err), s.problems.news) {
 			return
 		}
 	}

@@ -21,7 +21,7 @@ const (
 
 	// The configuration is inspected now and then, and more often while it lacks the sidecar's line.
 	inspectInterval = 10 * time.Minute
-	inspectRetry    = 15 * time.Second
+	inspectRetry    = 10 * time.Second
 )
 
 // A webServer can be told to close its connections. See webserver.Server.

@@ -36,7 +36,7 @@ type Config struct {
 
 	Server string `json:"server,omitempty"`
 
-	Logs        []string `json:"logs,omitempty"`
+	Logs        []string `json:"logs,omitzero"` // empty, and not nil, if setup is not to look for any
 	IgnorePaths []string `json:"ignorePaths,omitempty"`
 	Load        bool     `json:"load,omitempty"`
 

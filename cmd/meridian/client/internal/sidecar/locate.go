@@ -2,6 +2,7 @@ package sidecar
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -37,6 +38,8 @@ func Greet(ctx context.Context, cfg Config) (Greeting, error) {
 	switch {
 	case isDenied(err):
 		return Greeting{}, ErrTokenRefused
+	case errors.As(err, new(x509.UnknownAuthorityError)):
+		return Greeting{}, errors.New("this machine does not trust the nodes' certificates; name the file of their certificate authority with --ca")
 	case err != nil && cli.IsTransient(err):
 		return Greeting{}, err
 	case traits.Role != policy.RoleSidecar:

@@ -17,7 +17,8 @@ const repeatAfter = time.Minute
 
 // problems holds what is wrong now, by subject, and logs when that changes.
 type problems struct {
-	log *slog.Logger
+	log  *slog.Logger
+	news chan struct{} // asks for a check-in, as when a job begins or ceases to fail
 
 	mu       sync.Mutex
 	current  map[string]problem
@@ -32,7 +33,7 @@ type problem struct {
 }
 
 func newProblems(log *slog.Logger) *problems {
-	return &problems{log: log, current: map[string]problem{}, warnedAt: map[string]time.Time{}}
+	return &problems{log: log, news: make(chan struct{}, 1), current: map[string]problem{}, warnedAt: map[string]time.Time{}}
 }
 
 // set records the result of a step, which is nil if it worked.
@@ -41,6 +42,10 @@ func (p *problems) set(subject, job string, err error) {
 	defer p.mu.Unlock()
 
 	before := p.current[subject]
+	if job != "" && (before.err == nil) != (err == nil) {
+		signal(p.news)
+	}
+
 	if err == nil {
 		if before.logged {
 			p.log.Info("works again", "subject", subject)

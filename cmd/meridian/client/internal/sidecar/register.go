@@ -46,7 +46,7 @@ func (s *Sidecar) stayRegistered(ctx context.Context) {
 		if changed {
 			next, changedAt = pause, time.Now()
 			pause = min(2*pause, maxRegisterPause)
-			signal(s.registered)
+			signal(s.problems.news)
 		}
 		if !wait(ctx, next, nil) {
 			return

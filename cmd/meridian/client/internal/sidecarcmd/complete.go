@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -58,7 +59,14 @@ func (s *setup) askAddresses() error {
 	if s.Addr == "" {
 		return errors.New("--addr is required; list the API addresses of all nodes, as in --addr https://ns1.example.com,https://ns2.example.com")
 	}
-	return nil
+
+	list, err := cli.ParseAddresses(s.Addr)
+	for _, u := range list {
+		if u.Scheme == "http" && !strings.Contains(s.Addr, "http://") && !net.ParseIP(u.Hostname()).IsLoopback() && u.Hostname() != "localhost" {
+			return fmt.Errorf("--addr %s would send the token in the clear; begin it with https://, or with http:// if you mean that", u.Host)
+		}
+	}
+	return err
 }
 
 // greet reads the token if necessary, and tries it. If the one in the file is refused, it asks for another.
@@ -135,12 +143,12 @@ func (s *setup) makePathsAbsolute() {
 	}
 }
 
-// findWebServer fills in the web server and its logs. Once there is a file, it looks only for a server that was just named,
-// so that a job stays off.
+// findWebServer fills in the web server and its logs. Once there is a file, it takes only a server that was just named, so
+// that the job close stays off.
 func (s *setup) findWebServer(ctx context.Context) error {
 	named := s.given["web-server"] || s.given["web-server-config"]
 	wantsServer := (named && (s.WebServer != "" || s.WebServerConfig != "")) || (!s.hasFile && !named && s.CloseCommand == "")
-	wantsLogs := !s.hasFile && !s.given["log"]
+	wantsLogs := s.Logs == nil
 	if !wantsServer && !wantsLogs {
 		return nil
 	}
@@ -165,12 +173,21 @@ func (s *setup) findWebServer(ctx context.Context) error {
 		s.CloseCommand = cmp.Or(s.CloseCommand, found[0].Command)
 	}
 	if wantsLogs {
-		var inJournal bool
-		if s.Logs, inJournal = found[0].Logs(ctx); inJournal {
-			s.Logs = []string{logfeed.JournalPrefix + found[0].Unit}
-		}
+		s.findLogs(ctx, found[0])
 	}
 	return nil
+}
+
+// findLogs sets the logs to those of a web server, or says that it has none.
+func (s *setup) findLogs(ctx context.Context, web webserver.Found) {
+	switch files, inJournal := web.Logs(ctx); {
+	case inJournal:
+		s.Logs = []string{logfeed.JournalPrefix + web.Unit}
+	case len(files) > 0:
+		s.Logs = files
+	default:
+		s.say("warning: found no access log of %s. Switch one on and run this again, or name it with --log.", web.Kind)
+	}
 }
 
 // severalServersError returns the error that has the user choose a web server.

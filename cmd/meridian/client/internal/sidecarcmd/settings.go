@@ -21,7 +21,8 @@ import (
 
 const (
 	defaultFile = "/etc/meridian/sidecar.yaml"
-	fileHeader  = "# meridian sidecar --help explains these settings. After a change, run: systemctl restart meridian-sidecar\n"
+	fileHeader  = "# meridian sidecar --help explains these settings. After a change, run: systemctl restart meridian-sidecar\n" +
+		"# meridian sidecar setup keeps the settings, but not your comments.\n"
 
 	// none, as the value of a flag or variable, clears a setting.
 	none = "none"

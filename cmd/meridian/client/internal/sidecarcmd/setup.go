@@ -99,9 +99,7 @@ func (s *setup) run(ctx context.Context) error {
 	s.show()
 	cli.PrintWarnings(s.cmd.OutOrStdout(), warnings)
 	if s.dryRun {
-		s.showLine()
-		s.say("\nNothing was changed.")
-		return nil
+		return s.preview(ctx, checker)
 	}
 	if err := s.confirm(); err != nil {
 		return err
@@ -114,6 +112,19 @@ func (s *setup) run(ctx context.Context) error {
 
 	s.awaitLine(ctx)
 	return s.check(ctx, checker, running)
+}
+
+// preview ends a dry run with the checks that change nothing.
+func (s *setup) preview(ctx context.Context, checker sidecar.Checker) error {
+	if s.Has(feed.JobLogs) {
+		if _, err := checker.Check(ctx, feed.JobLogs, false); err != nil {
+			return err
+		}
+	}
+
+	s.showLine(ctx)
+	s.say("\nNothing was changed.")
+	return nil
 }
 
 // show prints the settings.
@@ -198,23 +209,22 @@ func (s *setup) start(ctx context.Context) (running bool, _ error) {
 	return running, err
 }
 
-// showLine prints the line that the web server's configuration needs, if it needs one.
-func (s *setup) showLine() {
-	if web := s.Web(); web.Kind != "" {
-		line, where := web.Line()
-		s.say("\nAdd this line to %s of %s:\n\n  %s", where, web.Kind, line)
-	}
-}
-
-// awaitLine prints the line unless it is in place, and on a terminal waits until it is.
-func (s *setup) awaitLine(ctx context.Context) {
+// showLine prints the line that the web server's configuration needs, unless it is in place.
+func (s *setup) showLine(ctx context.Context) {
 	web := s.Web()
-	isMissing := func() bool { return errors.Is(web.Inspect(ctx), webserver.ErrNotIncluded) }
-	if web.CanInspect() && web.Inspect(ctx) == nil {
+	if web.Kind == "" || (web.CanInspect() && web.Inspect(ctx) == nil) {
 		return
 	}
 
-	s.showLine()
+	line, where := web.Line(ctx)
+	s.say("\nAdd this line to %s of %s:\n\n  %s", where, cmp.Or(web.Config, web.Kind), line)
+}
+
+// awaitLine prints the line, and on a terminal waits until it is in place.
+func (s *setup) awaitLine(ctx context.Context) {
+	isMissing := func() bool { return errors.Is(s.Web().Inspect(ctx), webserver.ErrNotIncluded) }
+
+	s.showLine(ctx)
 	for question := "\nPress Enter once it is there, or type skip: "; s.isInteractive() && isMissing(); {
 		if answer, err := s.ask(question); err != nil || answer != "" {
 			return
