@@ -26,6 +26,7 @@ func probingOf(m monitor.Monitor) any {
 	m.Owner = nil
 	m.Interval, m.Timeout, m.Confirm, m.Fall = 0, 0, 0, 0
 	m.Rise, m.HoldDown, m.Ramp, m.Resume = 0, 0, 0, ""
+	m.ConfirmOff, m.MaxFailureRateOff = false, false
 	return m
 }
 

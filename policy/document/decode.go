@@ -27,6 +27,9 @@ var (
 	nameType      = reflect.TypeFor[dnszone.Name]()
 	jsonCheckType = reflect.TypeFor[monitor.JSONCheck]()
 	secretType    = reflect.TypeFor[secrets.Ref]()
+
+	monitorType    = reflect.TypeFor[monitor.Monitor]()
+	switchableType = reflect.TypeFor[switchable]()
 )
 
 // decoder walks a parsed tree and a Go value side by side, and collects problems.
@@ -110,6 +113,10 @@ func (d *decoder) addProblem(n *yaml.Node, at, format string, args ...any) {
 // decodeValue decodes n into v. key is the node of its key in a mapping, if it has one.
 func (d *decoder) decodeValue(n, key *yaml.Node, at string, v reflect.Value, depth int) {
 	if d.json.err != nil || !d.checkPlain(n, at, depth) {
+		return
+	}
+	if v.Type() == switchableType {
+		d.decodeSwitchable(n, key, at, v.Interface().(switchable), depth)
 		return
 	}
 
@@ -213,6 +220,10 @@ func (d *decoder) decodeNull(n, key *yaml.Node, at string, v reflect.Value, isTe
 func (d *decoder) decodeStruct(n *yaml.Node, at string, v reflect.Value, depth int) {
 	if v.Type() == secretType && n.Kind != yaml.MappingNode { // the value may be the credential itself, so it is not shown
 		d.addProblem(n, at, "credentials do not belong in the document: use {secret: NAME}, and store the value with: meridian secret set NAME")
+		return
+	}
+	if v.Type() == monitorType {
+		d.decodeMonitor(n, at, v, depth)
 		return
 	}
 	if v.Type() == jsonCheckType {

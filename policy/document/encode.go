@@ -277,9 +277,12 @@ var (
 	yaml11Keywords = []string{"y", "n", "yes", "no", "on", "off", "true", "false", "null"}
 )
 
+// isYAML11Keyword reports whether s is one of yaml11Keywords, in any case.
+func isYAML11Keyword(s string) bool { return slices.Contains(yaml11Keywords, strings.ToLower(s)) }
+
 // needsNoQuotes reports whether every YAML parser reads s as a string without quotes.
 func needsNoQuotes(s string) bool {
-	if !bareText.MatchString(s) || slices.Contains(yaml11Keywords, strings.ToLower(s)) {
+	if !bareText.MatchString(s) || isYAML11Keyword(s) {
 		return false
 	}
 	n := yaml.Node{Kind: yaml.ScalarNode, Value: s}

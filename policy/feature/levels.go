@@ -123,6 +123,10 @@ const (
 	Leavers = 17 // tokens record the person behind them, the CLI can get a session, and a person's access can be ended
 
 	Sidecars = 17 // tokens can have the role sidecar, and the cluster remembers the sidecars that have checked in
+
+	Choices       = 17 // a monitor's confirm and maxFailureRate can be off
+	Unpruned      = 17 // a document does not delete the receivers and safety rules that no file has written
+	MonitorScopes = 17 // a scope can cover monitors
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

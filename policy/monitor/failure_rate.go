@@ -28,9 +28,9 @@ func (m *Monitor) SelectsWriter() bool { return m.Exclusive || m.RequiresPrimary
 
 func (m *Monitor) validateFailureRate(at string, p *apierr.Problems) {
 	switch rate := m.MaxFailureRate; {
-	case rate == nil:
-	case m.Signal != nil:
+	case m.Signal != nil && (rate != nil || m.MaxFailureRateOff):
 		p.Add(at+"/maxFailureRate", `a signal monitor sends no probes, so it has no failure rate; remove the key "maxFailureRate"`)
+	case rate == nil:
 	case *rate < 1 || *rate > 90:
 		p.Add(at+"/maxFailureRate", `the key "maxFailureRate" must be between 1%% and 90%%, not %v; omit it to keep clients where they are`, *rate)
 	}

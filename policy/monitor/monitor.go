@@ -50,6 +50,11 @@ type Monitor struct {
 	// MaxFailureRate is the share of failed probes above which clients leave; 1% to 90%. Without it, they stay.
 	MaxFailureRate *units.Percent `json:"maxFailureRate,omitempty"`
 
+	// These record that the document has "off" for Confirm or MaxFailureRate. That works like leaving the key out, but
+	// ends the advice to set it. They need feature.Choices.
+	ConfirmOff        bool `json:"-"`
+	MaxFailureRateOff bool `json:"-"`
+
 	Vantages  VantageRule  `json:"vantages,omitzero"`   // which vantages probe; all by default
 	Target    *ProbeTarget `json:"target,omitempty"`    // probed instead of the endpoint
 	Invert    bool         `json:"invert,omitempty"`    // a failed probe counts as a success
@@ -161,6 +166,9 @@ func (m *Monitor) Feature() int {
 	if m.MaxFailureRate != nil {
 		level = feature.FailureRates
 	}
+	if m.ConfirmOff || m.MaxFailureRateOff {
+		level = feature.Choices
+	}
 
 	for _, k := range m.kinds() {
 		level = max(level, k.level)
@@ -206,6 +214,7 @@ func (m Monitor) WithDefaults() Monitor {
 		m.Rise = 2
 	}
 
+	m.ConfirmOff, m.MaxFailureRateOff = false, false // off is the default
 	m.HTTP = m.HTTP.withDefaults(80)
 	m.HTTPS = m.HTTPS.withDefaults(443)
 	m.TLS = m.TLS.withDefaults()

@@ -46,7 +46,7 @@ func (m *Monitor) validateSignal(at string, p *apierr.Problems) {
 		key string
 		is  bool
 	}{
-		{"interval", m.Interval != 0}, {"timeout", m.Timeout != 0}, {"fall", m.Fall != 0}, {"rise", m.Rise != 0}, {"confirm", m.Confirm != 0},
+		{"interval", m.Interval != 0}, {"timeout", m.Timeout != 0}, {"fall", m.Fall != 0}, {"rise", m.Rise != 0}, {"confirm", m.Confirm != 0 || m.ConfirmOff},
 		{"quorum", !m.Quorum.IsZero()}, {"vantages", !m.Vantages.IsZero()}, {"target", m.Target != nil},
 	} {
 		if k.is {

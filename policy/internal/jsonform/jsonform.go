@@ -5,7 +5,14 @@ package jsonform
 import (
 	"bytes"
 	"encoding/json"
+	"strings"
 )
+
+// Off is the value of a setting that is switched off.
+const Off = "off"
+
+// IsOff reports whether the text of a value means [Off]. Tools that follow YAML 1.1 rewrite that word as false.
+func IsOff(text string) bool { return strings.EqualFold(text, Off) || strings.EqualFold(text, "false") }
 
 // TextOrNumber calls read with the content of a JSON string, or with the raw text of any other JSON value.
 func TextOrNumber(b []byte, read func([]byte) error) error {
