@@ -517,6 +517,8 @@ paths:
         Accepts up to 32 MiB of JSON or YAML, parsed strictly.
         With `dryRun=true`, returns the plan and changes nothing.
         Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+        So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+        until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
         Example:
         `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
       parameters:
@@ -538,6 +540,12 @@ paths:
         - {$ref: '#/components/parameters/Idempotency-Key'}
         - {$ref: '#/components/parameters/X-Reason'}
         - {$ref: '#/components/parameters/X-Override'}
+        - name: X-Document
+          in: header
+          description: >-
+            `file`, the default, or `copy` for an edited copy of the current configuration.
+            A copy also deletes what a file leaves with the warning `not-pruned`, and does not end that protection for the objects that it lists.
+          schema: {type: string}
       requestBody:
         required: true
         content:
@@ -3974,6 +3982,8 @@ components:
             - `owner-changed`: the write replaced or removed an owner.
             - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
             - `owned-kept`: objects or endpoints that the write omits were kept, because they have an owner.
+            - `not-pruned`: a receiver or safety rule that the document omits was kept, because no file has listed it.
+            - `pages-lost`, `rule-removed`: the change removes the last receiver of pages, or a safety rule. These come first.
             - `service-empty`: a service has no endpoint, so its clients get empty answers.
             - `names-lost`, `names-reduced`: names stop resolving, or lose an address family or go below a delegation.
             - `dangling-records`: records are left pointing at nothing.
@@ -4635,7 +4645,7 @@ components:
             Switches the built-in geolocation data to `countries` or `subdivisions`; without this key, the data stays as it is.
             Responses omit the key, and undo, rollbacks and restores leave the setting alone, except that a new cluster restored from a backup takes the old cluster's.
             A review rule for service or place covers the switch.
-      examples: [{"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}], "monitors": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}], "pools": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}], "services": [{"name": "www.example.com", "steer": {"pool": "web-us-east"}}]}]
+      examples: [{"regions": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}], "monitors": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}], "pools": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}], "services": [{"name": "www.example.com", "ttl": 30, "lastResort": "responsive", "steer": {"pool": "web-us-east"}}]}]
     Place:
       type: object
       description: 'A location on the map. Set `iata`, `cloud`, or both `lat` and `lon`.'
@@ -4708,6 +4718,7 @@ components:
         A health check for endpoints.
         Set exactly one kind of check, such as `http` or `tcp`.
         The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
+        From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
         Every probe opens a new connection, and its error message never quotes the server's response or a credential.
       additionalProperties: false
       required: [name]
@@ -4735,15 +4746,18 @@ components:
         confirm:
           $ref: '#/components/schemas/Duration'
           description: |-
-            The time between the extra probes that confirm a failure: 10ms up to the interval, off by default.
+            The time between the extra probes that confirm a failure: 10ms up to the interval, or `off`, which is the default. 1s is recommended.
             After a failed probe, every vantage probes the endpoint this often, until a probe passes or `fall` have failed.
             The vantages also probe the region's other endpoints whose monitors set `confirm`.
         rise: {type: integer, minimum: 1, maximum: 100, x-default: 2, description: The number of successful probes in a row after which a vantage votes up. A newly monitored endpoint needs only one.}
         quorum: {$ref: '#/components/schemas/Quorum', description: How many vantages must vote down before the endpoint is marked down. The default is a majority.}
         maxFailureRate:
-          $ref: '#/components/schemas/Percent'
+          type: string
+          pattern: '^([0-9]+%|off)$'
+          x-go-type: Percent
+          examples: ['20%', 'off']
           description: |-
-            The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, off by default.
+            The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, or `off`, which is the default. 20% is recommended.
             They leave only for a monitored destination that fails less than half as often, and never for a last resort.
             They leave a pool only when most of it is unreliable.
             `minAvailable`, `fence` and `meridian force up` still apply, and database writers never move.
@@ -4772,7 +4786,7 @@ components:
             How a failed endpoint returns once it passes its probes again.
             With `auto`, it returns by itself.
             With `manual`, it stays down until an operator runs `meridian resume`, even if its address changes.
-      examples: [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}]
+      examples: [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}]
     Quorum:
       x-go-type: any
       description: |-
@@ -6904,7 +6918,7 @@ components:
     SafetyRuleList: {description: 'All safety rules.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/SafetyRule'}}}, examples: [{"items": [{"name": "keep-one", "service": "www.example.com", "atLeast": {"regions": 1}}]}]}
     PlaceOverrideList: {description: 'All places.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/PlaceOverride'}}}, examples: [{"items": [{"cidr": "192.0.2.0/24", "country": "DE"}]}]}
     RegionList: {description: 'All regions.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Region'}}}, examples: [{"items": [{"name": "us-east", "place": {"iata": "IAD"}, "provider": "aws", "azs": ["a", "b"]}]}]}
-    MonitorList: {description: 'All monitors.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Monitor'}}}, examples: [{"items": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s"}]}]}
+    MonitorList: {description: 'All monitors.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Monitor'}}}, examples: [{"items": [{"name": "web", "https": {"port": 443, "host": "{service}", "path": "/healthz"}, "interval": "5s", "confirm": "1s", "maxFailureRate": "20%"}]}]}
     PoolList: {description: 'All pools.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Pool'}}}, examples: [{"items": [{"name": "web-us-east", "region": "us-east", "monitor": "web", "endpoints": [{"name": "a", "address": "192.0.2.1", "az": "a"}]}]}]}
     ServiceList: {description: 'All services.', type: object, required: [items], properties: {items: {type: array, description: Sorted by name., items: {$ref: '#/components/schemas/Service'}}}, examples: [{"items": [{"name": "www.example.com", "ttl": 30, "steer": {"nearest": [{"pool": "web-us-east"}, {"pool": "web-eu"}]}}]}]}
     LatencyPut:
@@ -7897,6 +7911,7 @@ components:
         `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself.
         `region/us-*` and `pool/us-*` match by prefix.
         `secret/NAME` and `secret/db-*` let the caller use those secrets.
+        From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor.
         A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`.
         The limit is 100 scopes, not counting those for secrets.
       items: {type: string, description: One scope., examples: [zone/example.com]}

@@ -1669,7 +1669,7 @@ type ConditionState struct {
 
 // Config The whole configuration, which all nodes share. Every key is optional.
 //
-// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
+// Examples: {"monitors":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 type Config struct {
 	// DrillPlans Drills to run on demand or on a schedule.
 	DrillPlans []DrillPlan `json:"drillPlans,omitempty,omitzero"`
@@ -1727,7 +1727,7 @@ type Config struct {
 type ConfigPut struct {
 	// Document The whole configuration, which all nodes share. Every key is optional.
 	//
-	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
+	// Examples: {"monitors":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 	Document Config `json:"document"`
 
 	// Force Allow deleting more than 10 objects or 20% of a kind, whichever is larger.
@@ -5618,9 +5618,10 @@ type MongoDBCheckTls string
 // Monitor A health check for endpoints.
 // Set exactly one kind of check, such as `http` or `tcp`.
 // The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
+// From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
 // Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 //
-// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
+// Examples: {"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}
 type Monitor struct {
 	// Cassandra Runs a query on Apache Cassandra 2.2 or later, or on ScyllaDB.
 	//
@@ -5691,9 +5692,12 @@ type Monitor struct {
 	// Invert Treat a failed probe as a success, and a successful one as a failure.
 	Invert bool `json:"invert,omitempty,omitzero"`
 
-	// MaxFailureRate A whole percentage with the % sign, from 1% to 100%.
+	// MaxFailureRate The share of its probes that an endpoint or pool may fail before its clients leave: 1% to 90%, or `off`, which is the default. 20% is recommended.
+	// They leave only for a monitored destination that fails less than half as often, and never for a last resort.
+	// They leave a pool only when most of it is unreliable.
+	// `minAvailable`, `fence` and `meridian force up` still apply, and database writers never move.
 	//
-	// Examples: 50%
+	// Examples: 20%, off
 	MaxFailureRate Percent `json:"maxFailureRate,omitempty,omitzero"`
 
 	// Mongodb Sends MongoDB's `hello` command, which needs no login.
@@ -5800,7 +5804,7 @@ type MonitorResume string
 
 // MonitorList All monitors.
 //
-// Examples: {"items":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}]}
+// Examples: {"items":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}]}
 type MonitorList struct {
 	// Items Sorted by name.
 	Items []Monitor `json:"items"`
@@ -6115,7 +6119,7 @@ type OIDCRole struct {
 	// Examples: dns-team
 	Group string `json:"group,omitempty,omitzero"`
 
-	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Limits Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Limits Scopes `json:"limits,omitempty,omitzero"`
@@ -6142,9 +6146,10 @@ type ObjectPut struct {
 	// Monitor A health check for endpoints.
 	// Set exactly one kind of check, such as `http` or `tcp`.
 	// The nodes and agents that probe an endpoint are its vantages, and their vote decides its verdict: up, down or unknown.
+	// From feature level 17, `confirm: off` and `maxFailureRate: off` end the advice to set those keys. `false` is read as `off`.
 	// Every probe opens a new connection, and its error message never quotes the server's response or a credential.
 	//
-	// Examples: {"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}
+	// Examples: {"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}
 	Monitor *Monitor `json:"monitor,omitempty,omitzero"`
 
 	// Notification A destination for notifications. Set exactly one of `webhook`, `slack`, `pagerduty`, `alertmanager`, `email`, `teams` and `discord`.
@@ -8467,7 +8472,7 @@ type SampledQuery struct {
 	Type string `json:"type"`
 }
 
-// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 //
 // Examples: ["zone/example.com","service/www.example.com"]
 type Scopes = []string
@@ -9047,7 +9052,7 @@ type ServiceSuggestion struct {
 
 	// Document The whole configuration, which all nodes share. Every key is optional.
 	//
-	// Examples: {"monitors":[{"https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"name":"www.example.com","steer":{"pool":"web-us-east"}}]}
+	// Examples: {"monitors":[{"confirm":"1s","https":{"host":"{service}","path":"/healthz","port":443},"interval":"5s","maxFailureRate":"20%","name":"web"}],"pools":[{"endpoints":[{"address":"192.0.2.1","az":"a","name":"a"}],"monitor":"web","name":"web-us-east","region":"us-east"}],"regions":[{"azs":["a","b"],"name":"us-east","place":{"iata":"IAD"},"provider":"aws"}],"services":[{"lastResort":"responsive","name":"www.example.com","steer":{"pool":"web-us-east"},"ttl":30}]}
 	Document Config `json:"document"`
 
 	// Name The service's name in its stored form.
@@ -9091,7 +9096,7 @@ type Session struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10190,7 +10195,7 @@ type Token struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10242,7 +10247,7 @@ type TokenWrite struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10547,7 +10552,7 @@ type User struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10586,7 +10591,7 @@ type UserUpdate struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role,omitempty,omitzero"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10612,7 +10617,7 @@ type UserWrite struct {
 	// Role viewer: read everything except tokens, and preview changes. operator: also drain, resume, probe, and report latency, load and signals. editor: also change the configuration and zones. admin: also manage tokens, secrets and members. node: only join the cluster. agent: only join the cluster as an agent. drain-status: only ask whether an endpoint is drained. observer: also send observations and, only within its scopes, loads. sidecar: only report and ask within its scopes, and add, drain and remove the servers of its fleet.
 	Role Role `json:"role"`
 
-	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
+	// Scopes Limits what an operator or editor can change. Reading is never limited. Without scopes, only the role applies. Write `KIND/NAME`, where the kind is zone (its records), service (a steered name), region (with its availability zones and endpoints) or pool (with its endpoints). `KIND/*` matches all of a kind. `zone/*.example.com` and `service/*.example.com` match names below example.com, but not example.com itself. `region/us-*` and `pool/us-*` match by prefix. `secret/NAME` and `secret/db-*` let the caller use those secrets. From feature level 17, `monitor/NAME` and `monitor/web-*` allow what `meridian service create --check` writes, at no faster rate, unless a pool outside the scopes uses the monitor. A sidecar needs a region or a pool. Its fleet has the token's name, unless it has the scope `fleet/NAME`. The limit is 100 scopes, not counting those for secrets.
 	//
 	// Examples: ["zone/example.com","service/www.example.com"]
 	Scopes Scopes `json:"scopes,omitempty,omitzero"`
@@ -10885,6 +10890,8 @@ type WarningCode struct {
 	// - `owner-changed`: the write replaced or removed an owner.
 	// - `owned-changed`: a document, or a write that names no owner, changed something that has one. The owner may undo that.
 	// - `owned-kept`: objects or endpoints that the write omits were kept, because they have an owner.
+	// - `not-pruned`: a receiver or safety rule that the document omits was kept, because no file has listed it.
+	// - `pages-lost`, `rule-removed`: the change removes the last receiver of pages, or a safety rule. These come first.
 	// - `service-empty`: a service has no endpoint, so its clients get empty answers.
 	// - `names-lost`, `names-reduced`: names stop resolving, or lose an address family or go below a delegation.
 	// - `dangling-records`: records are left pointing at nothing.
@@ -11678,6 +11685,9 @@ type PutConfigParams struct {
 
 	// XOverride A comma-separated list of safety rules to override. Requires the admin role. List exactly the rules that the write breaks. Recorded in the audit log.
 	XOverride XOverride `json:"X-Override,omitempty,omitzero"`
+
+	// XDocument `file`, the default, or `copy` for an edited copy of the current configuration. A copy also deletes what a file leaves with the warning `not-pruned`, and does not end that protection for the objects that it lists.
+	XDocument string `json:"X-Document,omitempty,omitzero"`
 }
 
 // CreateControlParams defines parameters for CreateControl.
@@ -14135,6 +14145,8 @@ type ClientInterface interface {
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -14148,6 +14160,8 @@ type ClientInterface interface {
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -17370,6 +17384,8 @@ func (c *Client) GetConfig(ctx context.Context, reqEditors ...RequestEditorFn) (
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -17393,6 +17409,8 @@ func (c *Client) PutConfigWithBody(ctx context.Context, params *PutConfigParams,
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -24282,6 +24300,15 @@ func NewPutConfigRequestWithBody(server string, params *PutConfigParams, content
 		}
 
 		setOptionalHeader(req, "X-Override", headerParam3)
+
+		var headerParam4 string
+
+		headerParam4, err = runtime.StyleParamWithOptions("simple", false, "X-Document", params.XDocument, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationHeader, Type: "string", Format: ""})
+		if err != nil {
+			return nil, err
+		}
+
+		setOptionalHeader(req, "X-Document", headerParam4)
 
 	}
 

@@ -1682,6 +1682,8 @@ type ClientWithResponsesInterface interface {
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -1695,6 +1697,8 @@ type ClientWithResponsesInterface interface {
 	// Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 	// With `dryRun=true`, returns the plan and changes nothing.
 	// Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+	// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+	// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 	// Example:
 	// `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 	//
@@ -17891,6 +17895,8 @@ func (c *ClientWithResponses) GetConfigWithResponse(ctx context.Context, reqEdit
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //
@@ -17910,6 +17916,8 @@ func (c *ClientWithResponses) PutConfigWithBodyWithResponse(ctx context.Context,
 // Accepts up to 32 MiB of JSON or YAML, parsed strictly.
 // With `dryRun=true`, returns the plan and changes nothing.
 // Objects that have an owner, and pools with endpoints that have one, stay even without `merge` (warning `owned-kept`).
+// So does a receiver or safety rule that was created at its own path with `If-None-Match: *`, as by `meridian notify add` and `meridian init`,
+// until a document lists it or it gets an owner (warning `not-pruned`, from feature level 17).
 // Example:
 // `curl -H "Authorization: Bearer $MERIDIAN_TOKEN" -H 'Content-Type: application/yaml' --data-binary @meridian.yaml -X PUT 'http://127.0.0.1:8080/api/v1/config?dryRun=true'`
 //

@@ -1883,6 +1883,25 @@ func (siw *ServerInterfaceWrapper) PutConfig(c *gin.Context) {
 
 	}
 
+	// ------------- Optional header parameter "X-Document" -------------
+	if valueList, found := headers[http.CanonicalHeaderKey("X-Document")]; found {
+		var XDocument string
+		n := len(valueList)
+		if n != 1 {
+			siw.ErrorHandler(c, fmt.Errorf("Expected one value for X-Document, got %d", n), http.StatusBadRequest)
+			return
+		}
+
+		err = runtime.BindStyledParameterWithOptions("simple", "X-Document", valueList[0], &XDocument, runtime.BindStyledParameterOptions{ParamLocation: runtime.ParamLocationHeader, Explode: false, Required: false, Type: "string", Format: ""})
+		if err != nil {
+			siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter X-Document: %w", err), http.StatusBadRequest)
+			return
+		}
+
+		params.XDocument = XDocument
+
+	}
+
 	for _, middleware := range siw.HandlerMiddlewares {
 		middleware(c)
 		if c.IsAborted() {

@@ -6,7 +6,7 @@
 //
 //	gen -optional-headers api.gen.go
 //
-// rewrites the generated client to omit X-Reason and X-Override if they are empty.
+// rewrites the generated client to omit X-Reason, X-Override and X-Document if they are empty.
 package main
 
 import (
@@ -27,13 +27,13 @@ func main() {
 	}
 }
 
-// makeHeadersOptional rewrites the generated client in file to set X-Reason and X-Override through setOptionalHeader.
+// makeHeadersOptional rewrites the generated client in file to set X-Reason, X-Override and X-Document through setOptionalHeader.
 func makeHeadersOptional(file string) {
 	code, err := os.ReadFile(file)
 	if err != nil {
 		log.Fatal(err)
 	}
-	set := regexp.MustCompile(`req\.Header\.Set\(("X-Reason"|"X-Override"),`)
+	set := regexp.MustCompile(`req\.Header\.Set\(("X-Reason"|"X-Override"|"X-Document"),`)
 	if err := os.WriteFile(file, set.ReplaceAll(code, []byte("setOptionalHeader(req, $1,")), 0o644); err != nil {
 		log.Fatal(err)
 	}
