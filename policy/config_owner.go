@@ -157,7 +157,7 @@ func sameEndpoints(a, b []Endpoint) bool {
 }
 
 // WithOwned returns the configuration that results if doc replaces that of s: the objects of doc in their order, as
-// Inherit returns them, then the other objects of s that have an owner or an endpoint with one.
+// Inherit returns them, then the other objects of s that have an owner or an endpoint with one, or are in s.Unpruned.
 func (s *State) WithOwned(doc *Config) *Config {
 	whole := new(Config)
 	for _, k := range ObjectKinds {
@@ -171,7 +171,7 @@ func (s *State) WithOwned(doc *Config) *Config {
 			if listed[name] {
 				continue
 			}
-			if object, _, _ := k.Get(s, name); len(k.OwnersIn(object)) > 0 {
+			if object, _, _ := k.Get(s, name); len(k.OwnersIn(object)) > 0 || s.Unpruned.Has(k.ID+"/"+name) {
 				k.Add(whole, object)
 			}
 		}

@@ -143,6 +143,10 @@ type State struct {
 
 	EntryPoints *cowtree.Tree[EntryPoint] // by HostEntry or ZoneEntry and the name; empty below feature.Bypasses
 
+	// Unpruned holds the IDs of the receivers and safety rules that a command has made and no file has written. An ID
+	// outlasts its object, which an undo may bring back. It is empty below feature.Unpruned.
+	Unpruned *cowtree.Tree[bool]
+
 	NameLosses *cowtree.Tree[NameLoss] // oldest first; empty below feature.KeepNames
 
 	FailingReceivers *cowtree.Tree[string] // by receiver: why its last delivery failed; empty below feature.Receipts

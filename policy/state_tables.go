@@ -86,6 +86,7 @@ var Tables = func() (list []Table) {
 		table[auditlog.Record]{'=', 69, func(s *State) **cowtree.Tree[auditlog.Record] { return &s.AuditKept }},
 		table[string]{'!', 70, func(s *State) **cowtree.Tree[string] { return &s.FailingReceivers }},
 		table[EntryPoint]{'>', 75, func(s *State) **cowtree.Tree[EntryPoint] { return &s.EntryPoints }},
+		table[bool]{'<', 76, func(s *State) **cowtree.Tree[bool] { return &s.Unpruned }},
 	)
 }()
 

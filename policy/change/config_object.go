@@ -82,6 +82,7 @@ func (b PutObject) apply(tx *txn) error {
 		tx.outcome.Revision = rev
 	}
 
+	tx.preventPruning(kind, name)
 	return tx.checkEmptied(before, b.Force || b.Exact)
 }
 

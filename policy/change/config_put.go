@@ -22,6 +22,8 @@ type PutConfig struct {
 	// Exact stores the objects as they are given, without keeping owners or what has one. An undo needs that. From
 	// feature.Owners.
 	Exact bool `json:"exact,omitempty"`
+	// Copy says that the document is an edited copy of the configuration, and not a file. See [policy.State.Unpruned].
+	Copy bool `json:"copy,omitempty"`
 	RecordOptions
 }
 
@@ -88,11 +90,15 @@ func (tx *txn) finishConfig(before *policy.State, changed int, force bool) error
 // revision.
 func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) (int, error) {
 	changed, before := 0, kind.Len(tx.State)
+	isFile := isDocument && !b.Exact && !b.Copy
 	keep := map[string]bool{}
 	for n, given := range kind.In(&b.Config) {
 		v := given
 		if !b.Exact {
 			v = kind.Inherit(tx.State, n, given)
+		}
+		if isFile || kind.OwnerOf(v) != nil {
+			tx.allowPruning(kind, n)
 		}
 
 		if kind.Create(tx.State, n, v, tx.nextRevision()) {
@@ -137,6 +143,9 @@ func (tx *txn) putObjects(kind policy.ObjectKind, b PutConfig, isDocument bool) 
 
 	if !b.Exact {
 		gone = tx.withoutOwned(kind, gone)
+	}
+	if isFile {
+		gone = tx.withoutUnpruned(kind, gone)
 	}
 	if err := checkDeleteLimit(len(gone), before, kind.Name, b.Force); err != nil {
 		return 0, err

@@ -128,6 +128,7 @@ func (b Restore) apply(tx *txn) error {
 		tx.restoreEntryPoints(from)
 	}
 
+	tx.restoreUnpruned(from)
 	tx.pauseSchedules(from)
 	tx.restoreFormerAddresses(from)
 	tx.mergeSerials(from, from.Cluster.ID != tx.Cluster.ID)

@@ -340,6 +340,7 @@ func TestEveryTableIsBackedUp(t *testing.T) {
 	zones.Stops.Set("m1", policy.Stop{Node: "ns1", Shutdown: &sampleShutdown})
 	zones.FailingReceivers.Set("ops", "refused")
 	zones.EntryPoints.Set(wwwHost, leadsHere)
+	zones.Unpruned.Set("notification/pager", true)
 	zones.Undrains.Set("region/us", 1)
 	zones.FormerAddresses.Set("192.0.2.53", policy.FormerAddress{Kind: policy.FormerKept})
 	leave := strings.Fields(`IDs Removed Stops Staged Requests RequestLog Latencies Loads Sources Retractions NameLosses Undrains Registrants EmptiedDrains Sheds Weights Signals Handovers Sessions Notified Incidents Drafts

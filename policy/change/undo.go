@@ -277,6 +277,7 @@ func configParts(s, target *policy.State, force bool) []Part {
 		}
 	}
 
+	copied := s.Unpruned.Len() > 0 // only then does it matter
 	switch configRev := s.ConfigRevision; {
 	case count == 0:
 		return nil
@@ -285,9 +286,9 @@ func configParts(s, target *policy.State, force bool) []Part {
 	case count == 1:
 		return []Part{{IfMatch: &rev, Body: DeleteObject{Object: deleted, Force: force, Exact: exact}}}
 	case deleted == "":
-		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: put, Merge: true, Force: force, Exact: exact}}}
+		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: put, Merge: true, Force: force, Exact: exact, Copy: copied}}}
 	default:
-		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: *target.Config(), Force: force, Exact: exact}}}
+		return []Part{{IfMatch: &configRev, Body: PutConfig{Config: *target.Config(), Force: force, Exact: exact, Copy: copied}}}
 	}
 }
 

@@ -21,6 +21,9 @@ const (
 	OwnerChanged    = "owner-changed"    // a write took an object or endpoint from its owner
 	OwnedChanged    = "owned-changed"    // a write that names no owner changed something that has one
 	OwnedKept       = "owned-kept"       // objects or endpoints that a write omits were kept, because they have an owner
+	NotPruned       = "not-pruned"       // an object that a document omits was kept, because no file has written it
+	PagesLost       = "pages-lost"       // a change removes the last receiver of pages
+	RuleRemoved     = "rule-removed"     // a change removes a safety rule
 
 	EndpointDrained = "endpoint-drained" // a control on its name or address keeps clients from an endpoint that was written
 	ControlStays    = "control-stays"    // a control has lost its last endpoint, and does not end by itself

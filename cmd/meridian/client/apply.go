@@ -26,6 +26,7 @@ type applyOptions struct {
 	records      recordFlags
 	revision     uint64
 	hasRevision  bool // --if-revision was passed
+	copied       bool // the document is an edited copy of the configuration, and not a file
 	rewritten    bool // the file held a single object, from which read made a document
 }
 
@@ -41,7 +42,11 @@ func (o *applyOptions) addFlags(c *cobra.Command) {
 
 // params returns the parameters that the dry run and the write share.
 func (o *applyOptions) params() *api.PutConfigParams {
-	return &api.PutConfigParams{Merge: !o.prune, Force: o.force, ReplaceRecords: trueOrNil(o.records.replace), KeepRecords: trueOrNil(o.records.keep)}
+	params := &api.PutConfigParams{Merge: !o.prune, Force: o.force, ReplaceRecords: trueOrNil(o.records.replace), KeepRecords: trueOrNil(o.records.keep)}
+	if o.copied {
+		params.XDocument = "copy"
+	}
+	return params
 }
 
 // plan sends the document as a dry run and returns the changes that it would make. The response carries the revision
@@ -69,8 +74,9 @@ func applyCommand(g *cli.GlobalFlags) *cobra.Command {
 
 Objects are matched by name. An object in the document replaces the existing one. Other
 objects are kept, unless you pass --prune, which asks before deleting them. Objects and
-endpoints that have an owner, such as terraform, are never pruned. The file may also hold
-a single object, as meridian get KIND NAME -o yaml prints it.
+endpoints that have an owner, such as terraform, are never pruned. Nor is what notify add
+and init have made, until a file has listed it. The file may also hold a single object, as
+meridian get KIND NAME -o yaml prints it.
 
 A service cannot share its name with a CNAME, or with records of a type that it answers.
 --replace-records deletes those in the same revision, so the name never stops resolving.
@@ -158,7 +164,7 @@ func (o *applyOptions) applyDocument(
 	}
 
 	if impact := cli.DeletionSummary(plan); o.prune && impact != "" {
-		if err := cli.Confirm(cmd, yes, "This deletes "+impact+"."); err != nil {
+		if err := cli.Confirm(cmd, yes, cli.ProtectionWarnings(plan)+"This deletes "+impact+"."); err != nil {
 			return err
 		}
 	}

@@ -28,7 +28,7 @@ func objectKindIDs() (list []string) {
 
 func deleteCommand(g *cli.GlobalFlags) *cobra.Command {
 	var dryRun, yes bool
-	o := &applyOptions{prune: true, hasRevision: true}
+	o := &applyOptions{prune: true, hasRevision: true, copied: true}
 	kinds := objectKindIDs()
 	c := &cobra.Command{
 		Use:   "delete KIND/NAME...",

@@ -106,7 +106,8 @@ func addKeepNames(ctx context.Context, cfg *node.Config) error {
 		return nil
 	}
 
-	_, err = decode[struct{}](conn.PutSafetyRule(ctx, keepNames.Name, nil, keepNames))
+	createOnly := &api.PutSafetyRuleParams{IfMatch: `"0"`} // which also makes apply --prune keep it
+	_, err = decode[struct{}](conn.PutSafetyRule(ctx, keepNames.Name, createOnly, keepNames))
 	return err
 }
 

@@ -227,7 +227,7 @@ func (r *newReceiver) store(ctx context.Context, conn *cli.Connection) (result a
 		}
 	}
 
-	createOnly := &api.PutNotificationParams{IfMatch: `"0"`}
+	createOnly := &api.PutNotificationParams{IfMatch: `"0"`} // which also makes apply --prune keep it
 	res, err := cli.ReadResponse(conn.PutNotificationWithBody(ctx, r.Name, createOnly, "application/json", bytes.NewReader(body)))
 	if result, _, err = cli.Decode[api.WriteResult](res, err); err != nil {
 		if cli.IsErrorKind(err, "unsafe") {

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -63,6 +64,13 @@ func DeletionSummary(plan api.ConfigResult) string {
 		text += "; " + strings.Join(other.Others, "; ")
 	}
 	return text + ". Answers change for " + ShortList(moved)
+}
+
+// ProtectionWarnings returns a plan's warnings of lost pages and safety rules, as lines that begin a confirmation prompt.
+func ProtectionWarnings(plan api.ConfigResult) string {
+	var lines strings.Builder
+	PrintWarnings(&lines, slices.Concat(WarningsWithCode(message.PagesLost, plan), WarningsWithCode(message.RuleRemoved, plan)))
+	return lines.String()
 }
 
 // geolocationSwitchText explains the shares in the plan of a switch, which are larger than most operators expect.
