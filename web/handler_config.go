@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/gin-gonic/gin"
 
@@ -24,9 +25,9 @@ func (s *server) writeConfig(c *gin.Context, state *policy.State) {
 		return
 	}
 
-	format := document.JSON
-	if media == mediaYAML {
-		format = document.YAML
+	format := document.YAML
+	if media != mediaYAML {
+		format, state = document.JSON, readableBy(c.Request, state)
 	}
 
 	text, err := document.Encode(state.Config(), format)
@@ -57,6 +58,9 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 	}
 
 	var ch change.Change
+	if err == nil && !slices.Contains([]string{"", "file", "copy"}, params.XDocument) {
+		err = apierr.Errorf(badRequest, "X-Document must be file or copy, not %q", params.XDocument)
+	}
 	if err == nil {
 		ch, err = s.newChange(c, params.IfMatch, params.IdempotencyKey, sha256Sum(data))
 	}
@@ -65,7 +69,13 @@ func (s *server) PutConfig(c *gin.Context, params api.PutConfigParams) {
 		return
 	}
 
-	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, RecordOptions: change.RecordOptions{
+	copied := params.XDocument == "copy"
+	if isLegacyDeletion(c.Request, params, doc, data) {
+		copied = true
+		restoreOff(doc, s.cfg.Node.State())
+	}
+
+	ch.Body = change.PutConfig{Config: *doc, Merge: params.Merge, Force: params.Force, Copy: copied, RecordOptions: change.RecordOptions{
 		ReplaceRecords: params.ReplaceRecords != nil && *params.ReplaceRecords,
 		KeepRecords:    params.KeepRecords != nil && *params.KeepRecords,
 	}}
@@ -123,6 +133,11 @@ func (s *server) snapshotWarnings(c *gin.Context) []string {
 // planConfig responds with a preview of a configuration change, without proposing it.
 func (s *server) planConfig(c *gin.Context, ch change.Change, doc *policy.Config, merge bool, data []byte) {
 	state := s.cfg.Node.State()
+	if err := change.CheckProposal(state, ch.Body); err != nil {
+		s.writeError(c, err)
+		return
+	}
+
 	next, out, err := s.dryRunOn(state, ch)
 	if err != nil {
 		s.writeError(c, locateProblems(err, data, doc, state, merge))

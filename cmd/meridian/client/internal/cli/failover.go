@@ -209,7 +209,7 @@ func (f *failoverTransport) setHeaders(req *http.Request) {
 	if f.token != "" {
 		req.Header.Set("Authorization", "Bearer "+f.token)
 	}
-	req.Header.Set("User-Agent", "meridian")
+	req.Header.Set("User-Agent", "meridian-cli") // nodes take "meridian" for 0.7.0 or earlier
 	if f.local {
 		localadmin.ClaimUser(req.Header)
 	}
