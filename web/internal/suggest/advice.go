@@ -5,59 +5,22 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 // maxAdvice is how many monitors get a line of their own.
 const maxAdvice = 20
 
-// FailoverNotes says how long each monitor that a change creates takes to fail over.
+// FailoverNotes says how long each monitor that a change creates takes to fail over, and what it could gain.
 func FailoverNotes(before, after *policy.State) (list []string) {
 	for _, name := range after.Monitors.Touched(before.Monitors) {
 		if o := after.Monitors.Ref(name); o != nil && o.Spec.Signal == nil && !before.Monitors.Has(name) {
-			list = append(list, failoverNote(o.Spec))
+			list = append(list, o.Spec.Advice().String())
 		}
 	}
 	return shorten(list, "%d more monitors are new; meridian describe monitor/NAME shows their times")
-}
-
-// failoverNote gives a monitor's detection time, and the recommended settings that would shorten it.
-func failoverNote(m monitor.Monitor) string {
-	text := fmt.Sprintf("monitor %s takes up to %s to fail over new connections, plus the TTL", m.Name, detectionTime(m).Brief())
-	best := Monitor().WithDefaults()
-
-	var keys []string
-	lower := func(key string, field *units.Duration, now, to units.Duration) {
-		if now > to {
-			*field = to
-			keys = append(keys, key+": "+to.Brief())
-		}
-	}
-
-	faster := m
-	lower("interval", &faster.Interval, m.WithDefaults().Interval, best.Interval)
-	lower("timeout", &faster.Timeout, m.Timeout, best.Timeout)
-	if now := faster.WithDefaults(); now.Fall > 1 || now.Confirm > now.Interval {
-		lower("confirm", &faster.Confirm, now.FailureSpacing(), best.Confirm)
-	}
-	if m.Fall > best.Fall {
-		faster.Fall = best.Fall
-		keys = append(keys, fmt.Sprint("fall: ", best.Fall))
-	}
-
-	if detectionTime(faster) >= detectionTime(m) {
-		return text
-	}
-	return fmt.Sprintf("%s; {%s} would make that %s", text, strings.Join(keys, ", "), detectionTime(faster).Brief())
-}
-
-func detectionTime(m monitor.Monitor) units.Duration {
-	m = m.WithDefaults()
-	return m.DetectionTime(1)
 }
 
 // CertificateWarnings warns of monitors that a change makes verify certificates against IP addresses. Few certificates

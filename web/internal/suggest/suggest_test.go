@@ -18,20 +18,6 @@ func parseMonitor(t *testing.T, text string) (m monitor.Monitor) {
 	return m
 }
 
-func TestFailoverNote(t *testing.T) {
-	for settings, want := range map[string]string{
-		`{}`:                               "35s to fail over new connections, plus the TTL; {interval: 5s, confirm: 1s} would make that 11s",
-		`{"interval":"1s"}`:                "3.5s to fail over new connections, plus the TTL",
-		`{"interval":"5s","confirm":"1s"}`: "11s to fail over new connections, plus the TTL",
-		`{"fall":1}`:                       "{interval: 5s} would make that 7.5s",
-		`{"timeout":"9s","fall":5}`:        "{interval: 5s, timeout: 2.5s, confirm: 1s, fall: 3} would make that 11s",
-	} {
-		if got := failoverNote(parseMonitor(t, settings)); !strings.HasSuffix(got, want) {
-			t.Errorf("%s: got %q, want it to end in %q", settings, got, want)
-		}
-	}
-}
-
 func TestMissingNameKey(t *testing.T) {
 	for settings, want := range map[string]string{
 		`{"https":{}}`: "host", `{"grpc":{"tls":true}}`: "host", `{"tls":{}}`: "sni", `{"postgres":{}}`: "sni",
