@@ -15,7 +15,8 @@ import (
 // but not example.com itself. For regions and pools, "us-*" matches a prefix.
 //
 // From feature.Grants, "secret/db" lets the caller use that secret in the objects that its other scopes cover. "fleet/web"
-// is only for RoleSidecar; see [Scopes.Fleet].
+// is only for RoleSidecar; see [Scopes.Fleet]. From feature.MonitorScopes, "monitor/web" and "monitor/web-*" cover monitors
+// that a URL can describe, and that no pool outside the scopes uses.
 type Scopes []string
 
 // MaxScopes is the maximum number of scopes of one caller, not counting those for secrets.
@@ -62,7 +63,7 @@ type scope struct {
 	matchAll bool
 	name     dnszone.Name // for zones and services
 	below    bool         // matches the names below name, but not name itself
-	label    string       // for regions, pools and secrets
+	label    string       // for regions, pools, monitors and secrets
 	prefix   bool         // label is a prefix
 }
 
@@ -84,7 +85,7 @@ func parseScope(level int, text string) (s scope, err error) {
 		if s.name, err = dnszone.ParseName(rest); err != nil || rest == "" || strings.Contains(rest, "*") {
 			return s, apierr.Errorf(apierr.Invalid, "scope %q does not name a %s; use %s/www.example.com, %s/*.example.com for its subdomains, or %s/*", text, kind, kind, kind, kind)
 		}
-	case kind == "region" || kind == "pool" || (kind == "secret" && level >= feature.Grants):
+	case kind == "region" || kind == "pool" || (kind == "secret" && level >= feature.Grants) || (kind == "monitor" && level >= feature.MonitorScopes):
 		if s.matchAll {
 			return s, nil
 		}
@@ -92,6 +93,8 @@ func parseScope(level int, text string) (s scope, err error) {
 		if err := apierr.CheckLabel(s.label); err != nil {
 			return s, apierr.Errorf(apierr.Invalid, "scope %q does not name a %s: %v; use %s/NAME, %s/PREFIX*, or %s/*", text, kind, err, kind, kind, kind)
 		}
+	case level >= feature.MonitorScopes:
+		return s, apierr.Errorf(apierr.Invalid, "%q is not a scope; write zone/NAME, service/NAME, region/NAME, pool/NAME, monitor/NAME or secret/NAME", text)
 	case level >= feature.Grants:
 		return s, apierr.Errorf(apierr.Invalid, "%q is not a scope; write zone/NAME, service/NAME, region/NAME, pool/NAME or secret/NAME", text)
 	default:
@@ -152,6 +155,28 @@ func (l Scopes) Allow(s *State, object string) bool {
 	}
 
 	return l.matches(kind, name)
+}
+
+// NamesFor returns the names that the scopes allow for a new pool or monitor, the best first: the wanted name, then that
+// name after each prefix, and then the names that they spell out.
+func (l Scopes) NamesFor(kind, wanted string) (names []string) {
+	if len(l) == 0 || l.matches(kind, wanted) {
+		names = []string{wanted}
+	}
+
+	var exact []string
+	for _, text := range l {
+		switch s, err := parseScope(feature.Latest, text); {
+		case err != nil || s.kind != kind || s.matchAll:
+		case s.prefix && strings.TrimRight(s.label, "-._") == s.label:
+			names = append(names, s.label+"-"+wanted)
+		case s.prefix:
+			names = append(names, s.label+wanted)
+		default:
+			exact = append(exact, s.label)
+		}
+	}
+	return append(names, exact...)
 }
 
 // matches reports whether any scope in l covers the named object. It ignores malformed scopes.

@@ -54,7 +54,7 @@ func TestScopes(t *testing.T) {
 }
 
 func TestCheckScopes(t *testing.T) {
-	for _, bad := range []string{"", "zone", "zone/", "*", "*/x", "monitor/web", "zone/*example.com", "zone/a.*.com", "zone/*.", "service/**", "region/*east", "pool/a b", "pool/web/a", "region/us*east"} {
+	for _, bad := range []string{"", "zone", "zone/", "*", "*/x", "template/web", "zone/*example.com", "zone/a.*.com", "zone/*.", "service/**", "region/*east", "pool/a b", "pool/web/a", "region/us*east"} {
 		if err := CheckScopesAt(feature.Latest, RoleEditor, Scopes{bad}); apierr.KindOf(err) != apierr.Invalid {
 			t.Errorf("CheckScopesAt(%q) = %v, want an Invalid error", bad, err)
 		}

@@ -480,7 +480,7 @@ func TestOIDCSettingsAreValidated(t *testing.T) {
 		`"secret": "oidc"`:       `"secret": "none"`,
 		`"role": "admin"`:        `"role": "node"`,
 		"boss@example.com":       "boss",
-		`"zone/example.com"`:     `"monitor/web"`,
+		`"zone/example.com"`:     `"template/web"`,
 		`"clientID": "meridian"`: `"clientID": ""`,
 	} {
 		if !strings.Contains(good, old) {

@@ -6,6 +6,7 @@ import (
 	"github.com/gin-gonic/gin"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
@@ -22,7 +23,7 @@ func (s *server) SuggestEdit(c *gin.Context) { writeSuggestion(s, c, suggest.Edi
 func (s *server) SuggestZone(c *gin.Context) { writeSuggestion(s, c, suggest.Zone) }
 
 // SuggestMonitor responds with the recommended settings of a monitor.
-func (s *server) SuggestMonitor(c *gin.Context) { s.writeJSON(c, http.StatusOK, suggest.Monitor()) }
+func (s *server) SuggestMonitor(c *gin.Context) { s.writeJSON(c, http.StatusOK, monitor.Recommended()) }
 
 // writeSuggestion responds with what build makes of the request's body.
 func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.Cluster, In) (Out, error)) {
@@ -43,7 +44,7 @@ func writeSuggestion[In, Out any](s *server, c *gin.Context, build func(suggest.
 
 	state := s.cfg.Node.State()
 	limit := max(1, maxValidatedObjects/(state.IDs.Len()+1))
-	out, err := build(suggest.Cluster{State: state, Snapshot: snap, Members: members, Window: window, MaxChanges: limit}, in)
+	out, err := build(suggest.Cluster{State: state, Snapshot: snap, Members: members, Scopes: callerOf(c).scopes, Window: window, MaxChanges: limit}, in)
 	if err != nil {
 		s.writeError(c, err)
 		return

@@ -59,7 +59,7 @@ var scopedRoutes = map[string]bool{
 	"PUT /zones/:zone/rrsets/:name/:type": true, "DELETE /zones/:zone/rrsets/:name/:type": true,
 	"PUT /regions/:name": true, "DELETE /regions/:name": true, "PUT /pools/:name": true, "DELETE /pools/:name": true,
 	"PUT /pools/:name/endpoints/:endpoint": true, "DELETE /pools/:name/endpoints/:endpoint": true,
-	"PUT /services/:name": true, "DELETE /services/:name": true,
+	"PUT /services/:name": true, "DELETE /services/:name": true, "PUT /monitors/:name": true, "DELETE /monitors/:name": true,
 	"PUT /zones/:zone/dnssec": true, "DELETE /zones/:zone/dnssec": true, "POST /zones/:zone/dnssec/rollovers": true,
 	"POST /controls": true, "DELETE /controls/:id": true, "POST /health/:endpoint/resume": true, "POST /health/:endpoint/probe": true,
 	"PUT /latency": true, "PUT /load": true, "PUT /signals/:name": true, "DELETE /signals/:name": true, "POST /beacons": true,

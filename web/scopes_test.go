@@ -80,6 +80,8 @@ func TestScopesOnEveryRoute(t *testing.T) {
 		"PUT /regions/:name":                      {"/regions/us-east", `{"name":"us-east","provider":"gcp"}`},
 		"DELETE /regions/:name":                   {"/regions/us-east", ""},
 		"PUT /pools/:name":                        {"/pools/web-eu", `{"name":"web-eu","region":"eu-central","endpoints":[{"name":"a","address":"198.51.100.9"}]}`},
+		"PUT /monitors/:name":                     {"/monitors/api", `{"name":"api","tcp":{"port":1}}`},
+		"DELETE /monitors/:name":                  {"/monitors/web", ""},
 		"DELETE /pools/:name":                     {"/pools/web-eu", ""},
 		"PUT /pools/:name/endpoints/:endpoint":    {"/pools/web-eu/endpoints/c", `{"name":"c","address":"198.51.100.9"}`},
 		"DELETE /pools/:name/endpoints/:endpoint": {"/pools/web-eu/endpoints/a", ""},
@@ -141,7 +143,7 @@ func TestScopesOnEveryRoute(t *testing.T) {
 // TestScopesAllowCoveredWrites checks that a caller has its role's permissions within its scopes, and that scopes do
 // not limit reads.
 func TestScopesAllowCoveredWrites(t *testing.T) {
-	s := newScopedServer(t, "zone/example.com", "service/www.example.com", "region/us-east")
+	s := newScopedServer(t, "zone/example.com", "service/www.example.com", "region/us-east", "monitor/*")
 	for _, c := range []struct {
 		method, path, body string
 		want               int
@@ -156,6 +158,10 @@ func TestScopesAllowCoveredWrites(t *testing.T) {
 		{"POST", "/controls", `{"target":"pool/web-us-east","action":"drain","reason":"x"}`, 403},
 		{"POST", "/health/web-us-east%2Fa/probe", `{}`, 200},
 		{"POST", "/health/web-eu%2Fa/probe", `{}`, 403},
+		{"PUT", "/monitors/api", `{"name":"api","tcp":{"port":1}}`, 201},
+		{"PUT", "/monitors/api", `{"name":"api","tcp":{"port":1},"interval":"1s"}`, 403},
+		{"DELETE", "/monitors/api", "", 200},
+		{"PUT", "/monitors/web", `{"name":"web","tcp":{"port":1}}`, 403},
 		{"GET", "/pools/web-eu", "", 200},
 		{"GET", "/explain?name=www.example.com", "", 200},
 		{"GET", "/tokens", "", 403},
@@ -169,7 +175,7 @@ func TestScopesAllowCoveredWrites(t *testing.T) {
 		`{"name":"a","role":"editor","scopes":["zone/example.com"]}`: 201,
 		`{"name":"b","role":"editor","scopes":[]}`:                   422,
 		`{"name":"c","role":"admin","scopes":["zone/example.com"]}`:  422,
-		`{"name":"d","role":"editor","scopes":["monitor/web"]}`:      422,
+		`{"name":"d","role":"editor","scopes":["template/web"]}`:     422,
 	} {
 		if w := callAs(s, webtest.Token, "POST", "/tokens", body); w.Code != want {
 			t.Errorf("%s: %d, want %d: %s", body, w.Code, want, w.Body)

@@ -170,6 +170,9 @@ func (tx *txn) applyChecked(b Body) error {
 	if err := tx.applyScoped(b); err != nil {
 		return err
 	}
+	if err := tx.checkScopedMonitors(before); err != nil {
+		return err
+	}
 	if err := tx.syncSecondaries(before); err != nil {
 		return err
 	}

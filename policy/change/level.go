@@ -88,6 +88,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleSidecar {
 		what, level = "the role "+t.Role, feature.Sidecars
 	}
+	if scope := grantedScope(b, "monitor"); scope != "" {
+		what, level = scope, feature.MonitorScopes
+	}
 	if r, ok := bodyValue(b).(Restore); ok && r.SkipAccess {
 		what, level = "leaving out tokens and users on a new cluster", feature.AgentTokens
 	}

@@ -224,20 +224,7 @@ func grantUsedSecrets(s *policy.State) (changed bool) {
 // needsGrants describes the part of a body that needs feature.Grants, or returns "". Older nodes can propose most
 // of these too, and Apply must reject them as those nodes do, so this is not part of requiredLevel.
 func needsGrants(b Body) string {
-	var scopes policy.Scopes
 	switch b := b.(type) {
-	case PutToken:
-		scopes = b.Scopes
-	case PutUser:
-		scopes = b.Scopes
-	case UpdateUser:
-		scopes = b.Scopes
-	case PutOIDC:
-		if b.OIDC != nil {
-			for _, r := range b.OIDC.Roles {
-				scopes = append(scopes, r.Limits...)
-			}
-		}
 	case PutSecret:
 		if b.Binding != nil {
 			return "binding a secret"
@@ -259,8 +246,28 @@ func needsGrants(b Body) string {
 			}
 		}
 	}
+	return grantedScope(b, "secret")
+}
 
-	if i := slices.IndexFunc(scopes, policy.IsSecretScope); i >= 0 {
+// grantedScope describes the first scope of a kind that a body gives to somebody, or returns "".
+func grantedScope(b Body, kind string) string {
+	var scopes policy.Scopes
+	switch b := b.(type) {
+	case PutToken:
+		scopes = b.Scopes
+	case PutUser:
+		scopes = b.Scopes
+	case UpdateUser:
+		scopes = b.Scopes
+	case PutOIDC:
+		if b.OIDC != nil {
+			for _, r := range b.OIDC.Roles {
+				scopes = append(scopes, r.Limits...)
+			}
+		}
+	}
+
+	if i := slices.IndexFunc(scopes, func(scope string) bool { return strings.HasPrefix(scope, kind+"/") }); i >= 0 {
 		return "the scope " + scopes[i]
 	}
 	return ""

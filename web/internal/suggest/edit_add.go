@@ -171,7 +171,7 @@ func (ed *editor) addPool(svc *policy.Service, s *site) {
 		stem = labelOf(svc.Owners()[0])
 	}
 
-	name := freeName(stem+"-"+s.region, func(name string) bool { return ed.next.Pools.Has(name) || ed.isTarget("pool/"+name) })
+	name := ed.nameFor("pool", stem+"-"+s.region, s.region, func(name string) bool { return ed.next.Pools.Has(name) || ed.isTarget("pool/"+name) })
 	ed.users[name] = []string{svc.ID()}
 	ed.addEndpoints(&policy.Pool{Name: name, Region: s.region, Monitor: first.Monitor, Monitors: first.Monitors}, s, models)
 

@@ -48,7 +48,7 @@ func (ed *editor) updateTTL(svc *policy.Service, ttl units.Seconds) {
 
 // updateChecks makes the pools of the services check the outline's URL.
 func (ed *editor) updateChecks() {
-	wanted, _, err := parseCheck(ed.outline.Check)
+	wanted, _, err := monitor.ForURL(ed.outline.Check)
 	if err != nil {
 		ed.problems.Add("/check", "%v", err)
 		return
@@ -107,7 +107,7 @@ func (ed *editor) updateMonitor(svc *policy.Service, name string, m monitor.Moni
 		}
 	}
 
-	m.Name, m.Owner = freeName(labelOf(svc.Owners()[0]), ed.next.Monitors.Has), nil
+	m.Name, m.Owner = ed.nameFor("monitor", labelOf(svc.Owners()[0]), "", ed.next.Monitors.Has), nil
 	ed.put("monitor", &m)
 	if name != "" {
 		ed.note("Monitor %s stays as it is for pool %s. %s gets a copy, %s, whose probes start afresh.", name, brief(others), svc.ID(), m.Name)

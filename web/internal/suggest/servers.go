@@ -3,7 +3,6 @@ package suggest
 import (
 	"fmt"
 	"net/netip"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -41,15 +40,6 @@ func (s *site) count(isOfFamily func(netip.Addr) bool) (n int) {
 // lacksFamily reports whether the site has no IPv4 or no IPv6 address.
 func (s *site) lacksFamily() bool {
 	return s.count(netip.Addr.Is4) == 0 || s.count(netip.Addr.Is6) == 0
-}
-
-// hostnamePattern rejects a last label that begins with a digit, which is a mistyped address.
-var hostnamePattern = regexp.MustCompile(`^([\w-]+\.)*[a-z][\w-]*$`)
-
-// parseHostname is stricter than [dnszone.ParseName], which would take a URL for a name.
-func parseHostname(text string) (dnszone.Name, bool) {
-	name, err := dnszone.ParseName(strings.TrimSpace(text))
-	return name, err == nil && hostnamePattern.MatchString(name.String())
 }
 
 // parseAddress parses an IP address that a server can have.
@@ -134,7 +124,7 @@ func parseServer(text string) (policy.Endpoint, error) {
 	if strings.Contains(text, "+") {
 		return parseJoined(text)
 	}
-	if name, ok := parseHostname(text); ok && name.Labels() > 1 {
+	if name, ok := dnszone.ParseHostname(text); ok && name.Labels() > 1 {
 		return policy.Endpoint{Hostname: name}, nil
 	}
 

@@ -25,11 +25,18 @@ import (
 // serviceTTL is the recommended TTL in seconds. Some resolvers ignore a shorter one.
 const serviceTTL = 30
 
+// recommendedService returns the recommended settings of a service. [monitor.Recommended] has those of its monitor.
+func recommendedService() policy.Service {
+	return policy.Service{TTL: &policy.TTL{Max: serviceTTL, Min: serviceTTL}, LastResort: &policy.LastResort{Mode: policy.ResortResponsive}}
+}
+
 // Cluster is what suggestions are based on.
 type Cluster struct {
 	State    *policy.State
 	Snapshot *snapshot.Snapshot           // locates addresses
 	Members  func() []policy.MemberStatus // with their DNS addresses; called only for a new zone
+
+	Scopes policy.Scopes // the caller's, within which new objects are named
 
 	Window func(policy.WindowQuery) policy.Window // may be nil
 
@@ -57,7 +64,7 @@ func Service(c Cluster, in api.ServiceOutline) (*ServiceSuggestion, error) {
 	b.out.Warnings = []string{}
 
 	name := b.serviceName()
-	m, host, err := parseCheck(in.Check)
+	m, host, err := monitor.ForURL(in.Check)
 	if err != nil {
 		b.problems.Add("/check", "%v", err)
 	}
@@ -102,7 +109,7 @@ func (b *builder) warn(format string, args ...any) {
 // serviceName parses the service's name, and checks that no other service has it.
 func (b *builder) serviceName() dnszone.Name {
 	name, err := dnszone.ParseName(strings.TrimSpace(b.in.Name))
-	if err != nil || name.Labels() < 2 || !hostnamePattern.MatchString(strings.TrimPrefix(name.String(), "*.")) {
+	if _, ok := dnszone.ParseHostname(strings.TrimPrefix(name.String(), "*.")); err != nil || !ok || name.Labels() < 2 {
 		b.problems.Add("/name", "%q is not a full hostname; write it like www.gtm.example.com", b.in.Name)
 		return ""
 	}
@@ -123,7 +130,7 @@ func (b *builder) ensureZone(name dnszone.Name) dnszone.Name {
 
 	if b.in.Zone != "" {
 		var ok bool
-		if apex, ok = parseHostname(b.in.Zone); !ok || !name.Under(apex) {
+		if apex, ok = dnszone.ParseHostname(b.in.Zone); !ok || !name.Under(apex) {
 			b.problems.Add("/zone", "%q is not a zone that could contain %s", b.in.Zone, name)
 			return ""
 		}
@@ -153,7 +160,12 @@ func (b *builder) ensureZone(name dnszone.Name) dnszone.Name {
 // addObjects adds the monitor, a pool for each site, and the service.
 func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites []*site) {
 	doc := &b.out.Document
-	m.Name = freeName(labelOf(name), b.State.Monitors.Has)
+	stem := labelOf(name)
+	m.Name = b.nameFor("monitor", stem, "", b.State.Monitors.Has)
+	if m.Name == freeName(stem, b.State.Monitors.Has) { // the pools take its number, but not what only its scope needs
+		stem = m.Name
+	}
+
 	doc.Monitors = []monitor.Monitor{m}
 	b.create(map[string]any{"monitor": m})
 
@@ -164,8 +176,13 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 	var branches []policy.Branch
 	flattens := false
 	for _, s := range sites {
+		region := ""
+		if len(sites) > 1 {
+			region = s.region
+		}
+
 		pool := policy.Pool{
-			Name: freeName(m.Name+"-"+s.region, poolExists), Region: s.region, Monitor: m.Name, Endpoints: s.endpoints,
+			Name: b.nameFor("pool", stem+"-"+s.region, region, poolExists), Region: s.region, Monitor: m.Name, Endpoints: s.endpoints,
 		}
 		for i, e := range pool.Endpoints {
 			if e.Hostname != "" && name == apex { // an apex cannot be a CNAME
@@ -180,7 +197,8 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		branches = append(branches, policy.Branch{Steering: policy.Steering{Pool: pool.Name}, Place: s.branchPlace})
 	}
 
-	svc := policy.Service{Name: name, TTL: &policy.TTL{Max: serviceTTL, Min: serviceTTL}}
+	svc := recommendedService()
+	svc.Name = name
 	switch {
 	case len(branches) == 1:
 		svc.Steer = branches[0].Steering
@@ -190,8 +208,8 @@ func (b *builder) addObjects(name, apex dnszone.Name, m monitor.Monitor, sites [
 		svc.Steer.Nearest = branches
 	}
 
-	if b.State.Feature >= feature.Responsive {
-		svc.LastResort = &policy.LastResort{Mode: policy.ResortResponsive}
+	if b.State.Feature < feature.Responsive {
+		svc.LastResort = nil
 	}
 
 	// By default, regions with both families would take all clients from the others. A hostname can gain or lose a family.
@@ -244,20 +262,4 @@ func (b *builder) describeFailover(m *monitor.Monitor, sites []*site) {
 	b.note("A failover takes up to about %s for new connections: %s to detect the failure, and %s for cached answers to expire.",
 		(detection + ttl).Brief(), detection.Brief(), ttl.Brief())
 	b.note("Open connections stay on a failed server until one side closes them; %s.", seePrepare)
-}
-
-// labelOf returns the stem for the names of a service's monitor and pools.
-func labelOf(service dnszone.Name) string {
-	label, _, _ := strings.Cut(strings.TrimLeft(service.String(), "*._-"), ".")
-	return cmp.Or(label, "web")
-}
-
-// freeName returns stem, with a number if that is needed to make it unique.
-func freeName(stem string, taken func(string) bool) string {
-	stem = stem[:min(len(stem), 56)] // a name has at most 63 characters
-	name := stem
-	for n := 2; taken(name); n++ {
-		name = fmt.Sprintf("%s-%d", stem, n)
-	}
-	return name
 }

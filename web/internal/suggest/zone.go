@@ -34,7 +34,7 @@ func Zone(c Cluster, in api.ZoneOutline) (*api.ZoneSuggestion, error) {
 }
 
 func buildZone(c Cluster, in api.ZoneOutline) (_ *api.ZoneSuggestion, p apierr.Problems) {
-	apex, ok := parseHostname(in.Name)
+	apex, ok := dnszone.ParseHostname(in.Name)
 	if !ok {
 		p.Add("/name", "%q is not the name of a zone; write it like gtm.example.com", in.Name)
 		return nil, p
@@ -78,7 +78,7 @@ var mailboxPattern = regexp.MustCompile(`^[\w.+-]+$`)
 // parseContact converts an e-mail address to the name that stands for it in an SOA record (RFC 1035, section 8).
 func parseContact(text string) (dnszone.Name, bool) {
 	mailbox, rest, _ := strings.Cut(text, "@")
-	domain, ok := parseHostname(rest)
+	domain, ok := dnszone.ParseHostname(rest)
 	if !ok || !mailboxPattern.MatchString(mailbox) {
 		return "", false
 	}
@@ -101,7 +101,7 @@ func parseNameservers(apex dnszone.Name, items []string, p *apierr.Problems) (li
 			host = strings.TrimSpace(host) + "." + apex.String()
 		}
 
-		name, nameOK := parseHostname(host)
+		name, nameOK := dnszone.ParseHostname(host)
 		address, addressOK := parseAddress(rest)
 		switch {
 		case !nameOK || hasAddress != addressOK:
@@ -147,7 +147,7 @@ func nodeNameservers(apex dnszone.Name, members []policy.MemberStatus, p *apierr
 		if a, ok := parseAddress(host); ok {
 			items = append(items, labels[i]+"="+host)
 			public = a.IsGlobalUnicast() && !policy.IsPrivateAddress(a)
-		} else if name, ok := parseHostname(host); ok && !name.Under(apex) {
+		} else if name, ok := dnszone.ParseHostname(host); ok && !name.Under(apex) {
 			items = append(items, name.FQDN())
 			public = isPublic(name)
 		} else {

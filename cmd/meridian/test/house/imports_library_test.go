@@ -42,7 +42,7 @@ var libraryImports = importRules{
 	"policy/internal/renames":   {"policy"},
 	"policy/zonefile":           {"policy"},
 	"policy/edition":            {"policy", "policy/health", "policy/steer", "policy/zonefile"},
-	"policy/document":           {"policy", "policy/zonefile"}, // an endpoint's records are text that zonefile reads
+	"policy/document":           {"policy", "policy/internal/jsonform", "policy/zonefile"}, // an endpoint's records are text that zonefile reads
 	"policy/backup":             {"policy", "policy/dnskey"},
 	"policy/dnskey":             {"policy"},
 	"policy/keyfile":            {"policy", "policy/dnskey", "policy/zonefile"},

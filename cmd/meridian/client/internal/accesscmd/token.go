@@ -54,6 +54,10 @@ pool/NAME (including its endpoints). Wildcards match a whole kind (pool/*), a pr
 attach that secret to a pool or a switchover, or to change where it is sent, but not to use
 it as a ca or pin.
 
+monitor/NAME allows what service create --check writes, at no faster rate, unless a pool
+outside the scopes uses the monitor. With service/ and pool/ scopes, that is enough for
+service create in existing regions and an existing zone.
+
 A sidecar needs a region or a pool. With pool/NAME it can also register there, for which it
 needs the secrets that the pool's monitors send. It changes only the servers of its fleet,
 which has the token's name. To take over another token's fleet, add fleet/NAME.`,
