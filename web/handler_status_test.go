@@ -27,6 +27,7 @@ func newStatusRig(t *testing.T) *rig {
 	r.call("PUT", "/config", webtest.Document, "Content-Type", "application/yaml").wantStatus(200)
 	r.merge("notifications: [{name: pager, webhook: {url: 'https://pager.example.net/'}}]")
 	r.merge("safetyRules: [{name: keep-names, maxRemoved: 20%}]")
+	r.merge(strings.Replace(avoidUnreliable, "20%", "off", 1))
 	for _, check := range []string{"web-eu/a@web", "web-us-east/a@web", "web-us-east/b@web"} {
 		r.node.SetVerdict(check, policy.Up)
 	}
@@ -452,7 +453,7 @@ func problemsOfKind(report api.StatusReport, kind string) (list []string) {
 
 // databaseWriters makes web-us-east a database, and www.example.com the service for its writers.
 const databaseWriters = `
-monitors: [{name: db, redis: {port: 6379, role: observe}}]
+monitors: [{name: db, redis: {port: 6379, role: observe}, confirm: off}]
 pools:
   - {name: web-us-east, region: us-east, monitor: db, endpoints: [{name: a, address: 192.0.2.11}, {name: b, address: 192.0.2.12}]}
 services: [{name: www.example.com, steer: {pool: web-us-east, role: primary}}]

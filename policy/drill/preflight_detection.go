@@ -4,6 +4,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -18,20 +19,49 @@ func checkDetection(s *policy.State, p *policy.DrillPlan, add func(name, result 
 		add(checkMonitors, policy.CheckWarn, message.Coded("no-monitor", "no monitor checks %s, so a real failure there would go unnoticed", Abridge(ids)))
 	}
 
-	monitor, longest := detectionTime(s, p)
+	slowest, longest := detectionTime(s, p)
 	total := longest + minRecoveryTime(s, p)
 	switch {
 	case longest == 0 || s.Feature < feature.Failover:
 	case current && p.RTO > 0 && total > p.RTO:
 		add(CheckDetection, policy.CheckWarn, message.Coded("detection-too-slow",
 			"recovery from a real failure could take %s, which is over the target of %s: monitor %s needs up to %s to detect it",
-			total.Brief(), p.RTO.Brief(), monitor, longest.Brief()))
+			total.Brief(), p.RTO.Brief(), slowest, longest.Brief()))
 	case len(p.OutageTargets()) > 0:
 		add(CheckDetection, policy.CheckOK, message.Coded("detection-included",
-			"monitor %s needs up to %s to detect the outage, which counts towards the recovery time", monitor, longest.Brief()))
+			"monitor %s needs up to %s to detect the outage, which counts towards the recovery time", slowest, longest.Brief()))
 	default:
-		add(CheckDetection, policy.CheckOK, message.Coded("detection", "recovery from a real failure would take up to %s longer than in this drill, because monitor %s must first detect the failure", longest.Brief(), monitor))
+		add(CheckDetection, policy.CheckOK, message.Coded("detection", "recovery from a real failure would take up to %s longer than in this drill, because monitor %s must first detect the failure", longest.Brief(), slowest))
 	}
+}
+
+// SettingsChecks returns the advice on the monitors of the plan's endpoints, if there is any. Only the leader runs it, so
+// that the advice can change without a feature level.
+func SettingsChecks(s *policy.State, p *policy.DrillPlan) []policy.DrillCheck {
+	text := monitor.Reminder(affectedMonitors(s, p))
+	if text == "" {
+		return nil
+	}
+	return []policy.DrillCheck{{Name: CheckSettings, Result: policy.CheckWarn, Text: text}}
+}
+
+// affectedMonitors returns the monitors of the plan's endpoints, in the order of their first use.
+func affectedMonitors(s *policy.State, p *policy.DrillPlan) (list []*monitor.Monitor) {
+	affected, seen := affectedEndpoints(s, p), map[string]bool{}
+	for v := range allEndpoints(s) {
+		if !affected[v.id()] {
+			continue
+		}
+
+		names, _ := v.pool.MonitorsOf(v.e).Names()
+		for _, name := range names {
+			if o := s.Monitors.Ref(name); o != nil && !seen[name] {
+				seen[name] = true
+				list = append(list, &o.Spec)
+			}
+		}
+	}
+	return list
 }
 
 // unmonitored returns the IDs of the plan's endpoints that have no monitor.
@@ -47,22 +77,11 @@ func unmonitored(s *policy.State, p *policy.DrillPlan) (ids []string) {
 
 // detectionTime returns the slowest monitor of the plan's endpoints, and its detection time. The time is 0 if none of
 // them is probed.
-func detectionTime(s *policy.State, p *policy.DrillPlan) (monitor string, longest units.Duration) {
-	affected := affectedEndpoints(s, p)
-	for v := range allEndpoints(s) {
-		if !affected[v.id()] {
-			continue
-		}
-
-		names, _ := v.pool.MonitorsOf(v.e).Names()
-		for _, name := range names {
-			if o, ok := s.Monitors.Get(name); ok {
-				if m := o.Spec.WithDefaults(); m.DetectionTime(1) > longest {
-					monitor, longest = name, m.DetectionTime(1)
-				}
-			}
+func detectionTime(s *policy.State, p *policy.DrillPlan) (slowest string, longest units.Duration) {
+	for _, spec := range affectedMonitors(s, p) {
+		if m := spec.WithDefaults(); m.DetectionTime(1) > longest {
+			slowest, longest = m.Name, m.DetectionTime(1)
 		}
 	}
-
-	return monitor, longest
+	return slowest, longest
 }

@@ -27,6 +27,7 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, r *pol
 	}
 
 	list = append(list, env.checkBypasses(ctx, s, r)...)
+	list = append(list, drill.SettingsChecks(s, plan)...)
 	list = append(list, env.forecastCapacity(ctx, s, plan))
 	return append(list, env.CheckClients(s, r)...)
 }
