@@ -23,6 +23,7 @@ import (
 func externalDNSCommand(g *cli.GlobalFlags) *cobra.Command {
 	var listen, health string
 	var zones, shared, removable []string
+	var createMonitors bool
 	c := &cobra.Command{
 		Use:   "externaldns",
 		Short: "Run a webhook provider for Kubernetes ExternalDNS",
@@ -33,6 +34,7 @@ Hostnames become plain records. To steer one, annotate its Service or Ingress wi
 external-dns.kubernetes.io/webhook-pool, and optionally webhook-weight,
 webhook-region and webhook-monitor. Its addresses then become endpoints of that pool.
 A hostname cannot add endpoints to a pool that answers for others, except a --shared-pool.
+With --create-monitors, webhook-check takes a URL, as service create --check does.
 
 Before version 0.22, ExternalDNS reads the prefix external-dns.alpha.kubernetes.io/ instead.
 With the wrong prefix it would remove your names, so the provider keeps a steered name that
@@ -55,6 +57,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 			}
 
 			provider.SharePools(cli.TrimEach(shared))
+			provider.CreateMonitors(createMonitors)
 			provider.AllowRemoval(cli.TrimEach(removable))
 			group, ctx := errgroup.WithContext(cmd.Context())
 			group.Go(func() error { return serveHTTP(ctx, "--listen", listen, provider.Handler(), log) })
@@ -72,6 +75,7 @@ The webhook protocol has no authentication: whoever reaches --listen acts with y
 	c.Flags().StringVar(&health, "health-listen", "", "another address that only answers health probes")
 	c.Flags().StringSliceVar(&zones, "zone", nil, "zone to manage; repeat for more (default: all)")
 	c.Flags().StringSliceVar(&shared, "shared-pool", nil, "pool to which any hostname may add endpoints; repeat for more")
+	c.Flags().BoolVar(&createMonitors, "create-monitors", false, "make a monitor from the URL in each webhook-check annotation")
 	c.Flags().StringSliceVar(&removable, "allow-removal", nil, "name that ExternalDNS may remove even if that looks like an accident, or * for all; repeat for more")
 	return c
 }

@@ -23,17 +23,20 @@ type kubeCluster struct {
 	*webhookFixture
 	log   bytes.Buffer
 	owned map[string]bool // by the key of records
+
+	token           string
+	createsMonitors bool
 }
 
 func newKubeCluster(w *webhookFixture) *kubeCluster {
-	k := &kubeCluster{webhookFixture: &webhookFixture{t: w.t, node: w.node, addr: w.addr}, owned: map[string]bool{}}
+	k := &kubeCluster{webhookFixture: &webhookFixture{t: w.t, node: w.node, addr: w.addr}, owned: map[string]bool{}, token: webtest.Token}
 	k.restart()
 	return k
 }
 
 // restart replaces the provider.
 func (k *kubeCluster) restart() {
-	conn, err := (&cli.GlobalFlags{Addr: k.addr, Token: webtest.Token, Output: "table"}).Connect()
+	conn, err := (&cli.GlobalFlags{Addr: k.addr, Token: k.token, Output: "table"}).Connect()
 	if err != nil {
 		k.t.Fatal(err)
 	}
@@ -43,6 +46,8 @@ func (k *kubeCluster) restart() {
 	if err != nil {
 		k.t.Fatal(err)
 	}
+
+	provider.CreateMonitors(k.createsMonitors)
 	k.handler = provider.Handler()
 }
 

@@ -2,6 +2,7 @@ package externaldns
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 )
@@ -24,10 +25,12 @@ func annotationOf(property string) string { return strings.Replace(property, "/"
 
 // checkProperties returns a warning about the properties that the provider cannot follow, or "". flawed reports that
 // the record could then get clients that it is not meant to have.
-func (r *record) checkProperties() (warning string, flawed bool) {
-	routed := slices.ContainsFunc(steeringProperties, func(name string) bool { return name != monitorProperty && r.property(name) != "" })
-
+func (m *mirror) checkProperties(r record) (warning string, flawed bool) {
 	var mistakes []string
+	if text := m.checkMistake(r); text != "" {
+		mistakes, flawed = []string{text}, true
+	}
+
 	for _, p := range r.Properties {
 		if strings.HasPrefix(p.Name, propertyPrefix) && !slices.Contains(steeringProperties, p.Name) {
 			mistakes = append(mistakes, fmt.Sprintf("the annotation %.80s is unknown; remove it, or write one of %s", annotationOf(p.Name), knownAnnotations()))
@@ -37,7 +40,7 @@ func (r *record) checkProperties() (warning string, flawed bool) {
 		for _, f := range foreignRouting {
 			if strings.HasPrefix(p.Name, f.prefix) && r.property(f.own) == "" {
 				mistakes = append(mistakes, fmt.Sprintf("the annotation %.80s is for another provider, and has no effect; use %s", annotationOf(p.Name), annotationOf(f.own)))
-				flawed = flawed || !routed
+				flawed = flawed || !r.routed()
 			}
 		}
 	}
@@ -51,6 +54,39 @@ func (r *record) checkProperties() (warning string, flawed bool) {
 		mistakes = append(mistakes, "until then, a new record is not published, and a published one keeps its steering and follows its addresses")
 	}
 	return normalizeName(r.Name) + ": " + strings.Join(mistakes, "; "), flawed
+}
+
+// routed reports whether a record has an annotation that says which clients it gets.
+func (r *record) routed() bool {
+	hasOwnPool := r.steered() && r.property(poolProperty) != defaultPool(normalizeName(r.Name), r.Set)
+	return hasOwnPool || r.property(weightProperty)+r.property(regionProperty)+r.property(priorityProperty) != ""
+}
+
+// unroutedWarnings warns of the wanted names that have several set identifiers, and no routing annotation on any. That is
+// all that ExternalDNS 0.21 and later pass on of records that were written for Route 53.
+func (m *mirror) unroutedWarnings(wanted []record) (warnings []string) {
+	byName := map[string][]record{}
+	for _, r := range wanted {
+		if r.steered() {
+			byName[r.Name] = append(byName[r.Name], r)
+		}
+	}
+
+	for _, name := range slices.Sorted(maps.Keys(byName)) {
+		all := byName[name]
+		for _, old := range steeredRecords(name, m.members[name]) { // those of other clusters
+			if !slices.ContainsFunc(byName[name], func(r record) bool { return r.Set == old.Set }) {
+				all = append(all, old)
+			}
+		}
+
+		several := slices.ContainsFunc(all, func(r record) bool { return r.Set != all[0].Set })
+		if several && !slices.ContainsFunc(all, func(r record) bool { return r.routed() }) && m.ownsService(name) {
+			warnings = append(warnings, name+": each set-identifier gets an equal share of the clients, because none has a routing annotation, "+
+				"and aws- annotations such as aws-weight and aws-failover have no effect; add webhook-weight, webhook-priority or webhook-region")
+		}
+	}
+	return warnings
 }
 
 // knownAnnotations lists the steering annotations for messages.

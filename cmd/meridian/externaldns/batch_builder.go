@@ -9,6 +9,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -42,13 +43,19 @@ type batchBuilder struct {
 	pools   map[string]*policy.Pool
 	steered map[string]bool // names whose members changed
 
+	monitors map[string]monitor.Monitor // those to create
+
 	intent   planIntent
 	warnings []string
 }
 
 // batchFor turns the changes of some names into one atomic write.
 func (m *mirror) batchFor(changes []*nameChange, in planIntent) (batch, error) {
-	b := &batchBuilder{m, map[rrsetKey]*api.RRset{}, map[string]*policy.Pool{}, map[string]bool{}, in, nil}
+	b := &batchBuilder{
+		mirror: m, intent: in, rrsets: map[rrsetKey]*api.RRset{}, pools: map[string]*policy.Pool{}, steered: map[string]bool{},
+		monitors: map[string]monitor.Monitor{},
+	}
+
 	for _, c := range changes {
 		if c.outdated {
 			b.steered[c.name] = true
@@ -135,7 +142,8 @@ func (b *batchBuilder) zoneItems(deleted bool) (items []batchItem) {
 	return items
 }
 
-// configItems returns the batch items that write the changed pools and services, and then delete those left empty.
+// configItems returns the batch items that write the changed pools and services with their new monitors, and then delete
+// what is left empty or unused.
 func (b *batchBuilder) configItems() []batchItem {
 	if len(b.steered) == 0 {
 		return nil
@@ -188,6 +196,12 @@ func (b *batchBuilder) configItems() []batchItem {
 		}
 	}
 
+	for _, name := range slices.Sorted(maps.Keys(b.monitors)) {
+		put.Document.Monitors = append(put.Document.Monitors, b.monitors[name])
+	}
+	for _, name := range b.abandonedMonitors(pools) {
+		drop("monitor/" + name)
+	}
 	return items
 }
 

@@ -9,10 +9,11 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// mirror is a copy of the cluster's zones, pools and services.
+// mirror is a copy of the cluster's zones, monitors, pools and services.
 type mirror struct {
 	cluster     Cluster
 	zoneFilter  []string      // zones to manage; empty for all
@@ -20,11 +21,14 @@ type mirror struct {
 	scopes      policy.Scopes // scopes of the provider's token
 	owner       *string       // for what the provider creates; nil until the cluster has feature.Owners
 
+	createsMonitors bool // records may have webhook-check
+
 	revision       uint64
 	laterRevisions []uint64                 // revisions at which records were read while their zone was changing
 	zones          map[string]*mirroredZone // nil for a zone that is not managed
 	configRevision uint64
 	pools          map[string]*policy.Pool
+	monitors       map[string]*monitor.Monitor
 	services       map[string]*policy.Service // by each of their names
 	members        map[string][]member
 	config         *policy.Config
@@ -158,6 +162,11 @@ func (m *mirror) refreshConfig(ctx context.Context) error {
 
 	for i := range config.Pools {
 		m.pools[config.Pools[i].Name] = &config.Pools[i]
+	}
+
+	m.monitors = map[string]*monitor.Monitor{}
+	for i := range config.Monitors {
+		m.monitors[config.Monitors[i].Name] = &config.Monitors[i]
 	}
 
 	for i := range config.Services {

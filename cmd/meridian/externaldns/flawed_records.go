@@ -127,8 +127,19 @@ func (m *mirror) inPlaceOf(old, r record) record {
 	out := r
 	out.Set = old.Set
 	out.Properties = nil
-	if old.steered() {
-		for _, name := range steeringProperties {
+	if !old.steered() {
+		return m.adjusted(out)
+	}
+
+	monitored := old // it decides both properties, because they exclude each other
+	if r.property(monitorProperty)+r.property(checkProperty) != "" && m.checkMistake(r) == "" {
+		monitored = r
+	}
+
+	for _, name := range steeringProperties {
+		if name == monitorProperty || name == checkProperty {
+			out.addProperty(name, monitored.property(name))
+		} else {
 			out.addProperty(name, cmp.Or(r.property(name), old.property(name)))
 		}
 	}

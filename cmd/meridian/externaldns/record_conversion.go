@@ -37,11 +37,12 @@ const (
 	weightProperty   = "webhook/weight"
 	regionProperty   = "webhook/region"
 	monitorProperty  = "webhook/monitor"
+	checkProperty    = "webhook/check"
 	priorityProperty = "webhook/priority"
 )
 
 var (
-	steeringProperties = []string{poolProperty, weightProperty, regionProperty, monitorProperty, priorityProperty}
+	steeringProperties = []string{poolProperty, weightProperty, regionProperty, monitorProperty, checkProperty, priorityProperty}
 	steeredTypes       = []string{"A", "AAAA", "CNAME"}
 	// hostTypes end in a host name, which ExternalDNS writes without the final dot.
 	hostTypes    = []string{"CNAME", "MX", "NS", "PTR"}
@@ -106,13 +107,16 @@ func (m *mirror) adjusted(r record) record {
 	}
 
 	if !out.steered() && (out.Set != "" || len(out.Properties) > 0 || m.isApexAlias(r)) {
-		pool := objectName(out.Name + "-" + cmp.Or(out.Set, out.property(regionProperty), "default"))
+		pool := defaultPool(out.Name, cmp.Or(out.Set, out.property(regionProperty), "default"))
 		out.Properties = slices.Insert(out.Properties, 0, property{poolProperty, pool})
 	}
 
 	out.Set = cmp.Or(out.Set, out.property(poolProperty)) // so that clusters with different pools can share a name
 	return out
 }
+
+// defaultPool returns the pool of a record without webhook-pool, given its set identifier or what stands for that.
+func defaultPool(name, set string) string { return objectName(name + "-" + set) }
 
 // normalizeName returns a DNS name in lower case without the final dot.
 func normalizeName(name string) string {

@@ -28,6 +28,7 @@ type claim struct {
 	ownService bool   // the provider created the name's service
 	guest      bool   // the name does not own the pool
 	digest     string // of the service that the provider wrote, if that has reserves; see noteService
+	check      string // the URL from which the endpoint's monitor was made
 }
 
 func (c claim) String() string {
@@ -40,6 +41,9 @@ func (c claim) String() string {
 	}
 	if c.digest != "" {
 		v.Set("digest", c.digest)
+	}
+	if c.check != "" {
+		v.Set("check", c.check)
 	}
 	return v.Encode()
 }
@@ -54,7 +58,7 @@ func (c claim) rank() int {
 func parseClaim(label string) claim {
 	v, _ := url.ParseQuery(label)
 	ttl, _ := strconv.ParseUint(v.Get("ttl"), 10, 32)
-	return claim{v.Get("set"), uint32(ttl), v.Get("priority"), v.Get("service") == "true", v.Has("guest"), v.Get("digest")}
+	return claim{v.Get("set"), uint32(ttl), v.Get("priority"), v.Get("service") == "true", v.Has("guest"), v.Get("digest"), v.Get("check")}
 }
 
 // member is an endpoint that a name has claimed.
@@ -105,7 +109,7 @@ func steeredRecords(name string, members []member) (list []record) {
 				r.addProperty(weightProperty, strconv.Itoa(*m.endpoint.Weight))
 			}
 			r.addProperty(regionProperty, m.endpoint.Region)
-			r.addProperty(monitorProperty, m.endpoint.Monitor)
+			r.addProperty(monitorOf(m))
 			r.addProperty(priorityProperty, m.priority)
 			i, list = len(list), append(list, r)
 		}
@@ -173,8 +177,13 @@ func (b *batchBuilder) addSteered(r record) error {
 		return err
 	}
 
+	monitor, err := b.monitorFor(r)
+	if err != nil {
+		return err
+	}
+
 	for _, target := range r.Targets {
-		want, err := newEndpoint(r, target)
+		want, err := newEndpoint(r, target, monitor)
 		if err != nil {
 			return err
 		}
@@ -203,7 +212,10 @@ func (b *batchBuilder) addSteered(r record) error {
 		}
 
 		pool.Endpoints[i].Owner = b.mirror.owner
-		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{r.Set, r.TTL, r.property(priorityProperty), b.mirror.ownsService(r.Name), guest, ""}.String()
+		pool.Endpoints[i].Labels[claimPrefix+r.Name] = claim{
+			set: r.Set, ttl: r.TTL, priority: r.property(priorityProperty), check: r.property(checkProperty),
+			ownService: b.mirror.ownsService(r.Name), guest: guest,
+		}.String()
 	}
 
 	return nil
@@ -237,8 +249,8 @@ func canShareEndpoint(old, want policy.Endpoint, r record) bool {
 
 // newEndpoint returns the endpoint for one target of a record. It is named after the target, so it keeps its health and
 // drains when its annotations change.
-func newEndpoint(r record, target string) (e policy.Endpoint, err error) {
-	e = policy.Endpoint{Name: objectName(target), Region: r.property(regionProperty), Monitor: r.property(monitorProperty), Labels: map[string]string{}}
+func newEndpoint(r record, target, monitor string) (e policy.Endpoint, err error) {
+	e = policy.Endpoint{Name: objectName(target), Region: r.property(regionProperty), Monitor: monitor, Labels: map[string]string{}}
 	if text := r.property(weightProperty); text != "" {
 		weight, err := strconv.Atoi(text)
 		if err != nil {

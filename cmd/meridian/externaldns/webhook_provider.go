@@ -121,7 +121,7 @@ func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request)
 			continue
 		}
 
-		warning, isFlawed := r.checkProperties()
+		warning, isFlawed := p.mirror.checkProperties(r)
 		if warning != "" {
 			warnings = append(warnings, warning)
 		}
@@ -132,6 +132,7 @@ func (p *Provider) handleAdjustEndpoints(w http.ResponseWriter, r *http.Request)
 		}
 	}
 
+	warnings = append(warnings, p.mirror.unroutedWarnings(adjusted)...)
 	adjusted = append(adjusted, p.flawed.admit(&p.mirror, flawed, adjusted)...)
 	p.guard.noteWanted(adjusted)
 	p.warnOnce(append(warnings, p.updateServices(ctx, adjusted)...))

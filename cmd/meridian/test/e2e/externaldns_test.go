@@ -70,7 +70,7 @@ func startWebhook(t *testing.T, c *harness.Cluster, token string) []string {
 	file, err := harness.Binary()
 	c.Must(err)
 	addr := harness.FreeAddr(t, "127.0.0.1")
-	cmd := exec.Command(file, "externaldns", "--listen", addr, "--addr", c.Nodes[1].APIAddr)
+	cmd := exec.Command(file, "externaldns", "--create-monitors", "--listen", addr, "--addr", c.Nodes[1].APIAddr)
 	cmd.Env, cmd.Stderr = append(os.Environ(), "MERIDIAN_TOKEN="+token), t.Output()
 	c.Must(cmd.Start())
 	t.Cleanup(func() { harness.StopProcess(cmd) })
@@ -101,7 +101,7 @@ func TestE2EExternalDNS(t *testing.T) {
 	}
 	var made struct{ Token, Secret string }
 	c.Must(c.CallAPI(0, http.MethodPost, "/tokens", "application/json",
-		[]byte(`{"name":"external-dns","role":"editor","scopes":["zone/example.com","service/*.example.com","pool/*"]}`), &made))
+		[]byte(`{"name":"external-dns","role":"editor","scopes":["zone/example.com","service/*.example.com","pool/*","monitor/external-dns-*"]}`), &made))
 	webhook := startWebhook(t, c, made.Token)
 
 	c.Must(c.CallAPI(0, http.MethodPost, "/tsig-keys", "application/json", []byte(`{"name":"k8s","grants":["subtree:example.com"]}`), &made))
@@ -144,4 +144,12 @@ func TestE2EExternalDNS(t *testing.T) {
 	answers(app, 1, "192.0.2.1")
 	syncExternalDNS(t, webhook, "us")
 	answers(app, 1)
+
+	t.Log("A URL makes a monitor, which goes with its record.")
+	for _, want := range [][]sourceEndpoint{{wantedAddress(app, "127.0.0.9", "check=http://app.example.com:1/ready?full=1")}, nil} {
+		syncExternalDNS(t, webhook, "eu", want...)
+		if out, _ := c.RunCLI(0, "get", "monitors"); strings.Contains(out, ":1/ready?full=1") != (want != nil) {
+			t.Errorf("with the records %v, the monitors are:\n%s", want, out)
+		}
+	}
 }
