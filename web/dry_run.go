@@ -100,7 +100,8 @@ type changePreview struct {
 	before, after *snapshot.Snapshot
 	diff          stateDiff
 	capacity      *capacity.Forecast
-	lost          []string // the warnings of lost names, which the change's outcome has too
+	unprotected   []message.Text // these come before all other warnings
+	lost          []string       // the warnings of lost names, which the change's outcome has too
 	dangling      []string
 	reduced       []string
 	unsteered     []string // the change's outcome has some of these too
@@ -124,12 +125,25 @@ func (s *server) previewChange(ctx context.Context, state, next *policy.State) (
 
 	p.diff = diffStates(state, next)
 	p.capacity = s.changeForecast(p.Settled, next)
+	p.unprotected = impact.LostProtection(state, next)
 	p.lost, p.dangling = change.LossWarnings(state, next)
 	p.reduced = append(p.after.LossWarnings(p.before), impact.ReducedNames(state, next)...)
 	p.unsteered = p.after.NewUnsteeredWarnings(p.before)
 	p.warnings = slices.Concat(loadWarnings(next, p.capacity), monitorWarnings(state, next), impact.PrivateAnswerWarnings(p.before.State, p.after.State),
 		suggest.CertificateWarnings(state, next), suggest.LeftoverWarnings(state, next), truncationWarnings(p.diff.more, p.More))
 	return p, nil
+}
+
+// warnFirst returns an outcome with more warnings before its own.
+func warnFirst(out policy.Outcome, warnings []message.Text) policy.Outcome {
+	own := out
+	out.Warnings, out.Codes = nil, nil
+	for _, w := range warnings {
+		out.Warn(w)
+	}
+
+	out.AddWarningsFrom(&own)
+	return out
 }
 
 // buildPlan returns the differences, effects on answers and warnings of a change that turns state into next. The
@@ -140,6 +154,7 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 		return planResponse{}, err
 	}
 
+	out = warnFirst(out, p.unprotected)
 	for _, text := range p.reduced {
 		out.Warn(message.Coded(message.NamesReduced, "%s", text))
 	}

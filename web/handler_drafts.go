@@ -218,6 +218,9 @@ func (s *server) addDraftPreview(ctx context.Context, resp *draftResponse, state
 	resp.DependsOn = p.DependsOn
 	resp.Others = p.Others
 	resp.Effects = append(resp.Effects, p.Effects...)
+	for _, w := range p.unprotected {
+		resp.Warnings = append(resp.Warnings, w.String())
+	}
 	resp.Warnings = append(resp.Warnings, slices.Concat(p.lost, p.reduced, p.dangling, p.unsteered, p.warnings, change.OverrideWarnings(state, next), change.ProbeNameWarnings(state, next))...)
 	resp.Warnings = append(resp.Warnings, impact.EmptyAnswerWarnings(state, next)...)
 	resp.Health = compareHealth(p.before, p.after)

@@ -188,12 +188,17 @@ func (s *server) proposeOrAbort(c *gin.Context, ch change.Change) (policy.Outcom
 
 // awaitPublication waits until the reachable nodes serve a committed change, and returns the write's response.
 func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteResult {
-	r := s.newWriteResult(c, out, s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index))
-	if snap, err := s.cfg.Node.Snapshot(); err == nil && servedBefore(c) != nil {
-		r.Warnings = append(r.Warnings, snap.LossWarnings(servedBefore(c))...)
-		r.Warnings = appendNew(r.Warnings, snap.NewUnsteeredWarnings(servedBefore(c)))
-		r.Warnings = append(r.Warnings, impact.PrivateAnswerWarnings(servedBefore(c).State, snap.State)...)
+	settled := s.cfg.Node.Settle(context.WithoutCancel(c.Request.Context()), out.Index)
+	before := servedBefore(c)
+	snap, err := s.cfg.Node.Snapshot()
+	if err != nil || before == nil {
+		return s.newWriteResult(c, out, settled)
 	}
+
+	r := s.newWriteResult(c, warnFirst(out, impact.LostProtection(before.State, snap.State)), settled)
+	r.Warnings = append(r.Warnings, snap.LossWarnings(before)...)
+	r.Warnings = appendNew(r.Warnings, snap.NewUnsteeredWarnings(before))
+	r.Warnings = append(r.Warnings, impact.PrivateAnswerWarnings(before.State, snap.State)...)
 	return r
 }
 

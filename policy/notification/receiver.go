@@ -174,6 +174,22 @@ func (r *Receiver) Wants(n *Notice) bool {
 	return some(o.Events, n.Event) && some(o.Severities, n.Severity) && some(o.Regions, n.Regions...) && some(services, n.Services...)
 }
 
+// GetsPages reports whether the receiver is told of outages, at least of those in some regions or services.
+func (r *Receiver) GetsPages() bool {
+	n := Notice{Severity: Critical}
+	if r.Route != nil {
+		n.Regions = r.Route.Regions
+		for _, name := range r.Route.Services {
+			n.Services = append(n.Services, name.String())
+		}
+	}
+
+	return slices.ContainsFunc([]string{"pool", "region", "service"}, func(event string) bool {
+		n.Event = event
+		return r.Wants(&n)
+	})
+}
+
 // ValidateAt adds to p the mistakes in r at a feature level. at is its JSON pointer, and the keys of regions and owners
 // are the regions and the services' names that its route may refer to.
 func (r *Receiver) ValidateAt(level int, at string, regions map[string]int, owners map[dnszone.Name]string, p *apierr.Problems) {

@@ -96,7 +96,7 @@ func deleteByName(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 		return cli.WithoutPositions(err)
 	}
 
-	plan.Warnings = slices.Concat(owned, plan.Warnings)
+	plan.Warnings = append(plan.Warnings, owned...)
 	if dryRun {
 		done, err := g.PrintStructured(out, planned.Body)
 		if !done && err == nil {
@@ -105,7 +105,7 @@ func deleteByName(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 		return err
 	}
 
-	question := "This deletes " + cmp.Or(cli.DeletionSummary(plan), cli.CountText(len(batch.Changes), "endpoint"))
+	question := cli.ProtectionWarnings(plan) + "This deletes " + cmp.Or(cli.DeletionSummary(plan), cli.CountText(len(batch.Changes), "endpoint"))
 	for _, note := range slices.Concat(owned, cli.WarningsWithCode(message.ServiceEmpty, plan)) {
 		question += "; " + note
 	}
@@ -130,7 +130,7 @@ func deleteByName(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, 
 
 	cli.PrintChangesInFull(out, plan.Changes)
 	fmt.Fprintf(out, "Applied %s as revision %d.\n", cli.ChangeCountText(plan), result.Revision)
-	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, slices.Concat(owned, result.Warnings))
+	g.PrintWriteStatus(out, result.Nodes, result.Unpublished, append(result.Warnings, owned...))
 	cli.PrintUndo(out, "undo", strconv.FormatUint(result.Revision, 10))
 	return nil
 }

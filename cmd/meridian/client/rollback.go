@@ -96,6 +96,9 @@ func (a *revertAction) command(g *cli.GlobalFlags, c *cobra.Command) *cobra.Comm
 // confirm asks before objects are deleted, and on a terminal also before the endpoints of an owner are changed.
 func (a *revertAction) confirm(cmd *cobra.Command, plan api.ConfigResult) error {
 	var question strings.Builder
+	if cli.IsTerminal(cmd.InOrStdin()) || cli.DeletionSummary(plan) != "" {
+		question.WriteString(cli.ProtectionWarnings(plan))
+	}
 	if cli.IsTerminal(cmd.InOrStdin()) {
 		cli.PrintWarnings(&question, cli.WarningsWithCode(message.OwnedChanged, plan))
 	}

@@ -221,7 +221,7 @@ func (r *restoreJob) restore(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.C
 	out := cmd.OutOrStdout()
 	before, saved, empty := r.backUpCurrentState(cmd, conn, plan)
 	if impact := r.confirmationText(plan, cli.IsTerminal(cmd.InOrStdin())); impact != "" && !empty {
-		if err := cli.Confirm(cmd, r.yes, impact); err != nil {
+		if err := cli.Confirm(cmd, r.yes, cli.ProtectionWarnings(plan)+impact); err != nil {
 			return err
 		}
 	}

@@ -1,0 +1,129 @@
+package client
+
+import (
+	"encoding/json"
+	"io"
+	"net/http"
+	"strings"
+	"testing"
+
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/web/webtest"
+)
+
+// startWithPager returns the address of a node that has webtest.Document, and a receiver from notify add.
+func startWithPager(t *testing.T) (*webtest.Node, string) {
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	mustRunLine(t, addr, "notify add webhook pager --url https://pager.example.net/ --no-test", "")
+	return node, addr
+}
+
+func mustRunLine(t *testing.T, addr, line, input string) string {
+	t.Helper()
+	out, code := runLine(t, addr, line, input)
+	if code != 0 {
+		t.Fatalf("%s exits with %d:\n%s", line, code, out)
+	}
+	return out
+}
+
+func TestPruneKeepsThePagerUntilAFileListsIt(t *testing.T) {
+	t.Parallel()
+	node, addr := startWithPager(t)
+	file := mustJSON(t, node.State().Config())
+	mustRunLine(t, addr, "apply -f -", "regions: [{name: spare}]")
+	mustRunLine(t, addr, "delete region/spare --yes", "")
+
+	without := node.State().Config()
+	without.Notifications = nil
+	out := mustRunLine(t, addr, "apply --prune -f -", mustJSON(t, without))
+	if !node.State().Receivers.Has("pager") || !strings.Contains(out, "warning: notification/pager stays") {
+		t.Fatalf("the receiver is gone, or stays silently:\n%s", out)
+	}
+
+	mustRunLine(t, addr, "apply -f -", file)
+	mustRunLine(t, addr, "apply --prune --yes -f -", webtest.Document)
+	if node.State().Receivers.Has("pager") {
+		t.Error("the receiver stays after a file has listed it")
+	}
+}
+
+// callAsLegacyCLI calls /config as version 0.7.0 does, and returns the response's ETag and body.
+func callAsLegacyCLI(t *testing.T, addr, method, etag, body string) (string, []byte) {
+	t.Helper()
+	req, _ := http.NewRequestWithContext(t.Context(), method, addr+"/api/v1/config", strings.NewReader(body))
+	req.Header = http.Header{"Authorization": {"Bearer " + webtest.Token}, "Content-Type": {mediaYAML}, "User-Agent": {"meridian"}, "If-Match": {etag}}
+
+	res, err := http.DefaultClient.Do(req)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer res.Body.Close()
+
+	text, err := io.ReadAll(res.Body)
+	if err != nil || res.StatusCode != http.StatusOK {
+		t.Fatalf("%s: status %d (%v): %s", method, res.StatusCode, err, text)
+	}
+	return res.Header.Get("ETag"), text
+}
+
+func TestDeleteOfEarlierReleases(t *testing.T) {
+	t.Parallel()
+	for ending, isFile := range map[string]bool{"": false, "\n": true} {
+		node, addr := startWithPager(t)
+		mustRunLine(t, addr, "apply -f -", "monitors: [{name: quiet, tcp: {port: 1}, confirm: off}]")
+
+		var config policy.Config
+		etag, text := callAsLegacyCLI(t, addr, http.MethodGet, "", "")
+		if err := json.Unmarshal(text, &config); err != nil || strings.Contains(string(text), `"off"`) {
+			t.Fatalf("0.7.0 cannot read %s (%v)", text, err)
+		}
+
+		config.Notifications = nil
+		callAsLegacyCLI(t, addr, http.MethodPut, etag, mustJSON(t, config)+ending)
+		if stays := node.State().Receivers.Has("pager"); stays != isFile {
+			t.Errorf("ending %q: the receiver stays: %t, want %t", ending, stays, isFile)
+		}
+		if out := mustRunLine(t, addr, "get monitor/quiet -o json", ""); !isFile && !strings.Contains(out, `"off"`) {
+			t.Errorf("the deletion has changed the monitor: %s", out)
+		}
+	}
+}
+
+func TestLostProtectionComesFirst(t *testing.T) {
+	t.Parallel()
+	const pages, rule = "warning: this leaves no receiver of pages", "warning: this removes the safety rule two"
+	const receiver = "notifications: [{name: pager, webhook: {url: 'https://pager.example.net/'}, route: "
+
+	node, addr := startWithPager(t)
+	withoutRule := node.State().Revision
+	mustRunLine(t, addr, "apply -f -", "safetyRules: [{name: two, atLeast: {regions: 2}}]\nregions: [{name: theirs, owner: them}]\n"+receiver+"{}}]")
+	mustRunLine(t, addr, "notify add webhook changes --url https://chat.example.net/ --event config --no-test", "")
+
+	for _, c := range []struct{ line, input, want string }{
+		{"plan --prune -f -", webtest.Document, pages},
+		{"apply --prune -f -", webtest.Document, pages},
+		{"plan -f -", receiver + "{severities: [warning]}}]", pages},
+		{"plan -f -", receiver + "{regions: [us-east]}}]", pages + " except for some regions"},
+		{"delete notification/pager", "", pages},
+		{"delete notification/pager region/theirs --dry-run", "", pages},
+		{"delete region/theirs safety-rule/two", "", rule},
+		{"undo " + mustJSON(t, withoutRule+1), "", rule},
+		{"rollback --dry-run " + mustJSON(t, withoutRule-1), "", pages},
+		{"delete notification/changes --dry-run", "", "No DNS answers change"},
+	} {
+		if out, _ := runLine(t, addr, c.line, c.input); !strings.HasPrefix(strings.TrimPrefix(out, "Error: "), c.want) {
+			t.Errorf("%s does not begin with %q:\n%s", c.line, c.want, out)
+		}
+	}
+
+	var draft struct{ ID string }
+	_ = json.Unmarshal([]byte(mustRunLine(t, addr, "draft create --prune -f - --title prune -o json", webtest.Document)), &draft)
+	for _, line := range []string{"draft show ", "draft publish "} {
+		_, first, _ := strings.Cut(mustRunLine(t, addr, line+draft.ID, ""), "warning: ")
+		if !strings.HasPrefix("warning: "+first, pages) || !strings.Contains(first, rule) {
+			t.Errorf("%s: the warnings are:\n%s", line, first)
+		}
+	}
+}
