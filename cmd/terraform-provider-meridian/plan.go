@@ -73,6 +73,7 @@ func (r *managedResource) ModifyPlan(ctx context.Context, req resource.ModifyPla
 		if name := w.planned.text("provider_name"); r.Name == "region" && name != w.prior.text("provider_name") {
 			r.session.pending.Store(objectKey{regionOfProvider, name}, true)
 		}
+		r.adviseMonitor(w, &res.Diagnostics)
 		r.warnOfHiddenRecords(ctx, w, &res.Diagnostics)
 		r.warnOfDrains(ctx, w, &res.Diagnostics)
 		r.preview(ctx, w, &res.Diagnostics)
@@ -219,8 +220,8 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 		return
 	}
 
-	var result api.ConfigResult
-	err := r.withImportHint(store.send(ctx, r.session, w, true, &result), w)
+	result, err := store.preview(ctx, r.session, w)
+	err = r.withImportHint(err, w)
 	_, refused := errors.AsType[*refusal](err)
 	switch {
 	case err == nil:

@@ -45,6 +45,7 @@ type session struct {
 	baseline  sync.Once
 	drains    drainCheck
 	names     nameLedger
+	receivers plannedReceivers
 }
 
 func newSession() *session { return &session{run: rand.Text()} }
@@ -108,7 +109,7 @@ func (meridianProvider) Configure(_ context.Context, req provider.ConfigureReque
 		})
 	}
 	if len(addresses) == 0 {
-		fail("addresses", `There is no address. Set MERIDIAN_ADDR, or list the nodes in the provider block: addresses = ["https://ns1.example.com:8080"].`)
+		fail("addresses", `There is no address. Set MERIDIAN_ADDR, or list the nodes in the provider block: addresses = ["https://ns1.gtm.example.com"].`)
 	}
 	for _, a := range addresses {
 		a = strings.TrimSpace(a)

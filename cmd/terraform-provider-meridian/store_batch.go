@@ -54,7 +54,11 @@ func (b batchStore) write(ctx context.Context, s *session, w *write) error {
 	deadline := time.Now().Add(s.timeout)
 	for round := 0; ; round++ {
 		var result api.ChangesResult
-		err := b.send(ctx, s, w, false, &result)
+		items, err := b.items(ctx, s, w)
+		if err == nil {
+			err = b.send(ctx, s, w, items, false, &result)
+		}
+
 		switch {
 		case w.deletes() && refusedAs(err, "not-found"):
 			return nil
@@ -77,14 +81,9 @@ func (b batchStore) items(ctx context.Context, s *session, w *write) ([]any, err
 	return []any{item}, err
 }
 
-// send applies or previews a write once, and decodes the result.
-func (b batchStore) send(ctx context.Context, s *session, w *write, preview bool, result any) error {
+// send applies or previews the batch for a write once, and decodes the result.
+func (b batchStore) send(ctx context.Context, s *session, w *write, items []any, preview bool, result any) error {
 	s.baseline.Do(func() { s.ignoreExistingWarnings(ctx) })
-	items, err := b.items(ctx, s, w)
-	if err != nil {
-		return err
-	}
-
 	body, err := json.Marshal(tfconfig.Object{"changes": items})
 	if err != nil {
 		return err

@@ -9,10 +9,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -27,13 +25,6 @@ var long = os.Getenv("MERIDIAN_TERRAFORM") != ""
 
 // program is the command under test: tofu, unless `make terraform TF=terraform` asks for the other.
 var program = cmp.Or(os.Getenv("MERIDIAN_TF"), "tofu")
-
-// mirror builds the provider, and returns the local mirror that holds it.
-var mirror = sync.OnceValues(func() (string, error) {
-	dir := filepath.Join(harness.Root, "bin", "test", "terraform")
-	file := filepath.Join(dir, tfconfig.Source, "0.0.1", runtime.GOOS+"_"+runtime.GOARCH, "terraform-provider-meridian")
-	return dir, harness.Build("./cmd/terraform-provider-meridian", file)
-})
 
 // startCluster starts a cluster without any configuration, in ns unless that is nil. It skips the test without tofu.
 func startCluster(t *testing.T, nodes int, ns *harness.Namespace) *harness.Cluster {
@@ -80,7 +71,7 @@ type stack struct {
 func newStack(t *testing.T, c *harness.Cluster) *stack {
 	t.Helper()
 	harness.RequireProgram(t, program)
-	plugins, err := mirror()
+	plugins, err := harness.ProviderMirror()
 	if err != nil {
 		t.Fatal(err)
 	}

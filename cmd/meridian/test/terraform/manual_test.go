@@ -43,11 +43,12 @@ func TestTwoRegionService(t *testing.T) {
 	const us, eu = "192.0.2.10", "198.51.100.10"
 	c := startCluster(t, 3, nil)
 	s := newStack(t, c)
-	s.write(manualExample(t, "required_providers") + manualExample(t, "meridian_nameservers") + `
+	s.write(manualExample(t, "required_providers") + manualExample(t, `resource "meridian_zone"`) + manualExample(t, "meridian_nameservers") + `
 output "data" {
   value = "${join(",", data.meridian_nameservers.main.names)} ${data.meridian_ds_records.main.state} ${data.meridian_health.us.endpoints[0].name}"
 }`)
-	contains(t, s.apply(), "8 added", "!would refuse", "ns1.example.net,ns2.example.net,ns3.example.net unsigned a")
+	s.edit(`name = "gtm.example.com"`, "name = meridian_zone.main.id") // TestProductionPage has that zone
+	contains(t, s.apply(), "8 added", "!would refuse", "!recommended", "ns1.example.net,ns2.example.net,ns3.example.net unsigned a")
 	s.planIsEmpty()
 	awaitAnswer(t, c, 0, us)
 	awaitAnswer(t, c, 1, eu)
@@ -76,7 +77,7 @@ output "data" {
 	call(c, http.MethodDelete, "/safety-rules/two", "")
 
 	t.Log("One apply removes a region, and renames the monitor that is in use.")
-	s.edit(`name     = "web"`, `name = "https"`)
+	s.edit(`name             = "web"`, `name = "https"`)
 	contains(t, s.apply(), "1 added, 2 changed, 3 destroyed")
 	awaitAnswer(t, c, 1, us)
 
