@@ -30,9 +30,11 @@ resource "meridian_provider" "aws" {
 }
 
 resource "meridian_monitor" "web" {
-  name     = "web"
-  https    = { host = "{service}", path = "/healthz" }
-  interval = "5s"
+  name             = "web"
+  https            = { host = "www.example.com", path = "/healthz" }
+  interval         = "5s"
+  confirm          = "1s"
+  max_failure_rate = "20%"
 
   lifecycle {
     create_before_destroy = true
@@ -73,9 +75,10 @@ resource "meridian_template" "nearest" {
 }
 
 resource "meridian_service" "www" {
-  name  = "www.${meridian_zone.main.id}"
-  ttl   = 30
-  steer = { template = meridian_template.nearest.id }
+  name        = "www.${meridian_zone.main.id}"
+  ttl         = 30
+  last_resort = "responsive"
+  steer       = { template = meridian_template.nearest.id }
 }
 
 resource "meridian_place" "office" {

@@ -65,7 +65,7 @@ func referencePages(t *testing.T) map[string]string {
 	}
 
 	index := newPage("Meridian Provider", schemas.Provider, nil, tfconfig.Preamble+
-		"\nprovider \"meridian\" {\n  addresses = [\"https://ns1.example.com:8080\", \"https://ns2.example.com:8080\"]\n}\n")
+		"\nprovider \"meridian\" {\n  addresses = [\"https://ns1.gtm.example.com\", \"https://ns2.gtm.example.com\"]\n}\n")
 	pages := map[string]string{"docs/index.md": index}
 
 	for _, r := range tfconfig.Resources() {

@@ -3,7 +3,7 @@ regions:
   - {name: eu-central, place: {iata: FRA}, provider: gcp}
   - {name: ap-southeast, place: {iata: SIN}, provider: azure}
 monitors:
-  - {name: web, http: {port: 8080, path: /healthz}, interval: 5s, timeout: 2s, fall: 3, rise: 2}
+  - {name: web, http: {port: 8080, path: /healthz}, interval: 5s, confirm: 1s, maxFailureRate: 20%}
 pools:
   - {name: web-us, region: us-east, monitor: web, endpoints: [{name: a, address: 192.0.2.10}, {name: b, address: 192.0.2.11}]}
   - {name: web-eu, region: eu-central, monitor: web, endpoints: [{name: a, address: 198.51.100.10}]}
@@ -11,6 +11,7 @@ pools:
 services:
   - name: www.example.com
     ttl: 30
+    lastResort: responsive
     steer:
       nearest:
         - {pool: web-us}

@@ -116,7 +116,7 @@ export default {
       await f.view('YAML')
       const yaml = s.field(page, 'YAML or JSON')
       await yaml.fill((await yaml.inputValue()).replace('    steer:', '    answers: 999 # too many\n    steer:'))
-      await s.sees(f.button('Line 3, column 14'))
+      await s.sees(f.button('Line 4, column 14'))
       await s.look(page, 'yaml')
       await f.view('Form')
       await f.error('Servers per answer', /999/)

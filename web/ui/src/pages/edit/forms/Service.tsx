@@ -61,9 +61,14 @@ const options: Spec[] = [
   },
 ]
 
+/** What `meridian service create` writes. A test in Go compares the two. */
+const recommendedService = { ttl: 30, lastResort: 'responsive' }
+
 /** A service that fails over between two pools. In an empty cluster it brings the pools and a monitor along. */
 export function newService(config: Json, recommended: Json): Json {
-  const doc: Json = { services: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }
+  const doc: Json = {
+    services: [{ name: '', ...recommendedService, steer: { failover: [{ pool: '' }, { pool: '' }] } }],
+  }
   if (listOf(config.pools).length > 0) return doc
   if (listOf(config.monitors).length === 0) doc.monitors = [recommended]
   return [0, 1].reduce(
