@@ -43,7 +43,7 @@ func TestDocsCommands(t *testing.T) {
 		if strings.HasPrefix(filepath.Base(file), "terraform") { // resource types look like metrics
 			continue
 		}
-		for _, name := range metricPattern.FindAllString(text, -1) {
+		for _, name := range metricPattern.FindAllString(hclBlock.ReplaceAllString(text, ""), -1) {
 			if !strings.Contains(shown, "# TYPE "+name+" ") && !declared[name] {
 				t.Errorf("%s: there is no metric %s", file, name)
 			}
@@ -55,6 +55,9 @@ func TestDocsCommands(t *testing.T) {
 		}
 	}
 }
+
+// hclBlock matches an example for Terraform.
+var hclBlock = regexp.MustCompile("(?ms)^```hcl\n.*?^```")
 
 // gameDayPage gets a cluster of its own, because the services of other pages would keep its TTL windows open for long.
 const gameDayPage = "quickstart.md"

@@ -12,7 +12,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -25,6 +24,9 @@ import (
 const (
 	providerAddr = "203.0.113.2"
 	resolverAddr = "203.0.113.3"
+	usServer     = "192.0.2.10"
+	euServer     = "198.51.100.10"
+	pagerHost    = "events.pagerduty.com" // the test's resolver leads it to pagerAddr
 	pagerAddr    = "203.0.113.4"
 	pagerKey     = "0123456789abcdef0123456789abcdef"
 )
@@ -32,32 +34,51 @@ const (
 // productionStep matches a phrase that says where the following blocks apply, or a block.
 var productionStep = regexp.MustCompile("(?ms)\\*\\*(?:On|At) ([^*]+)[,:]\\*\\*|^```\\w+\n(.*?)^```")
 
-// TestProductionPage follows docs/start/production.md on three machines, with NSD as the DNS provider and unbound as the
-// resolver.
-func TestProductionPage(t *testing.T) {
+// fileName matches the comment that begins a file.
+var fileName = regexp.MustCompile(`^# (\w+\.\w+)\n`)
+
+// guideSections returns the parts of the production page that lie between each pair of headings.
+func guideSections(t *testing.T, headings ...string) (text string) {
+	page := harness.ReadRepoFile(t, "docs/start/production.md")
+	for pair := range slices.Chunk(headings, 2) {
+		_, rest, _ := strings.Cut(page, "# "+pair[0])
+		section, _, found := strings.Cut(rest, "# "+pair[1])
+		if !found {
+			t.Fatalf("the page lacks the headings %q", pair)
+		}
+		text += section
+	}
+	return text
+}
+
+// startProduction starts the page's three machines, with NSD as the DNS provider and unbound as the resolver.
+func startProduction(t *testing.T) (in *internet, nodes []*machine) {
 	t.Parallel()
 	for _, program := range []string{"nsd", "unbound", "dig", "curl"} {
 		peertest.Program(t, program)
 	}
 
-	lan := harness.NewLAN(t)
-	in := startInternet(t, lan)
-	ns1 := in.addMachine("ns1", "192.0.2.53")
-	ns2 := in.addMachine("ns2", "198.51.100.53")
-	ns3 := in.addMachine("ns3", "203.0.113.53")
-	places := map[string][]*machine{"each machine": {ns1, ns2, ns3}, "ns1": {ns1}, "ns2": {ns2}, "ns3": {ns3}}
+	in = startInternet(t, harness.NewLAN(t))
+	return in, []*machine{in.addMachine("ns1", "192.0.2.53"), in.addMachine("ns2", "198.51.100.53"), in.addMachine("ns3", "203.0.113.53")}
+}
+
+// followGuide follows parts of the production page, which must end with a cluster check and have sent a test to the pager.
+func (in *internet) followGuide(nodes []*machine, text string) {
+	places := map[string][]*machine{"each machine": nodes, "ns1": nodes[:1], "ns2": nodes[1:2], "ns3": nodes[2:]}
 
 	var place, last, printed string
-	for _, m := range productionStep.FindAllStringSubmatch(harness.ReadRepoFile(t, "docs/start/production.md"), -1) {
+	for _, m := range productionStep.FindAllStringSubmatch(text, -1) {
 		block := strings.ReplaceAll(m[2], "\\\n", "")
-		switch {
+		switch file := fileName.FindStringSubmatch(block); {
 		case m[1] != "":
 			place = m[1]
 		case place == "your DNS provider":
-			checkPrinted(t, printed, block)
+			checkPrinted(in.t, printed, block)
 			in.publish(block)
 		case places[place] == nil:
-			t.Fatalf("there is no machine %q", place)
+			in.t.Fatalf("there is no machine %q", place)
+		case file != nil:
+			harness.WriteFile(in.t, filepath.Join(places[place][0].dir, file[1]), block)
 		default:
 			for _, host := range places[place] {
 				for line := range strings.Lines(block) {
@@ -69,36 +90,53 @@ func TestProductionPage(t *testing.T) {
 	}
 
 	if !strings.HasPrefix(last, "meridian cluster check") {
-		t.Errorf("the page ends with %q", last)
+		in.t.Errorf("the page ends with %q", last)
 	}
-
-	if !in.paged.Load() {
-		t.Error("the pager got no event with its key")
+	if len(in.pager.summaries()) == 0 {
+		in.t.Error("the pager got no event with its key")
 	}
+}
 
-	// The check must also pass once the probes have results.
-	ns1.follow(`meridian get health -o json www-us-east/server-1 # shows: "measured": "up"`)
-	ns1.follow(`meridian get health -o json www-eu-central/server-1 # shows: "measured": "up"`)
-	ns1.follow(last)
+// TestProductionPage follows the main path of docs/start/production.md.
+func TestProductionPage(t *testing.T) {
+	in, nodes := startProduction(t)
+	ns1, ns2, ns3 := nodes[0], nodes[1], nodes[2]
+	in.followGuide(nodes, guideSections(t, "1. Install", "Steps 4 and 5 from code"))
 
 	ns2.follow("curl -fsS --compressed http://127.0.0.1:8080/docs/start/production # shows: <h1 id=\"go-to-production\">")
-
 	in.getCertificates(ns1)
-
-	// The resolver has no known location, so it may get either server.
-	used, spare := "192.0.2.10", "198.51.100.10"
-	if !strings.Contains(ns1.follow("dig +short www.example.com # shows: .10"), used) {
-		used, spare = spare, used
-	}
-	in.servers[used].Close()
-	ns1.follow("meridian get health -o json # shows: \"measured\": \"down\"")
-	ns1.follow("dig +short www.example.com | xargs | grep -vF " + used + " # shows: " + spare)
-	ns1.follow(last)
+	in.checkProtection(ns1, "www.example.com")
 
 	ns2.stop()
 	ns3.stop()
 	ns1.follow("meridian zone delegation gtm.example.com; echo exit $? # shows: exit 2")
 	ns1.follow("curl -fsS http://127.0.0.1:8080/docs # shows: Troubleshooting")
+}
+
+func TestProductionPageFromGit(t *testing.T) {
+	in, nodes := startProduction(t)
+	in.followGuide(nodes, guideSections(t, "1. Install", "4. Create", "A file in git", "Terraform", "6. Delegate", "7. Serve"))
+	in.checkProtection(nodes[0], "www.gtm.example.com")
+}
+
+func TestProductionPageFromTerraform(t *testing.T) {
+	harness.RequireProgram(t, "tofu")
+	in, nodes := startProduction(t)
+	ns1 := nodes[0]
+
+	mirror, err := harness.ProviderMirror()
+	if err != nil {
+		t.Fatal(err)
+	}
+	ns1.env = append(ns1.env, "HOME="+ns1.dir, "CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=")
+	ns1.follow("mkdir .terraform.d && ln -s " + mirror + " .terraform.d/plugins")
+
+	_, example, _ := strings.Cut(harness.ReadRepoFile(t, "docs/change/terraform.md"), "```hcl\n")
+	example, _, _ = strings.Cut(example, "```")
+	harness.WriteFile(t, filepath.Join(ns1.dir, "main.tf"), example)
+
+	in.followGuide(nodes, guideSections(t, "1. Install", "4. Create", "Terraform", "Go back", "6. Delegate", "7. Serve"))
+	in.checkProtection(ns1, "www.gtm.example.com")
 }
 
 // checkPrinted checks that the commands so far have printed each of the page's records.
@@ -118,8 +156,12 @@ func (in *internet) enter(m *machine, line string) string {
 		harness.WriteFile(in.t, filepath.Join(m.dir, "node.yaml"), harness.ReadRepoFile(in.t, "deploy/package/node.yaml"))
 	case strings.HasPrefix(line, "sudo meridian "):
 		in.setUp(m, line, "--data-dir", "data")
-	case strings.HasPrefix(line, "meridian notify add "):
-		return m.follow("echo " + pagerKey + " | " + line + " --url https://" + pagerAddr + "/v2/enqueue")
+	case strings.HasPrefix(line, "meridian notify add "), strings.HasPrefix(line, "meridian secret set "):
+		return m.follow("echo " + pagerKey + " | " + line)
+	case line == "tofu apply":
+		m.answer(line, "Enter a value:", pagerKey, "yes")
+	case strings.HasPrefix(line, "export "):
+		m.prepare += strings.Replace(line, "sudo cat /var/lib/meridian/", "cat data/", 1) + "\n"
 	default:
 		return m.follow(line)
 	}
@@ -143,38 +185,31 @@ type internet struct {
 	t         *testing.T
 	lan       *harness.LAN
 	network   *harness.Namespace
-	servers   map[string]*http.Server // by address
-	roots     string                  // a file with the web servers' certificate
-	zone      string                  // example.com at the provider
+	servers   map[string]*webServer // by address
+	roots     string                // a file with the web servers' certificate
+	zone      string                // example.com at the provider
 	zoneDir   string
 	provider  *exec.Cmd
 	serial    int
 	joinToken string
-	paged     atomic.Bool
+	pager     pager
 }
 
 func startInternet(t *testing.T, lan *harness.LAN) *internet {
-	cert, key := (&harness.Cluster{T: t, Dir: t.TempDir()}).WriteSelfSignedCert("www.example.com", pagerAddr)
-	in := &internet{t: t, lan: lan, network: lan.AddHost("internet", providerAddr), servers: map[string]*http.Server{}, roots: cert, zoneDir: t.TempDir()}
+	cert, key := (&harness.Cluster{T: t, Dir: t.TempDir()}).WriteSelfSignedCert("www.example.com", pagerHost)
+	in := &internet{t: t, lan: lan, network: lan.AddHost("internet", providerAddr), roots: cert, zoneDir: t.TempDir()}
+	in.servers = map[string]*webServer{usServer: {}, euServer: {}}
 
-	for _, addr := range []string{"192.0.2.10", "198.51.100.10", pagerAddr} {
+	for addr, handler := range map[string]http.Handler{usServer: in.servers[usServer], euServer: in.servers[euServer], pagerAddr: &in.pager} {
 		in.network.AddAddress(addr, "eth0")
 		l, err := in.network.Listen(addr + ":443")
 		if err != nil {
 			t.Fatal(err)
 		}
 
-		server := &http.Server{Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if body, _ := io.ReadAll(r.Body); r.Host == pagerAddr && strings.Contains(string(body), pagerKey) {
-				in.paged.Store(true)
-				w.WriteHeader(http.StatusAccepted)
-			} else if r.Host != "www.example.com" || r.URL.Path != "/healthz" {
-				http.NotFound(w, r)
-			}
-		}), ErrorLog: quiet}
+		server := &http.Server{Handler: handler, ErrorLog: quiet}
 		go func() { _ = server.ServeTLS(l, cert, key) }()
 		t.Cleanup(func() { server.Close() })
-		in.servers[addr] = server
 	}
 
 	// The negative TTL of one second keeps the resolver from remembering that a record was missing.
@@ -182,7 +217,9 @@ func startInternet(t *testing.T, lan *harness.LAN) *internet {
 
 	dir := t.TempDir()
 	config := harness.UnboundConfig(dir, resolverAddr, "53", []string{providerAddr + ":53"})
-	harness.WriteFile(t, filepath.Join(dir, "conf"), config+"server:\n  access-control: 0.0.0.0/0 allow\n  do-ip6: no\n  cache-max-ttl: 5\n")
+	config += "server:\n  access-control: 0.0.0.0/0 allow\n  do-ip6: no\n  cache-max-ttl: 5\n"
+	config += "  local-data: \"" + pagerHost + " A " + pagerAddr + "\"\n"
+	harness.WriteFile(t, filepath.Join(dir, "conf"), config)
 	in.network.AddAddress(resolverAddr, "eth0")
 	in.network.Start(nil, peertest.Program(t, "unbound"), "-c", filepath.Join(dir, "conf"))
 	return in
@@ -248,8 +285,44 @@ func (m *machine) command(script string) *exec.Cmd {
 	return cmd
 }
 
+// answer runs a line, and types the next answer each time that it prints the prompt.
+func (m *machine) answer(line, prompt string, answers ...string) {
+	m.t.Helper()
+	cmd := m.command(line)
+	keyboard, err := cmd.StdinPipe()
+	if err != nil {
+		m.t.Fatal(err)
+	}
+
+	screen := &typist{prompt: prompt, answers: answers, keyboard: keyboard}
+	cmd.Stdout, cmd.Stderr = screen, screen
+	if err := cmd.Run(); err != nil {
+		m.t.Fatalf("%s: %v\n%s", line, err, screen.seen)
+	}
+}
+
+// typist reads a command's output, and answers its prompts.
+type typist struct {
+	prompt, seen string
+	answers      []string
+	typed        int
+	keyboard     io.Writer
+}
+
+func (p *typist) Write(b []byte) (int, error) {
+	p.seen += string(b)
+	for ; p.typed < strings.Count(p.seen, p.prompt); p.typed++ {
+		answer := ""
+		if p.typed < len(p.answers) {
+			answer = p.answers[p.typed]
+		}
+		fmt.Fprintln(p.keyboard, answer)
+	}
+	return len(b), nil
+}
+
 // repeatable matches the commands that a reader would repeat until they succeed.
-var repeatable = regexp.MustCompile(`^(dig|meridian (cluster|get|incidents|zone delegation)) `)
+var repeatable = regexp.MustCompile(`^(dig|meridian (cluster|get|incidents|status|zone delegation)) `)
 
 // follow runs a line, and returns its standard output. That must contain any text that follows "# shows: ".
 func (m *machine) follow(line string) (out string) {
