@@ -53,7 +53,7 @@ export function RoleFields({ role, setRole, scopes, setScopes, description, more
   return (
     <Group align="flex-start" gap="sm">
       <Select label="Role" data={[...roles, ...more]} value={role} onChange={(v) => { if (v) { setRole(v); if (v !== 'operator' && v !== 'editor' && v !== 'observer' && v !== 'sidecar') setScopes([]) } }} allowDeselect={false} w={150} description={description} />
-      <TagsInput label="Limited to" description={role === 'sidecar' ? 'Required. For example region/*, or pool/web to let servers register there.' : limits ? 'For example zone/example.com, service/*.example.com, region/us-*, pool/web. To allow the use of a stored secret, list it too, such as secret/db. Leave empty for no limit.' : 'For operators and editors only'} disabled={!limits} value={scopes} onChange={setScopes} style={{ flex: 1, minWidth: 220 }} inputWrapperOrder={['label', 'input', 'description']} />
+      <TagsInput label="Limited to" description={role === 'sidecar' ? 'Required. For example region/*, or pool/web to let servers register there.' : limits ? 'For example zone/example.com, service/*.example.com, region/us-*, pool/web, monitor/web. To allow the use of a stored secret, list it too, such as secret/db. Leave empty for no limit.' : 'For operators and editors only'} disabled={!limits} value={scopes} onChange={setScopes} style={{ flex: 1, minWidth: 220 }} inputWrapperOrder={['label', 'input', 'description']} />
     </Group>
   )
 }

@@ -17,6 +17,7 @@ import { Panel } from '../../shared/Panel'
 import { type State, StatusBadge } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { ReceiverForm } from './ReceiverForm'
+import { ReceiverPlan } from './ReceiverPlan'
 import { testDelivery } from './testDelivery'
 
 type Status = Schemas['ReceiverStatus']
@@ -83,6 +84,7 @@ function Remove({ name }: { name: string }) {
   return (
     <ConfirmAction label="Delete" title={`Delete the receiver ${name}?`} does={(why) => ({ curl: { method: 'DELETE', path: `/notifications/${name}`, reason: why }, cli: `delete ${shell(`notification/${name}`)}${because(why)}` })} needs="editor" button={small} run={(reason) => remove.mutateAsync(reason)}
       onOpen={() => void read('/notifications/{name}', { params: { path: { name } } }).then((r) => setEtag(r.etag), () => undefined)}>
+      <ReceiverPlan change={{ deleteObject: { object: `notification/${name}` } }} />
       <Text size="sm">{name} stops receiving notifications. Pending retries are dropped.</Text>
     </ConfirmAction>
   )

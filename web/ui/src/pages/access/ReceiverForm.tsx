@@ -29,6 +29,7 @@ import {
   type Secret,
   toDraft,
 } from './receiver'
+import { ReceiverPlan } from './ReceiverPlan'
 import { testDelivery } from './testDelivery'
 
 const kindOptions = Object.entries(kinds).map(([value, { label }]) => ({ value, label }))
@@ -114,6 +115,7 @@ export function ReceiverForm({ name }: { name?: string }) {
       onOpen={() => void load().catch(setError)}
     >
       <ErrorBox error={error} />
+      {was && <ReceiverPlan change={{ putObject: { notification: { ...was.body, route: draft.route } } }} />}
       <OwnerNotice of={was?.body} noun="receiver" />
       <Group grow align="flex-start">
         <TextInput

@@ -32,7 +32,7 @@ export default function Roles() {
           </Table.Tbody>
         </Table>
       </Box>
-      <Text size="sm" c="dimmed" mt="sm">You can limit operators and editors to scopes such as <span className="mono">zone/example.com</span>, <span className="mono">service/*.example.com</span>, <span className="mono">region/us-*</span>, <span className="mono">pool/web</span>. A user who is limited in this way can use a stored secret only if it is one of their scopes, such as <span className="mono">secret/db</span>. Scopes do not limit read access. The <span className="mono">node</span> role is for adding Meridian servers to the cluster, and cannot be used to log in. The <span className="mono">agent</span> role is the same, but adds only agents. A token with the <span className="mono">drain-status</span> role can only ask whether a server is drained.</Text>
+      <Text size="sm" c="dimmed" mt="sm">You can limit operators and editors to scopes such as <span className="mono">zone/example.com</span>, <span className="mono">service/*.example.com</span>, <span className="mono">region/us-*</span>, <span className="mono">pool/web</span>, <span className="mono">monitor/web</span>. A user who is limited in this way can use a stored secret only if it is one of their scopes, such as <span className="mono">secret/db</span>. Scopes do not limit read access. The <span className="mono">node</span> role is for adding Meridian servers to the cluster, and cannot be used to log in. The <span className="mono">agent</span> role is the same, but adds only agents. A token with the <span className="mono">drain-status</span> role can only ask whether a server is drained.</Text>
     </Panel>
   )
 }

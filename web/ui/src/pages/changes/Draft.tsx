@@ -64,6 +64,7 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
       </dl>
       <div className={css.two}>
         <div>
+          {warnings.length > 0 && <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
           {open && <Panel title="Changes"><Diff edits={changes} more={more} none={fits ? 'This draft matches the current configuration.' : 'No preview is available for an out-of-date draft.'} /></Panel>}
           {!open && draft.state === 'published' && draft.revision ? <Published revision={draft.revision} /> : null}
           {!open && draft.state === 'withdrawn' && <Text size="sm" c="dimmed">This draft was withdrawn <Time at={draft.closedAt} />. Nothing changed.</Text>}
@@ -75,7 +76,6 @@ function Shown({ got }: { got: Got<Schemas['DraftShown']> }) {
             </Stack>
           </Panel>}
           {open && health && health.length > 0 && <Panel title="Servers that are up" note="now → with this draft"><HealthOf list={health} /></Panel>}
-          {warnings.length > 0 && <Alert color="yellow" variant="light" title="Warnings"><List size="sm">{warnings.map((w) => <List.Item key={w}>{w}</List.Item>)}</List></Alert>}
           <Panel title="Reviews" note={draft.reviews.length ? String(draft.reviews.length) : undefined}>
             {draft.reviews.length === 0 ? <Text size="sm" c="dimmed">No reviews yet. Authors cannot approve their own drafts.</Text> : (
               <ul className="plainlist">{draft.reviews.map((r, i) => (

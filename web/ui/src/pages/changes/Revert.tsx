@@ -11,6 +11,7 @@ import { ConfirmAction } from '../../shared/ConfirmAction'
 import { type Copyable, because } from '../../shared/CopyAs'
 import { Effects } from '../../shared/Effect'
 import { ErrorBox } from '../../shared/ErrorBox'
+import { LostProtection } from '../../shared/LostProtection'
 import { Diff } from './Diff'
 import { touches } from './Draft'
 
@@ -70,6 +71,7 @@ function Preview({ of }: { of: Revert }) {
   const needsForce = warningCodes.some((w) => w.code === 'needs-force')
   return (
     <>
+      <LostProtection plan={of.preview} />
       <Effects of={of.preview} edits={changes} />
       <div style={{ maxHeight: 'min(320px, 30vh)', overflowY: 'auto' }}>
         <Diff edits={changes} more={of.preview.more} />

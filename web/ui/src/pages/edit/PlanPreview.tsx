@@ -4,6 +4,7 @@ import type { Schemas } from '../../api/client'
 import { bare } from '../../api/names'
 import { Advice } from '../../shared/Advice'
 import { Effects, countryName } from '../../shared/Effect'
+import { protectionCodes } from '../../shared/LostProtection'
 import { percent } from '../../shared/Share'
 import { Diff } from '../changes/Diff'
 import { readdresses } from './trial'
@@ -57,6 +58,7 @@ interface Props {
 
 /** The codes of the warnings that are about the change, even if they do not name its objects. */
 const alwaysRelevant = [
+  ...protectionCodes,
   'names-lost',
   'names-reduced',
   'dangling-records',

@@ -21,7 +21,7 @@ const timing: Spec[] = [
     label: 'Confirm failures every',
     type: 'duration',
     hint: 'Off',
-    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover.',
+    help: 'When a health check fails, the nodes repeat it at this interval to confirm the failure. If the interval is too short, a quick restart of your server can cause a failover. Enter off if you choose not to repeat it.',
   },
   { key: 'rise', label: 'Successes until up', type: 'number', hint: '2' },
   {
@@ -29,7 +29,7 @@ const timing: Spec[] = [
     label: 'Maximum failure rate',
     type: 'percent',
     hint: 'Off',
-    help: 'Clients leave a server or pool that fails more than this share of its health checks, if they have a clearly better place to go.',
+    help: 'Clients leave a server or pool that fails more than this share of its health checks, if they have a clearly better place to go. Enter off if you choose to keep them there.',
   },
 ]
 
