@@ -23,12 +23,13 @@ func TestRecover(t *testing.T) {
 		}
 	}
 
+	// The test opens the log itself, because a running store closes it whenever it restarts Raft.
+	last.stop()
+	d := must(openDisk(last.cfg.Dir))
 	if _, err := Salvage(last.cfg.Dir, nil, discardLogger()); !errors.Is(err, errLocked) {
 		t.Fatalf("a log that is open is salvaged: %v", err)
 	}
 
-	last.stop()
-	d := must(openDisk(last.cfg.Dir))
 	end := must(d.LastIndex()) + 1
 	if err := errors.Join(d.StoreLog(&raft.Log{Index: end, Term: 99, Type: raft.LogCommand, Data: encoded(putMember("", "tail"))}), d.Close()); err != nil {
 		t.Fatal(err)
