@@ -2,7 +2,6 @@ package client
 
 import (
 	"encoding/json"
-	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -106,26 +105,50 @@ func TestWebhookCheckMistakes(t *testing.T) {
 	}
 }
 
+func TestWebhookCheckWithoutItsScope(t *testing.T) {
+	t.Parallel()
+	k := newCheckingCluster(newWebhookFixture(t))
+	k.sync(appRecord("192.0.2.7", "set=old"))
+
+	k.sync(appRecord("192.0.2.8", "set=old", appCheck), appRecord("192.0.2.9", "set=new", appCheck))
+	k.wantWarnings("needs a scope such as monitor/external-dns-*")
+	k.wantAnswers("A", "192.0.2.8")
+	k.wantChecks()
+}
+
+func TestWebhookSharesATunedMonitor(t *testing.T) {
+	t.Parallel()
+	w := newWebhookFixture(t)
+	k := newCheckingCluster(w, "monitor/external-dns-*")
+	k.sync(appRecord("192.0.2.7", appCheck))
+	w.runAsOperator("apply -f -", "monitors: [{name: "+w.madeMonitors()[0].Name+", https: {host: app.example.com, path: /healthz}, interval: 1s}]")
+	k.sync()
+
+	k.sync(appRecord("192.0.2.8", appCheck))
+	k.wantWarnings()
+	w.wantAnswers("A", "192.0.2.8")
+	if got := w.madeMonitors()[0].Interval.Brief(); got != "1s" {
+		t.Errorf("the interval is %s, want the operator's 1s", got)
+	}
+}
+
 func TestWebhookTrustsOnlyItsOwnMonitor(t *testing.T) {
 	t.Parallel()
 	w := newWebhookFixture(t)
-	refusal := newCheckingCluster(w).write("create", http.StatusInternalServerError, appRecord("192.0.2.7", appCheck))
-	if !strings.Contains(refusal, "needs a scope such as monitor/external-dns-*") {
-		t.Errorf("without a scope: %s", refusal)
-	}
 
-	t.Log("A name keeps a monitor that an operator has tuned, and can still leave.")
+	t.Log("A name keeps a monitor that an operator has changed, and can still leave.")
 	k := newCheckingCluster(w, "monitor/external-dns-*")
 	k.sync(appRecord("192.0.2.7", appCheck))
 	w.runAsOperator("apply -f -", "monitors: [{name: "+w.madeMonitors()[0].Name+", tcp: {port: 1}, interval: 1s}]")
 	k.sync(appRecord("192.0.2.8", appCheck))
+	w.wantAnswers("A", "192.0.2.8")
 	k.sync()
 	w.wantChecks("tcp :1")
+	k.wantWarnings()
 
-	refusal = k.write("create", http.StatusInternalServerError, appRecord("192.0.2.7", appCheck))
-	if !strings.Contains(refusal, "is not what webhook-check asks for") {
-		t.Errorf("with another monitor under the name: %s", refusal)
-	}
+	k.sync(appRecord("192.0.2.7", appCheck))
+	k.wantWarnings("is not what webhook-check asks for")
+	w.wantAnswers("A")
 }
 
 func TestWebhookWarnsOfBareSetIdentifiers(t *testing.T) {

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"reflect"
 	"slices"
 	"strings"
 
@@ -31,6 +30,10 @@ func (m *mirror) checkMistake(r record) string {
 		return "webhook-check and webhook-monitor both choose the monitor; remove one of them"
 	case err != nil:
 		return "the annotation webhook-check is not valid: " + err.Error()
+	case m.monitorInUse(r) == "":
+		if _, err := m.wantedMonitor(url); err != nil {
+			return err.Error()
+		}
 	}
 	return ""
 }
@@ -50,6 +53,44 @@ func monitorOf(m member) (name, value string) {
 	return monitorProperty, m.endpoint.Monitor
 }
 
+// monitorInUse returns the monitor that a record's name already has for its webhook-check, or "". That one stays,
+// whatever an operator has made of it.
+func (m *mirror) monitorInUse(r record) string {
+	for _, member := range m.members[normalizeName(r.Name)] {
+		if name, value := monitorOf(member); name == checkProperty && value == r.property(checkProperty) {
+			return member.endpoint.Monitor
+		}
+	}
+	return ""
+}
+
+// wantedMonitor returns the monitor for a URL. It fails if the token's scopes allow none, or if its name is taken by a
+// monitor that checks something else.
+func (m *mirror) wantedMonitor(url string) (monitor.Monitor, error) {
+	want, _, err := monitor.ForURL(url)
+	if err != nil {
+		return want, err
+	}
+
+	stem := monitorStem(url)
+	names := m.scopes.NamesFor("monitor", stem)
+	if len(names) == 0 || !strings.HasSuffix(names[0], stem) {
+		return want, fmt.Errorf("for webhook-check, this provider's API token needs a scope such as monitor/%s-*", ownerName)
+	}
+
+	want.Name, want.Owner = names[0], m.owner
+	if old := m.monitors[want.Name]; old != nil && (policy.OwnerName(old.Owner) != ownerName || !sameProbe(*old, want)) {
+		return want, fmt.Errorf("monitor %s exists, but is not what webhook-check asks for; undo the change to it, or name it in webhook-monitor", want.Name)
+	}
+	return want, nil
+}
+
+// sameProbe reports whether two monitors send the same probe, at whatever rate.
+func sameProbe(a, b monitor.Monitor) bool {
+	a, b = a.WithDefaults(), b.WithDefaults()
+	return a.Fingerprint() == b.Fingerprint()
+}
+
 // monitorFor returns the name of a record's monitor, and adds that to the batch if it is to be made.
 func (b *batchBuilder) monitorFor(r record) (string, error) {
 	url := r.property(checkProperty)
@@ -57,34 +98,18 @@ func (b *batchBuilder) monitorFor(r record) (string, error) {
 		return r.property(monitorProperty), nil
 	}
 
-	want, _, err := monitor.ForURL(url)
-	if err != nil {
-		return "", err
-	}
-
-	for _, m := range b.mirror.members[r.Name] { // it stays, even if somebody has tuned it
-		if name, value := monitorOf(m); name == checkProperty && value == url {
-			return m.endpoint.Monitor, nil
-		}
+	if name := b.mirror.monitorInUse(r); name != "" {
+		return name, nil
 	}
 	if !b.mirror.createsMonitors {
 		return "", errors.New(b.mirror.checkMistake(r))
 	}
 
-	stem := monitorStem(url)
-	names := b.mirror.scopes.NamesFor("monitor", stem)
-	if len(names) == 0 || !strings.HasSuffix(names[0], stem) {
-		return "", fmt.Errorf("for webhook-check, this provider's API token needs a scope such as monitor/%s-*", ownerName)
-	}
-
-	want.Name, want.Owner = names[0], b.mirror.owner
-	switch old := b.mirror.monitors[want.Name]; {
-	case old == nil:
+	want, err := b.mirror.wantedMonitor(url)
+	if err == nil && b.mirror.monitors[want.Name] == nil {
 		b.monitors[want.Name] = want
-	case !reflect.DeepEqual(*old, want):
-		return "", fmt.Errorf("monitor %s exists, but is not what webhook-check asks for; delete it, or name it in webhook-monitor", want.Name)
 	}
-	return want.Name, nil
+	return want.Name, err
 }
 
 // abandonedMonitors returns the provider's monitors that the batch takes from their last pool. pools holds all pools
@@ -112,7 +137,7 @@ func (b *batchBuilder) abandonedMonitors(pools map[string]*policy.Pool) []string
 
 // mayDelete reports whether a monitor is the provider's, and its token would be allowed to delete it.
 func (m *mirror) mayDelete(check *monitor.Monitor) bool {
-	return policy.OwnerName(check.Owner) == ownerName && m.scopes.Allow(nil, "monitor/"+check.Name) && check.BeyondURL() == nil
+	return policy.OwnerName(check.Owner) == ownerName && m.scopes.Allow(nil, "monitor/"+check.Name) && check.ExceedsScope() == nil
 }
 
 // monitorsIn returns the monitors that a pool or its endpoints name, with repetitions. pool may be nil.
