@@ -40,6 +40,7 @@ func (tx *txn) restoreTokens(from *policy.State) {
 		if valid && taken[t.Name] && tx.Feature >= feature.AgentTokens {
 			name := restoredName(t.Name, taken, reserved)
 			tx.warnf("the backup's token %s works again, as %s because its name is taken; unless you need it, run meridian token revoke %s", t.Name, name, name)
+			t.Scopes = t.CallerScopes() // a sidecar's token keeps its fleet
 			t.Name = name
 		}
 

@@ -63,6 +63,22 @@ func TestRestoreSkipsAccess(t *testing.T) {
 	mustEqual(t, "the zones", cl.s.Zones.Len(), 1)
 }
 
+func TestRenamedTokenKeepsItsFleet(t *testing.T) {
+	token := policy.Token{ID: "old", Name: "web", Role: policy.RoleSidecar, Scopes: policy.Scopes{"region/*"}, Hash: make([]byte, 32)}
+	old := startCluster(t).withLevel(feature.Sidecars)
+	old.accept(PutToken{Token: token})
+
+	cl := startCluster(t).withLevel(feature.Sidecars)
+	cl.accept(joiningToken("new", "web", policy.RoleAdmin))
+	r := restoreOf(t, old.s, Backup{})
+	r.Access = true
+	cl.accept(r)
+
+	restored, _ := cl.s.Tokens.Get("old")
+	mustEqual(t, "the token's name", restored.Name, "web-restored")
+	mustEqual(t, "its fleet", restored.CallerScopes().Fleet(), "web")
+}
+
 func TestRestoreRenamesTokens(t *testing.T) {
 	for level, want := range map[int]string{feature.AgentTokens - 1: "bootstrap", feature.AgentTokens: "bootstrap-restored-2"} {
 		cl := startCluster(t).withLevel(level)
