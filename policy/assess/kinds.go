@@ -319,7 +319,7 @@ var kinds = []Kind{
 	},
 	{
 		Code: SidecarFailing, Severity: policy.SeverityWarning, State: StateUp,
-		NoticeKey: "jobs", Delay: 15 * time.Second,
+		NoticeKey: "jobs", Delay: 5 * time.Minute, // jobs also fail during set-up, until the user has edited the web server's file
 		Singular: "has a sidecar with a job that fails", Plural: "have sidecars with jobs that fail",
 		Next:      "Correct that on the server. To see each job",
 		Command:   "meridian server list",
