@@ -95,7 +95,7 @@ func jobsText(jobs *api.ServerJobs) string {
 	case len(jobs.Names) == 0:
 		return jobs.State
 	}
-	return fmt.Sprintf("%s (%s)", strings.Join(jobs.Names, ", "), jobs.State)
+	return fmt.Sprintf("%s (%s)", jobs.State, strings.Join(jobs.Names, ", "))
 }
 
 // serverAddresses lists the servers, for completion.

@@ -108,7 +108,7 @@ which has the token's name. To take over another token's fleet, add fleet/NAME.`
 
 			fmt.Fprintf(cmd.ErrOrStderr(), "Created token %s (%s). Copy it now: it will not be shown again.\n", created.Id, until)
 			if role == policy.RoleSidecar {
-				fmt.Fprintln(cmd.ErrOrStderr(), "On each server, run: sudo meridian sidecar setup")
+				fmt.Fprintln(cmd.ErrOrStderr(), "On each server, run this with the URLs of all nodes: sudo meridian sidecar setup --addr URL,URL,URL")
 			}
 			cli.PrintUndo(cmd.ErrOrStderr(), "token", "revoke", created.Id)
 			return nil
