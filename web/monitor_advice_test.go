@@ -35,7 +35,7 @@ func TestStatusAdvisesOnMonitorsOnce(t *testing.T) {
 
 func TestOffWaitsForItsLevel(t *testing.T) {
 	r := newLoadedRig(t)
-	r.node.SetFeature(feature.Choices - 1)
+	r.node.SetFeature(feature.OffSettings - 1)
 	if status := string(r.call("GET", "/status", "").body); !strings.Contains(status, "maxFailureRate") || strings.Contains(status, "value off") {
 		t.Errorf("want the advice without off in %s", status)
 	}

@@ -25,13 +25,13 @@ func (tx *txn) checkScopedMonitors(before *policy.State) error {
 		}
 
 		changed[name] = true
-		if was != nil && was.Spec.BeyondURL() != nil {
+		if was != nil && was.Spec.ExceedsScope() != nil {
 			return apierr.Errorf(apierr.Forbidden, "monitor %s %s, and a scope covers only monitors like those of service create --check; "+
-				"give your pools another monitor, or have someone without scopes make the change", name, strings.Join(was.Spec.BeyondURL(), " and "))
+				"give your pools another monitor, or have someone without scopes make the change", name, strings.Join(was.Spec.ExceedsScope(), " and "))
 		}
-		if is != nil && is.Spec.BeyondURL() != nil {
+		if is != nil && is.Spec.ExceedsScope() != nil {
 			return apierr.Errorf(apierr.Forbidden, "with this change, monitor %s %s, and a scope allows only what service create --check writes, at no faster rate; "+
-				"leave that out, or have someone without scopes make the change", name, strings.Join(is.Spec.BeyondURL(), " and "))
+				"leave that out, or have someone without scopes make the change", name, strings.Join(is.Spec.ExceedsScope(), " and "))
 		}
 	}
 	if len(changed) == 0 {

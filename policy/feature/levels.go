@@ -124,7 +124,7 @@ const (
 
 	Sidecars = 17 // tokens can have the role sidecar, and the cluster remembers the sidecars that have checked in
 
-	Choices       = 17 // a monitor's confirm and maxFailureRate can be off
+	OffSettings   = 17 // a monitor's confirm and maxFailureRate can be off
 	Unpruned      = 17 // a document does not delete the receivers and safety rules that no file has written
 	MonitorScopes = 17 // a scope can cover monitors
 )

@@ -51,7 +51,7 @@ type Monitor struct {
 	MaxFailureRate *units.Percent `json:"maxFailureRate,omitempty"`
 
 	// These record that the document has "off" for Confirm or MaxFailureRate. That works like leaving the key out, but
-	// ends the advice to set it. They need feature.Choices.
+	// ends the advice to set it. They need feature.OffSettings.
 	ConfirmOff        bool `json:"-"`
 	MaxFailureRateOff bool `json:"-"`
 
@@ -167,7 +167,7 @@ func (m *Monitor) Feature() int {
 		level = feature.FailureRates
 	}
 	if m.ConfirmOff || m.MaxFailureRateOff {
-		level = feature.Choices
+		level = feature.OffSettings
 	}
 
 	for _, k := range m.kinds() {

@@ -22,11 +22,11 @@ func TestOffRoundTrip(t *testing.T) {
 	for text, level := range map[string]int{
 		`{"name":"m","tcp":{"port":1},"fall":2}`:                               1,
 		`{"name":"m","tcp":{"port":1},"confirm":"1s","maxFailureRate":"20%"}`:  feature.FailureRates,
-		`{"name":"m","tcp":{"port":1},"confirm":"off","maxFailureRate":"20%"}`: feature.Choices,
-		`{"name":"m","tcp":{"port":1},"confirm":"1s","maxFailureRate":"off"}`:  feature.Choices,
-		`{"name":"m","http":{"path":"/?a\u0026b"},"rise":1,"confirm":"off"}`:   feature.Choices,
+		`{"name":"m","tcp":{"port":1},"confirm":"off","maxFailureRate":"20%"}`: feature.OffSettings,
+		`{"name":"m","tcp":{"port":1},"confirm":"1s","maxFailureRate":"off"}`:  feature.OffSettings,
+		`{"name":"m","http":{"path":"/?a\u0026b"},"rise":1,"confirm":"off"}`:   feature.OffSettings,
 		`{"name":"m","http":{"path":"/?a\u0026b"},"confirm":"1s","rise":1}`:    feature.Failover,
-		`{"name":"m","tcp":{"port":1},"confirm":"off","maxFailureRate":"off"}`: feature.Choices,
+		`{"name":"m","tcp":{"port":1},"confirm":"off","maxFailureRate":"off"}`: feature.OffSettings,
 	} {
 		m := parseMonitor(t, text)
 		if got, err := json.Marshal(m); string(got) != text || m.Feature() != level {

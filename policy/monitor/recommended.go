@@ -71,8 +71,9 @@ func ForURL(text string) (m Monitor, host dnszone.Name, err error) {
 	return m, host, nil
 }
 
-// BeyondURL lists the ways in which the monitor does more than one from [ForURL]: other settings, or more probes.
-func (m *Monitor) BeyondURL() (list []string) {
+// ExceedsScope lists the ways in which the monitor does more than a scope allows, which is one from [ForURL]: other
+// settings, or more probes.
+func (m *Monitor) ExceedsScope() (list []string) {
 	have, best := m.WithDefaults(), Recommended().WithDefaults()
 	allowed := Monitor{
 		Name: m.Name, Owner: m.Owner, HTTP: m.HTTP.urlParts(), HTTPS: m.HTTPS.urlParts(),

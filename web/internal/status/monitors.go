@@ -22,7 +22,7 @@ func monitorAdvice(s *policy.State) []problem {
 	}
 
 	next := "Add what is missing"
-	if s.Feature >= feature.Choices {
+	if s.Feature >= feature.OffSettings {
 		next += ", or give it the value off to end this advice"
 	}
 
