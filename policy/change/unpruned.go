@@ -14,7 +14,7 @@ import (
 // the Terraform provider can read no new field, and change nothing that has another owner.
 
 // preventPruning marks the object that a PutObject has written, if it is a receiver or safety rule without an owner,
-// and the request could only create it. Every release of those commands makes that request.
+// and the request could only create it. That is how those commands and the UI's editor make one.
 func (tx *txn) preventPruning(kind policy.ObjectKind, name string) {
 	createOnly := tx.change.IfMatch != nil && *tx.change.IfMatch == 0 && !tx.inBatch
 	if tx.Feature < feature.Unpruned || !createOnly || (kind.ID != "notification" && kind.ID != "safety-rule") {

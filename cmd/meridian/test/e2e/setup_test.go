@@ -72,6 +72,7 @@ func TestInitAndJoin(t *testing.T) {
 	stop := ns1.serve()
 	ns1.expect("cp node.yaml before && meridian init $NEW && cmp node.yaml before", "1 node, and none may fail")
 	ns1.expect("meridian get config -o yaml", "keep-names")
+	ns1.expect("echo 'regions: [{name: us}]' | meridian apply -f - --prune --yes 2>&1", "safety-rule/keep-names stays")
 	ns1.expect("meridian token list | grep join-", " node ")
 	ns1.expect("meridian context show", " local\n")
 
