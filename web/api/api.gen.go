@@ -8998,7 +8998,7 @@ type ServiceCount struct {
 
 // ServiceList All services.
 //
-// Examples: {"items":[{"name":"www.example.com","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]},"ttl":30}]}
+// Examples: {"items":[{"lastResort":"responsive","name":"www.example.com","steer":{"nearest":[{"pool":"web-us-east"},{"pool":"web-eu"}]},"ttl":30}]}
 type ServiceList struct {
 	// Items Sorted by name.
 	Items []Service `json:"items"`
