@@ -41,6 +41,9 @@ type Draft struct {
 	Closed    string   `json:"closed,omitempty"`  // "", DraftPublished or DraftWithdrawn
 	ClosedAt  int64    `json:"closedAt,omitempty"`
 	Revision  uint64   `json:"revision,omitempty"` // the revision that publishing it created
+
+	// Unpruned holds the IDs in State.Unpruned when the current content was written. It is removed with Body.
+	Unpruned []string `json:"unpruned,omitempty"`
 }
 
 // The values of Draft.Closed.

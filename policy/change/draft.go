@@ -144,6 +144,7 @@ func (b PutDraft) apply(tx *txn) error {
 	v.Base = tx.base.Revision
 	v.Version = tx.Index
 	v.Body = b.Body
+	v.Unpruned = tx.unprunedIDs()
 	tx.Drafts.Set(v.ID, v)
 	tx.outcome.Made, tx.outcome.Revision = v.ID, tx.Revision
 	return nil
@@ -223,7 +224,7 @@ func (b PublishDraft) apply(tx *txn) error {
 
 	tx.transition, tx.isRollback = part.transition, part.isRollback
 	tx.approvedDraft = &v
-	v.Body = nil
+	v.Body, v.Unpruned = nil, nil
 	v.Closed = policy.DraftPublished
 	v.ClosedAt = tx.Clock
 	v.Revision = tx.outcome.Revision
@@ -254,7 +255,11 @@ func (tx *txn) publishableDraft(id string) (v policy.Draft, body Body, after *po
 		return
 	}
 
-	err = tx.checkDraftConflicts(v, after)
+	if err = tx.checkDraftConflicts(v, after); err != nil {
+		return
+	}
+
+	err = tx.checkDraftPrunes(v, after)
 	return
 }
 
@@ -308,7 +313,7 @@ func (b CloseDraft) apply(tx *txn) error {
 		return err
 	}
 
-	v.Body = nil
+	v.Body, v.Unpruned = nil, nil
 	v.Closed = policy.DraftWithdrawn
 	v.ClosedAt = tx.Clock
 	tx.closeDraft(v)

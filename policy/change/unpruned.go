@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
@@ -68,6 +69,26 @@ func (tx *txn) withoutUnpruned(kind policy.ObjectKind, names []string) []string 
 		tx.warnCoded(message.NotPruned, "%s stays, because no file has listed it yet; copy it into yours from meridian get config, or run meridian delete %[1]s", id)
 		return true
 	})
+}
+
+// unprunedIDs returns the IDs of the marked objects.
+func (tx *txn) unprunedIDs() (ids []string) {
+	for id := range tx.Unpruned.All {
+		ids = append(ids, id)
+	}
+	return ids
+}
+
+// checkDraftPrunes rejects a draft that deletes an object which has lost its mark since the draft was written. That makes
+// no revision, and the reviewers did not see the deletion.
+func (tx *txn) checkDraftPrunes(v policy.Draft, after *policy.State) error {
+	for _, id := range v.Unpruned {
+		if !tx.Unpruned.Has(id) && hasObject(tx.State, id) && !hasObject(after, id) {
+			return apierr.Errorf(apierr.Stale, "draft %s would delete %s, which a file has listed since the draft was created; "+
+				"add it to the draft's file if it should stay, then submit the draft's content again", v.ID, id)
+		}
+	}
+	return nil
 }
 
 // restoreUnpruned adds the marks of a backup.

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/message"
 )
@@ -91,6 +92,17 @@ func TestPruneSaysWhatItKeeps(t *testing.T) {
 	if !slices.Equal(out.Codes, []policy.WarningCode{want}) {
 		t.Errorf("got %v, want %v", out.Codes, want)
 	}
+}
+
+func TestDraftPrunesOnlyWhatItsReviewersSaw(t *testing.T) {
+	cl := startWithPager(t, feature.Unpruned)
+	before := cl.createDraft("anna", configOf(t, teamDocument))
+	cl.accept(configOf(t, teamDocument+pagerDocument))
+	cl.s = roundTrip(t, cl.s)
+	cl.reject(apierr.Stale, "would delete notification/pager", PublishDraft{ID: before})
+
+	cl.accept(PublishDraft{ID: cl.createDraft("anna", configOf(t, teamDocument))})
+	mustList(t, "the survivors", slices.Concat(keys(cl.s.Receivers), keys(cl.s.SafetyRules)), "keep-names")
 }
 
 func TestPruneKeepsNothingBelowItsLevel(t *testing.T) {
