@@ -27,6 +27,9 @@ func probingOf(m monitor.Monitor) any {
 	m.Interval, m.Timeout, m.Confirm, m.Fall = 0, 0, 0, 0
 	m.Rise, m.HoldDown, m.Ramp, m.Resume = 0, 0, 0, ""
 	m.ConfirmOff, m.MaxFailureRateOff = false, false
+
+	// A server that fails more often than the default limit is broken, and an undo would only send its clients back.
+	m.MaxFailureRate = new(min(m.FailureLimit(), monitor.DefaultFailureLimit))
 	return m
 }
 

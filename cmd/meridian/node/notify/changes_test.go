@@ -55,6 +55,8 @@ func TestOnlyAChangeThatCanFailIsSuspected(t *testing.T) {
 		"ttl":          {func(c *policy.Config) { c.Services[0].TTL = &policy.TTL{Max: 20, Min: 20} }, false},
 		"interval":     {func(c *policy.Config) { c.Monitors[0].Interval = units.Duration(time.Second) }, false},
 		"rise":         {func(c *policy.Config) { c.Monitors[0].Rise = 5 }, false},
+		"usual limit":  {func(c *policy.Config) { c.Monitors[0].MaxFailureRate = new(units.Percent(20)) }, false},
+		"strict limit": {func(c *policy.Config) { c.Monitors[0].MaxFailureRate = new(units.Percent(1)) }, true},
 		"label":        {func(c *policy.Config) { c.Pools[0].Endpoints[0].Labels = map[string]string{"team": "a"} }, false},
 		"minAvailable": {func(c *policy.Config) { c.Pools[0].MinAvailable.Count = 1 }, false},
 		"port":         {func(c *policy.Config) { c.Monitors[0].TCP = &monitor.TCPCheck{Port: 81} }, true},
