@@ -33,34 +33,45 @@ func LostProtection(before, after *policy.State) (list []message.Text) {
 	return list
 }
 
-// lostPages warns if no receiver of pages is left, or none for all regions and services.
+// lostPages warns if no receiver is told of outages any more, none of all outages, or none that people read.
 func lostPages(before, after *policy.State) []message.Text {
-	had, hadAll := pagers(before)
-	has, hasAll := pagers(after)
+	had, has := pagersOf(before), pagersOf(after)
 	switch {
-	case had != nil && has == nil:
+	case had.some != nil && has.some == nil:
 		return []message.Text{message.Coded(message.PagesLost,
-			"this leaves no receiver of pages, so nobody is told of an outage; until now they went to %s", strings.Join(had, ", "))}
-	case hadAll != nil && hasAll == nil:
+			"this leaves no receiver of pages, so nobody is told of an outage; until now they went to %s", strings.Join(had.some, ", "))}
+	case had.all != nil && has.all == nil:
 		return []message.Text{message.Coded(message.PagesLost,
 			"this leaves no receiver of pages except for some regions or services, so nobody is told of other outages; until now they went to %s",
-			strings.Join(hadAll, ", "))}
+			strings.Join(had.all, ", "))}
+	case had.people != nil && has.people == nil:
+		return []message.Text{message.Coded(message.PagesLost,
+			"this leaves no receiver of pages, so nobody is told of an outage unless %s passes its events on; until now pages went to %s",
+			strings.Join(has.some, " or "), strings.Join(had.people, ", "))}
 	}
 	return nil
 }
 
-// pagers returns the names of the receivers of pages, and of those among them that are not limited to regions or
-// services.
-func pagers(s *policy.State) (some, all []string) {
+// pagers holds the names of the receivers that are told of outages.
+type pagers struct {
+	some   []string // each of them
+	all    []string // those that are not limited to regions or services
+	people []string // those that people read
+}
+
+func pagersOf(s *policy.State) (p pagers) {
 	for name, o := range s.Receivers.Refs {
-		if !o.Spec.GetsPages() {
+		if !o.Spec.WantsOutages() {
 			continue
 		}
 
-		some = append(some, name)
+		p.some = append(p.some, name)
 		if route := o.Spec.Route; route == nil || len(route.Regions)+len(route.Services) == 0 {
-			all = append(all, name)
+			p.all = append(p.all, name)
+		}
+		if o.Spec.ReadByPeople() {
+			p.people = append(p.people, name)
 		}
 	}
-	return some, all
+	return p
 }

@@ -174,8 +174,11 @@ func (r *Receiver) Wants(n *Notice) bool {
 	return some(o.Events, n.Event) && some(o.Severities, n.Severity) && some(o.Regions, n.Regions...) && some(services, n.Services...)
 }
 
-// GetsPages reports whether the receiver is told of outages, at least of those in some regions or services.
-func (r *Receiver) GetsPages() bool {
+// ReadByPeople reports whether the receiver gets one page for each cause, instead of a notice for each object.
+func (r *Receiver) ReadByPeople() bool { return r.Webhook == nil && r.Alertmanager == nil }
+
+// WantsOutages reports whether the receiver is told of outages, at least of those in some regions or services.
+func (r *Receiver) WantsOutages() bool {
 	n := Notice{Severity: Critical}
 	if r.Route != nil {
 		n.Regions = r.Route.Regions

@@ -127,3 +127,14 @@ func TestLostProtectionComesFirst(t *testing.T) {
 		}
 	}
 }
+
+func TestAWebhookDoesNotReplaceThePager(t *testing.T) {
+	t.Parallel()
+	_, addr := startWithPager(t)
+	mustRunLine(t, addr, "notify add pagerduty oncall --no-test", strings.Repeat("a", 32))
+
+	const want = "warning: this leaves no receiver of pages, so nobody is told of an outage unless pager passes its events on"
+	if out := mustRunLine(t, addr, "delete notification/oncall --dry-run", ""); !strings.HasPrefix(out, want) {
+		t.Errorf("got %q, want %q first", out, want)
+	}
+}

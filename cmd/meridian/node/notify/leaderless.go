@@ -170,7 +170,7 @@ func (l *Leaderless) deliver(ctx context.Context, s *policy.State, now time.Time
 		if o == nil || now.Before(t.until) || (t.id == l.notice.ID && o.Spec.Alertmanager == nil) {
 			continue
 		}
-		if l.notice.Resolves && readByPeople(&o.Spec) && now.Sub(l.notice.At) < pageTiming.Linger {
+		if l.notice.Resolves && o.Spec.ReadByPeople() && now.Sub(l.notice.At) < pageTiming.Linger {
 			continue
 		}
 
@@ -208,7 +208,7 @@ func (l *Leaderless) try(ctx context.Context, r *notification.Receiver, t *told,
 	}
 
 	switch {
-	case a.accepted(), a.refused && !readByPeople(r):
+	case a.accepted(), a.refused && !r.ReadByPeople():
 		t.id, t.accepted = l.notice.ID, l.extent
 		t.backoff = backoff{until: now.Add(resendEvery)}
 	case ctx.Err() != nil:

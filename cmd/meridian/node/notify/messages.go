@@ -32,7 +32,7 @@ type message struct {
 // buildMessages encodes notices in a receiver's format.
 func (n *Notifier) buildMessages(r *notification.Receiver, list []notification.Notice) ([]message, error) {
 	link := "" // of the most urgent page
-	if n.cfg.Link != nil && readByPeople(r) {
+	if n.cfg.Link != nil && r.ReadByPeople() {
 		link = n.cfg.Link(sortedByUrgency(list)[0])
 	}
 

@@ -13,9 +13,6 @@ import (
 // pageTiming holds the delays of pages, which tests shorten.
 var pageTiming = paging.DefaultTiming
 
-// readByPeople reports whether a receiver gets one page for each cause, instead of a notice for each object.
-func readByPeople(r *notification.Receiver) bool { return r.Webhook == nil && r.Alertmanager == nil }
-
 // duePages returns the pages to send now, given the notices that the receiver wants since the last step. It queues the
 // events among those.
 func (w *worker) duePages(fresh []notification.Notice, now time.Time) (list []notification.Notice) {

@@ -83,7 +83,7 @@ func (w *worker) step(ctx context.Context, now time.Time) {
 	w.noteRepair()
 
 	var list []notification.Notice
-	if readByPeople(w.receiver) {
+	if w.receiver.ReadByPeople() {
 		list = w.duePages(w.read(), now)
 		w.record(ctx, list)
 		if len(list) > 0 {
