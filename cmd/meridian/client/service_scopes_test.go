@@ -56,6 +56,24 @@ func TestScopedTeamCreatesAService(t *testing.T) {
 	}
 }
 
+func TestScopedTeamLeavesATunedMonitorBehind(t *testing.T) {
+	t.Parallel()
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	mustRunLine(t, addr, "service create shop.example.com --check tcp://:443 --server us-east=192.0.2.7 --no-probe", "")
+	mustRunLine(t, addr, "apply -f -", "monitors: [{name: shop, tcp: {port: 443}, interval: 2s}]")
+
+	var out bytes.Buffer
+	token := scopedToken(t, addr, "monitor/shop", "pool/shop-*", "service/shop.example.com")
+	code := execute(t.Context(), []string{"service", "delete", "shop.example.com", "--yes", "--addr", addr, "--token", token}, strings.NewReader(""), &out, &out)
+	if code != 0 || !strings.Contains(out.String(), "Monitor shop stays") {
+		t.Errorf("it exits with %d, want 0 and a note on the monitor:\n%s", code, &out)
+	}
+	if s := node.State(); s.Pools.Has("shop-us-east") || !s.Monitors.Has("shop") {
+		t.Error("the pool stays, or the monitor is gone")
+	}
+}
+
 // newNames returns the keys that only the second table has.
 func newNames[V any](before, after *cowtree.Tree[V]) (names []string) {
 	for name := range after.All {

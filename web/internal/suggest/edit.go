@@ -158,6 +158,7 @@ func (ed *editor) delete(ids []string) {
 
 	drop(ids)
 	objects, regions := leftovers(ed.State, ed.next, ids)
+	objects = slices.DeleteFunc(objects, ed.keepsMonitor)
 	drop(objects)
 
 	if len(objects) > 0 {
@@ -227,3 +228,14 @@ func distinct(list []string) []string {
 }
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }
+
+// keepsMonitor reports whether an ID is that of a monitor which the caller's scopes do not cover, and says so.
+func (ed *editor) keepsMonitor(id string) bool {
+	name, isMonitor := strings.CutPrefix(id, "monitor/")
+	if !isMonitor || len(ed.Scopes) == 0 || (ed.Scopes.Allow(ed.State, id) && ed.State.Monitors.Ref(name).Spec.ExceedsScope() == nil) {
+		return false
+	}
+
+	ed.note("Monitor %s stays, because your scopes do not cover it.", name)
+	return true
+}
