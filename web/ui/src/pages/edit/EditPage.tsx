@@ -47,7 +47,7 @@ const forms: Form[] = [
   {
     list: 'services',
     lead: 'A service is a hostname whose traffic Meridian directs. DNS queries for that hostname get the addresses of your healthy servers.',
-    start: (config, _, recommended) => newService(config, recommended),
+    start: (config, _, recommended, level) => newService(config, recommended, level),
     fields: <ServiceForm />,
   },
   {

@@ -2,6 +2,7 @@ import { Alert, Button, Group, SegmentedControl, Text } from '@mantine/core'
 import { useQuery } from '@tanstack/react-query'
 import { type ReactNode, useEffect } from 'react'
 
+import { clusterQuery } from '../../api/guard'
 import { problemOf } from '../../api/problem'
 import { get } from '../../api/queries'
 import { CopyAs, shell } from '../../shared/CopyAs'
@@ -33,9 +34,10 @@ export function Editor(props: Props) {
   const config = useQuery(get('/config'))
   const zones = useQuery(get('/zones'))
   const recommended = useQuery({ ...get('/suggestions/monitor'), staleTime: Infinity })
+  const feature = useQuery({ ...clusterQuery, select: ({ body }) => ({ level: body.feature?.level ?? 0 }) })
   const path = `${kind?.path}/{name}` as '/pools/{name}' // all kinds have the same route
   const object = useQuery({ ...get(path, { params: { path: { name } } }), enabled: !!name, staleTime: 0 })
-  const waiting = [config, zones, recommended, ...(name ? [object] : [])].find((q) => !q.data)
+  const waiting = [config, zones, recommended, feature, ...(name ? [object] : [])].find((q) => !q.data)
   if (waiting)
     return (
       <Loaded<unknown> of={waiting} lines={8}>
@@ -54,6 +56,7 @@ export function Editor(props: Props) {
         config: config.data!.body,
         zones: zones.data!.body.items.map((z) => z.name),
         recommended: recommended.data!.body,
+        level: feature.data!.level,
         stored,
         deleted,
       }}

@@ -35,7 +35,7 @@ export interface Subject {
   id: string // the key for unsaved work
   kind?: Kind // without it, the editor merges a whole document, which may replace existing objects
   name?: string // of the stored object; absent for a new one
-  start?: (config: Json, stored: Json, recommended: Json) => Json
+  start?: (config: Json, stored: Json, recommended: Json, level: number) => Json
   proposal?: boolean // text only, and always saved as a draft
   next: (name?: string) => string // the page to open after saving, or without a name after cancelling
 }
@@ -45,6 +45,7 @@ export interface Current {
   config: Json
   zones: string[]
   recommended: Json // the settings of a new monitor
+  level: number // the cluster's feature level
   stored?: Base
   deleted: boolean
 }
@@ -53,10 +54,10 @@ export type EditorState = ReturnType<typeof useEditor>
 
 /** The state of an editor: its input, the problems with it, its preview, and how to save it. */
 export function useEditor({ id, kind, start, proposal, next }: Subject, current: Current) {
-  const { config, zones, recommended, stored, deleted } = current
+  const { config, zones, recommended, level, stored, deleted } = current
   const newService = kind?.list === 'services' && !stored
   const fresh = (asText = proposal): Work => {
-    const doc = start?.(config, stored?.doc ?? {}, recommended) ?? stored?.doc ?? {}
+    const doc = start?.(config, stored?.doc ?? {}, recommended, level) ?? stored?.doc ?? {}
     const outline = newService && !asText ? emptyOutline : undefined
     return { doc, outline, initial: doc, base: stored, asText, text: asText ? writeText(doc) : undefined }
   }

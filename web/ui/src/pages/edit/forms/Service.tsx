@@ -64,10 +64,13 @@ const options: Spec[] = [
 /** What `meridian service create` writes. A test in Go compares the two. */
 const recommendedService = { ttl: 30, lastResort: 'responsive' }
 
+const responsiveLevel = 15 // the feature level that this lastResort needs
+
 /** A service that fails over between two pools. In an empty cluster it brings the pools and a monitor along. */
-export function newService(config: Json, recommended: Json): Json {
+export function newService(config: Json, recommended: Json, level: number): Json {
+  const settings = level >= responsiveLevel ? recommendedService : { ttl: recommendedService.ttl }
   const doc: Json = {
-    services: [{ name: '', ...recommendedService, steer: { failover: [{ pool: '' }, { pool: '' }] } }],
+    services: [{ name: '', ...settings, steer: { failover: [{ pool: '' }, { pool: '' }] } }],
   }
   if (listOf(config.pools).length > 0) return doc
   if (listOf(config.monitors).length === 0) doc.monitors = [recommended]
