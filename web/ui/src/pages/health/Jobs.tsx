@@ -4,18 +4,12 @@ import type { Schemas } from '../../api/client'
 import { StatusBadge } from '../../shared/Status'
 
 /** What a server's sidecar does, and what is wrong with it. */
-export function Jobs({ jobs }: { jobs?: Schemas['ServerJobs'] }) {
-  if (!jobs) {
-    return (
-      <Text size="xs" c="dimmed">
-        none
-      </Text>
-    )
-  }
-
+export function Jobs({ jobs }: { jobs: Schemas['ServerJobs'] }) {
   return (
     <Stack gap={2} align="flex-start">
-      <Text size="xs">{jobs.names.join(', ')}</Text>
+      <Text size="xs" c="dimmed">
+        Jobs: {jobs.names.join(', ') || 'none'}
+      </Text>
       {jobs.state !== 'working' && (
         <StatusBadge state={jobs.state === 'unknown' ? 'unknown' : 'degraded'} word={jobs.state} size="xs" />
       )}
