@@ -188,7 +188,8 @@ func (s *sites) receive(_ http.ResponseWriter, req *http.Request) {
 	s.pages += string(body) + "\n"
 }
 
-// cut drops all packets between the sites for which between reports true, in either order. It forgets earlier pages.
+// cut drops all packets between the sites for which between reports true, in either order. It forgets earlier pages
+// that have ended.
 func (s *sites) cut(between func(a, b string) bool) {
 	s.wan.SetPaths(func(from, to string) harness.Path {
 		a, _, _ := strings.Cut(from, "-")
@@ -201,7 +202,11 @@ func (s *sites) cut(between func(a, b string) bool) {
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.pages = ""
+
+	// If two faults follow each other too closely for a leader in between, the first one's page stands for both.
+	if stillOpen := strings.LastIndex(s.pages, "has no leader") > strings.LastIndex(s.pages, "has a leader again"); !stillOpen {
+		s.pages = ""
+	}
 }
 
 // lose disconnects a site, and kills its nodes.
