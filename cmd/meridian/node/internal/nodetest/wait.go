@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// Patience is how long tests wait for something that must happen.
-const Patience = time.Minute
+// Patience is how long tests wait for something that must happen. Under the race detector, beside other packages' tests,
+// a cluster of five can take over a minute to settle.
+const Patience = 3 * time.Minute
 
 // Eventually polls f until it returns true, and fails the test if that takes too long. what describes the condition.
 func Eventually(t *testing.T, what string, f func() bool) {
