@@ -221,8 +221,15 @@ func (h *handoverTest) evacuateByDrill() {
 
 	h.t.Logf("%s", out)
 	_, report := h.awaitHandover(old, plan)
-	if report.Result != "done" || report.WithoutPrimary == "" {
-		h.t.Errorf("the report of the drill is %+v", report)
+	if report.Result != "done" {
+		h.t.Errorf("the result of the drill is %q, want done", report.Result)
+	}
+
+	// Both are empty if the switchover fell between two rounds of probes.
+	var primaries api.PrimaryList
+	h.Must(h.CallAPI(0, http.MethodGet, "/primaries", "", nil, &primaries))
+	if want := primaries.Items[0].WithoutPrimary; report.WithoutPrimary != want {
+		h.t.Errorf("the drill reports %q without a primary, and the pool %q", report.WithoutPrimary, want)
 	}
 }
 
