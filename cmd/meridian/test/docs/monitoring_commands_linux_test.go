@@ -172,10 +172,16 @@ func TestDnstapPage(t *testing.T) {
 	_, page := monitoringPage(t)
 	s := newPageShell(t, "dnstap", page, t.TempDir(), "fstrm_capture", "dnstap-read", "dig")
 	config := findExamples("monitoring.md", page)[0].text + "metrics: {requireToken: true}\n"
-	for name, text := range map[string][]byte{
-		"node.yaml": []byte(strings.Replace(config, "/var/lib/meridian", "data", 1)), "example.com.zone": harness.DemoZone, "config.yaml": harness.DemoConfig,
+
+	// The demo's servers do not run here. With their monitor, the answer would depend on which had been found down.
+	unmonitored := strings.ReplaceAll(string(harness.DemoConfig), " monitor: web,", "")
+
+	for name, text := range map[string]string{
+		"node.yaml":        strings.Replace(config, "/var/lib/meridian", "data", 1),
+		"example.com.zone": string(harness.DemoZone),
+		"config.yaml":      unmonitored,
 	} {
-		if err := os.WriteFile(filepath.Join(s.dir, name), text, 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(s.dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
