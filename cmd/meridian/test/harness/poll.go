@@ -5,15 +5,26 @@ import (
 	"time"
 )
 
+// The bounds of the pause between two calls of a polled function.
+const (
+	minPause = 20 * time.Millisecond
+	maxPause = 500 * time.Millisecond
+)
+
 // Poll calls fn until it returns nil. After limit, it returns the last error.
+//
+// It pauses for twice as long as the last call took. Otherwise a function that starts a program would take a whole core
+// from the nodes that it waits for.
 func Poll(limit time.Duration, fn func() error) error {
 	deadline := time.Now().Add(limit)
 	for {
+		start := time.Now()
 		err := fn()
 		if err == nil || time.Now().After(deadline) {
 			return err
 		}
-		time.Sleep(20 * time.Millisecond)
+
+		time.Sleep(min(max(2*time.Since(start), minPause), maxPause))
 	}
 }
 
