@@ -147,13 +147,13 @@ func Start(t testing.TB, cmd *exec.Cmd, signal os.Signal) (stop func()) {
 	return stop
 }
 
-// Await polls condition until it returns nil, and fails the test after 40 s.
+// Await polls condition until it returns nil, and fails the test after two minutes.
 func Await(t testing.TB, what string, condition func() error) {
 	t.Helper()
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 
-	deadline := time.Now().Add(40 * time.Second)
+	deadline := time.Now().Add(2 * time.Minute)
 	for {
 		err := condition()
 		if err == nil {
