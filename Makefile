@@ -88,8 +88,8 @@ help: ## list the targets
 
 # Many tests wait more than they compute, so a small machine runs more packages at once than it has cores. On a larger
 # one Go decides, because it knows a container's CPU limit and getconf does not.
-OVERCOMMIT = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo $(1) $$((n + $(2))))
-TEST_FLAGS = $(LAZY_GC) -vet off $(call OVERCOMMIT,-p,2)
+OVERCOMMIT = $(shell n=$$(getconf _NPROCESSORS_ONLN); [ $$n -gt 4 ] || echo -p $$((n + 2)))
+TEST_FLAGS = $(LAZY_GC) -vet off $(OVERCOMMIT)
 
 # Packages start in the order given. These take longest, and would otherwise end the run alone.
 LONGEST = ./raftstore ./web ./cmd/meridian/node ./probes
@@ -146,9 +146,10 @@ BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging
 # Its burst of requests takes every core, and would make the others' nodes time out.
 BURST = ./cmd/meridian/test/bench
 
-# Their tests mostly wait for probes and TTLs, so a small machine also runs more of a package's tests at once.
-test-black-box: peers ## the tests that start the built program
-	$(GO) test $(LAZY_GC) -vet off $(call OVERCOMMIT,-p,1) $(call OVERCOMMIT,-parallel,1) -timeout 30m $(BLACK_BOX); first=$$?; \
+# Two packages at once make two tests for each core. A test's nodes use the CPU while they wait too, so with more
+# tests the run gets no shorter, and probes and elections time out.
+test-black-box: peers compile-black-box ## the tests that start the built program
+	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m $(BLACK_BOX); first=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
 
 IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE)),$(WITH_TESTS)) $(CONCURRENT)
@@ -158,8 +159,8 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS) && exit $$first
 
-# CI calls these while its cores would otherwise be idle. They link and run nothing. A compiler would starve the nodes of
-# the black-box tests that start first.
+# These link and run nothing, and CI calls them while its cores would otherwise be idle. The black-box tests wait for the
+# first, because a compiler would starve their nodes.
 compile-black-box:
 	$(GO) list $(LAZY_GC) -export -test $(BLACK_BOX) ./cmd/terraform-provider-meridian >/dev/null
 
