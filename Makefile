@@ -125,18 +125,16 @@ test-all: peers ## every test: the quick suite, and the next three targets
 
 # These only compute. The race detector would find nothing in them, and make them ten times slower.
 PURE = ./policy/... ./web/internal/suggest ./cmd/terraform-provider-meridian
-PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference test/answers test/compat test/requests tfconfig)
+PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference test/answers test/compat tfconfig)
 # These are the exceptions, which start goroutines: whole packages, and single tests of change and snapshot.
 CONCURRENT = $(addprefix ./policy/,budget capacity cowtree geo)
 CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./policy/snapshot
 # The quick suite runs the other pure packages whole.
 SHORTENED = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(PURE:/...=))))
 
-# These only compute too, but are in packages that run under the race detector. There, the tests in SAMPLED try few
-# cases, and those in UNRACED are skipped.
-SAMPLED = TestSimulation$$|TestPromises$$|TestPromisesToATeam$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$
-UNRACED = TestViewsAgree$$|TestSafeIsNeverFalse$$|TestClientsLeaveABrownoutInTime$$
-SIMULATIONS = -run '$(SAMPLED)|$(UNRACED)' ./probes $(addprefix ./cmd/meridian/,node node/notify node/internal/window)
+# These only compute too, but are in packages that run under the race detector, where they try few cases or none.
+SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestPromisesToATeam$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$|DoesNoHarm$$'
+SIMULATIONS += ./cmd/meridian/node ./cmd/meridian/node/notify ./cmd/meridian/test/requests
 
 # This target and the next two run their second command even if the first fails.
 test-long: ## what the quick suite shortens among the tests that only compute
@@ -158,7 +156,7 @@ IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE)),$(WI
 
 test-race: peers ## the tests that run Meridian's goroutines in their own process, with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -skip '$(UNRACED)' $(LONGEST) $(IN_PROCESS); first=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS) && exit $$first
 
 # These link and run nothing, and CI calls them while its cores would otherwise be idle. The black-box tests wait for the

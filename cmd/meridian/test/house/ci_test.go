@@ -49,10 +49,6 @@ func TestMakefileNamesExistingTests(t *testing.T) {
 	tests = regexp.MustCompile(`(?m)^func |\(.*`).ReplaceAllString(tests, "")
 
 	makefile := strings.ReplaceAll(harness.ReadRepoFile(t, "Makefile"), "$$", "$")
-	for _, variable := range regexp.MustCompile(`(?m)^(\w+) = (Test.*)`).FindAllStringSubmatch(makefile, -1) {
-		makefile = strings.ReplaceAll(makefile, "$("+variable[1]+")", variable[2])
-	}
-
 	for _, flag := range regexp.MustCompile(`-run '?([^' "]+)`).FindAllStringSubmatch(makefile, -1) {
 		for pattern := range strings.SplitSeq(flag[1], "|") {
 			if pattern != "^$" && !regexp.MustCompile("(?m)"+pattern).MatchString(tests) {
