@@ -159,8 +159,8 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS) && exit $$first
 
-# These link and run nothing, and CI calls them while its cores would otherwise be idle. The black-box tests wait for the
-# first, because a compiler would starve their nodes.
+# These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
+# on compile-black-box, because a compiler beside them would starve their nodes.
 compile-black-box:
 	$(GO) list $(LAZY_GC) -export -test $(BLACK_BOX) ./cmd/terraform-provider-meridian >/dev/null
 
