@@ -5,8 +5,10 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestChoosePrimary(t *testing.T) {
@@ -101,5 +103,36 @@ func TestPrimaryThroughFailovers(t *testing.T) {
 	s.Primaries.Set("db", Primary{Endpoint: "a", Since: 1, Term: 9})
 	if p, _ := s.UpdatedPrimary(&pool, now); p.Endpoint != "" || p.Before != "a" || p.Lost != now {
 		t.Errorf("the primary is out of the pool: %+v", p)
+	}
+}
+
+func TestGapBetweenPrimaries(t *testing.T) {
+	s := NewState()
+	s.Monitors.Set("m", Object[monitor.Monitor]{Spec: monitor.Monitor{Name: "m", Postgres: &monitor.DatabaseCheck{Role: monitor.RoleObserve}}})
+	pool := Pool{Name: "db", Monitor: "m", Endpoints: []Endpoint{{Name: "a"}, {Name: "b"}}}
+
+	for term, step := range []struct {
+		at      time.Duration
+		primary string // empty if both servers are replicas
+		want    time.Duration
+	}{
+		{1 * time.Second, "a", 0},
+		{10 * time.Second, "", 0},
+		{14 * time.Second, "b", 4 * time.Second},
+		{20 * time.Second, "a", 0}, // no probe saw the pool without a primary
+	} {
+		for _, e := range pool.Endpoints {
+			status := &ReplicationStatus{Role: monitor.RoleReplica}
+			if e.Name == step.primary {
+				status = &ReplicationStatus{Role: monitor.RolePrimary, Term: uint64(term + 1), Cluster: 7}
+			}
+			s.Verdicts.Set(CheckID(&pool, &e, "m"), Verdict{Status: Up, Standing: status})
+		}
+
+		p, _ := s.UpdatedPrimary(&pool, int64(step.at))
+		s.Primaries.Set("db", p)
+		if p.Gap != units.Duration(step.want) {
+			t.Errorf("at %v: Gap = %v, want %v", step.at, p.Gap, step.want)
+		}
 	}
 }
