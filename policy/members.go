@@ -38,7 +38,7 @@ type Cluster struct {
 	OldPassphrases [][]byte `json:"oldPassphrases,omitempty"`
 }
 
-// Member is a node or an agent of the cluster. Both are vantages; an agent is nothing more.
+// Member is a node or an agent of the cluster. All but the edges are vantages; an agent is nothing more.
 type Member struct {
 	ID      string   `json:"id"`   // random Raft server ID
 	Node    string   `json:"node"` // label from the node's configuration
@@ -59,6 +59,8 @@ type Member struct {
 	Memory int64 `json:"memory,omitempty"`
 	// Witness marks a node that votes and probes, but has no DNS addresses. From feature.Witnesses.
 	Witness bool `json:"witness,omitempty"`
+	// Edge marks a nameserver that has no vote, in Raft or on health. From feature.Edges.
+	Edge bool `json:"edge,omitempty"`
 }
 
 // ServesDNS reports whether the member is a nameserver, which agents and witnesses are not.
@@ -91,6 +93,10 @@ func (m Member) Check() error {
 	if m.Witness && (m.Agent || len(m.DNS) > 0 || m.DNSAddress != "") {
 		return apierr.Errorf(apierr.Invalid, "%s cannot be a witness, because it is an agent or has DNS addresses", m.Node)
 	}
+	if m.Edge && (m.Agent || m.Witness || m.Voter) {
+		return apierr.Errorf(apierr.Invalid, "%s cannot be an edge, because it is an agent, a witness or a voter", m.Node)
+	}
+
 	if len(m.DNS) > 100 || m.Budget < 0 {
 		return apierr.Errorf(apierr.Invalid, "the cluster member's settings are out of range: it has %d addresses for DNS (at most 100 are allowed), and a limit of %d probes a second (which must not be negative)", len(m.DNS), m.Budget)
 	}

@@ -174,7 +174,7 @@ func (s *Store) PromotableNonvoters(ctx context.Context) []Server {
 	var group sync.WaitGroup
 	var candidates []Server
 	for _, server := range s.Status().Servers {
-		if !server.Voter {
+		if !server.Voter && !s.isEdge(server.ID) {
 			candidates = append(candidates, server)
 		}
 	}

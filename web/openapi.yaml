@@ -9229,6 +9229,7 @@ components:
         voter: {type: boolean, description: The member votes in Raft.}
         agent: {type: boolean, description: 'The member only runs probes. It has no DNS, API or Raft role.'}
         witness: {type: boolean, description: 'The node votes and probes, but serves no DNS.'}
+        edge: {type: boolean, description: 'The node serves DNS, but has no vote in Raft or on health.'}
         stopped: {type: string, description: 'Who has confirmed that the unreachable node is off, and when.'}
         budget: {type: integer, description: The maximum probes per second assigned to the member.}
         memory: {type: integer, format: int64, description: 'The bytes of memory that the node may use. Absent for an agent, if it is unknown, and below feature level 17.'}
@@ -9237,7 +9238,7 @@ components:
         applied: {type: integer, format: uint64, description: The Raft index that the member has applied.}
         published: {$ref: '#/components/schemas/Position'}
         hash: {type: string, description: 'The hash of the member''s state at `applied`, for comparison.'}
-        lastHeard: {$ref: '#/components/schemas/Duration', description: The time since the member's last report.}
+        lastHeard: {$ref: '#/components/schemas/Duration', description: 'The time since the member''s last report, or an edge''s last call.'}
         warnings: {type: array, items: {type: string}, description: 'Problems that the member reports, such as a full disk.'}
         critical: {type: array, items: {type: string}, description: The member's critical warnings.}
         alarms: {type: array, items: {$ref: '#/components/schemas/Alarm'}, description: 'The member''s warnings and notes with their codes. Absent from older versions.'}

@@ -76,6 +76,9 @@ func CheckProposal(s *policy.State, b Body) error {
 	if m, ok := bodyValue(b).(PutMember); ok && m.Witness {
 		what = "a witness"
 	}
+	if m, ok := bodyValue(b).(PutMember); ok && m.Edge {
+		what = "an edge"
+	}
 	if t, ok := bodyValue(b).(PutToken); ok && t.Role == policy.RoleDrainStatus {
 		what, level = "the role "+t.Role, feature.Tail
 	}
@@ -128,6 +131,9 @@ func CheckProposal(s *policy.State, b Body) error {
 
 // memberLevel returns the feature level that a member's settings need.
 func memberLevel(m policy.Member) int {
+	if m.Edge {
+		return feature.Edges
+	}
 	if m.Witness {
 		return feature.Witnesses
 	}

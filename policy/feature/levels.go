@@ -127,6 +127,8 @@ const (
 	OffSettings   = 17 // a monitor's confirm and maxFailureRate can be off
 	Unpruned      = 17 // a document does not delete the receivers and safety rules that no file has written
 	MonitorScopes = 17 // a scope can cover monitors
+
+	Edges = 17 // a member can be an edge
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

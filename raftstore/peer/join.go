@@ -40,6 +40,7 @@ type JoinRequest struct {
 
 	Memory  int64 `json:"memory,omitempty"`  // bytes that a node may use; 0 if unknown
 	Witness bool  `json:"witness,omitempty"` // the node serves no DNS
+	Edge    bool  `json:"edge,omitempty"`    // the node gets no vote
 
 	// Key is the join key that the joiner proved it knows. The server sets it, to support single-use tokens.
 	Key []byte `json:"-"`

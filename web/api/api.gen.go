@@ -5478,6 +5478,9 @@ type MemberStatus struct {
 	// DnsAddress The host and port at which other machines query the node: `dns.advertise` or its default.
 	DnsAddress string `json:"dnsAddress,omitempty,omitzero"`
 
+	// Edge The node serves DNS, but has no vote in Raft or on health.
+	Edge bool `json:"edge,omitempty,omitzero"`
+
 	// Feature The highest feature level that the member supports.
 	Feature int `json:"feature"`
 

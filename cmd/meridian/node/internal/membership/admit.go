@@ -77,6 +77,7 @@ func (m *Manager) admit(ctx context.Context, r peer.JoinRequest, former peer.Cre
 		DNSAddress: r.DNSAddress, Memory: r.Memory,
 	}, s.Feature)
 	next.Witness = r.Witness // refused below its level, because drains would wait for it
+	next.Edge = r.Edge       // likewise, because it would get a vote
 
 	proof, err := m.joinProof(s, r, former)
 	if err != nil {

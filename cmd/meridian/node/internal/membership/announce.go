@@ -59,6 +59,7 @@ func (m *Manager) announce(ctx context.Context) error {
 	record, ok := m.State().Members.Get(m.ID.Get())
 	next := atLevel(m.ownRecord(), m.State().Feature)
 	next.Voter = record.Voter
+	next.Edge = record.Edge
 	if m.store.Load() == nil || !ok || reflect.DeepEqual(record, next) {
 		return nil
 	}
@@ -105,6 +106,7 @@ func (m *Manager) HandleAnnounce(ctx context.Context, from string, body []byte) 
 	// Members may not set these themselves.
 	member.Voter = record.Voter
 	member.Agent = record.Agent
+	member.Edge = record.Edge
 	member.Absent = record.Absent
 
 	if member.Agent {

@@ -137,8 +137,11 @@ func (e *Enrollment) Join(ctx context.Context, addr, token string, retrying func
 	}
 
 	e.Members = reply.Members
-	if e.Config.Witness && slices.ContainsFunc(e.Members, func(m policy.Member) bool { return m.ID == id && !m.Witness }) {
-		err := fmt.Errorf("the node at %s is too old to admit a witness; upgrade every member, and run meridian cluster upgrade", addr)
+	misread := func(m policy.Member) bool {
+		return m.ID == id && (m.Witness != e.Config.Witness || m.Edge != e.Config.Edge)
+	}
+	if slices.ContainsFunc(e.Members, misread) {
+		err := fmt.Errorf("the node at %s is too old to admit a witness or an edge; upgrade every member, and run meridian cluster upgrade", addr)
 		return 0, errors.Join(err, cancelJoin(ctx, port, addr, reply, key))
 	}
 

@@ -99,6 +99,7 @@ func jitter(d time.Duration) time.Duration {
 func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	request := joinRequest(m.Config, id, nil)
 	request.Memory = m.Memory
+	request.Edge = m.IsEdge()
 	request.Replaces = m.previousID()
 
 	key, reply, err := m.requestJoin(ctx, addr, request)
@@ -136,7 +137,7 @@ func joinRequest(c nodeconfig.Config, id string, csr []byte) peer.JoinRequest {
 	return peer.JoinRequest{
 		NodeID: id, NodeLabel: member.Node, Region: member.Region, ClusterAddr: member.Cluster, APIAddr: member.API,
 		DNS: member.DNS, DNSAddress: nodeconfig.DNSAddress(c), CSR: csr, Feature: member.Feature, Budget: member.Budget,
-		Witness: c.Witness,
+		Witness: c.Witness, Edge: c.Edge,
 	}
 }
 

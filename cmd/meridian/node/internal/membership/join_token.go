@@ -27,7 +27,7 @@ func checkJoinToken(s *policy.State, token policy.Token, r peer.JoinRequest) err
 		return apierr.Errorf(apierr.Invalid, "the join token no longer admits members; create a new token and try again")
 	case token.Role != policy.RoleAgent:
 		return nil
-	case !r.Agent || r.Witness || r.Replaces != "":
+	case !r.Agent || r.Witness || r.Edge || r.Replaces != "":
 		return apierr.Errorf(apierr.Invalid, "the token %s has the role agent, which admits only agents; for a node, use a token from meridian token create join --role node --expires-in 1h", token.Name)
 	}
 

@@ -329,6 +329,14 @@ func MemberRecord(c nodeconfig.Config, id string) policy.Member {
 	}
 }
 
+// IsEdge reports whether this node is an edge. Its member record decides that, and node.yaml only until it has one.
+func (m *Manager) IsEdge() bool {
+	if record := m.State().Members.Ref(m.ID.Get()); record != nil {
+		return record.Edge
+	}
+	return m.Config.Edge
+}
+
 // OtherNodes returns the other nodes, with the addresses at which they were last found.
 func (m *Manager) OtherNodes() []policy.Member {
 	list := find.Nodes(m.State(), m.ID.Get())

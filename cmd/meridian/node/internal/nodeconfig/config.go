@@ -38,6 +38,9 @@ type Config struct {
 	Role string `json:"role,omitempty"`
 	// Witness makes a node a [witness](/docs/operate/nodes#add-a-witness), which votes and probes, but serves no DNS.
 	Witness bool `json:"witness,omitempty"`
+	// Edge makes a node join as an [edge](/docs/operate/edges), which serves DNS, but has no vote. It does not change a
+	// node that has already joined.
+	Edge bool `json:"edge,omitempty"`
 	// Region is the region from which the node probes, as named in the configuration. A monitor's `vantages` and
 	// `quorum` refer to it.
 	Region string `json:"region,omitempty"`
@@ -276,6 +279,9 @@ func (c *Config) Validate() error {
 	if c.Witness {
 		c.validateWitness(&p)
 	}
+	if c.Edge {
+		c.validateEdge(&p)
+	}
 
 	if t := c.API.TLS; t != nil && (t.Cert == "" || t.Key == "") {
 		p.Add("/api/tls", `api.tls needs both "cert" and "key", the files of a certificate and its private key`)
@@ -379,6 +385,19 @@ func (c *Config) validateWitness(p *apierr.Problems) {
 	}
 	if c.Cluster.Bootstrap {
 		p.Add("/cluster/bootstrap", "a witness cannot start a cluster; start with a node that serves DNS, and list it in cluster.join")
+	}
+}
+
+// validateEdge rejects settings that do not apply to an edge.
+func (c *Config) validateEdge(p *apierr.Problems) {
+	if c.Role == RoleAgent {
+		p.Add("/edge", `an edge serves DNS, which an agent does not; remove "edge" or "role: agent"`)
+	}
+	if c.Witness {
+		p.Add("/edge", `an edge serves DNS without a vote, and a witness votes without serving DNS; remove "edge" or "witness"`)
+	}
+	if c.Cluster.Bootstrap {
+		p.Add("/cluster/bootstrap", "an edge cannot start a cluster; start with a node that votes, and list it in cluster.join")
 	}
 }
 
