@@ -3,6 +3,7 @@ package raftstore
 import (
 	"errors"
 	"sync"
+	"time"
 
 	"github.com/hashicorp/raft"
 )
@@ -15,6 +16,10 @@ type pipeline struct {
 	responses chan raft.AppendFuture
 	closed    chan struct{}
 	once      sync.Once
+
+	idlePause time.Duration // between requests without news
+	sentAt    time.Time
+	sentIndex uint64 // the commit index in the last request
 }
 
 // AppendEntriesPipeline opens a pipeline, which sends a follower entries without waiting for earlier responses.
@@ -24,6 +29,7 @@ func (t *transport) AppendEntriesPipeline(id raft.ServerID, addr raft.ServerAddr
 		return nil, err
 	}
 	p := &pipeline{AppendPipeline: inner, responses: make(chan raft.AppendFuture), closed: make(chan struct{})}
+	p.idlePause = t.idlePause(id)
 	go p.forwardResponses()
 	return p, nil
 }
@@ -49,11 +55,18 @@ func (p *pipeline) forwardResponses() {
 }
 
 // AppendEntries sends a request without waiting for its response. It refuses one that must be split, which Raft then
-// sends outside the pipeline.
+// sends outside the pipeline. It drops one without news during the idle pause. Raft does not use the future that it
+// returns, and reads only those from Consumer.
 func (p *pipeline) AppendEntries(req *raft.AppendEntriesRequest, resp *raft.AppendEntriesResponse) (raft.AppendFuture, error) {
 	if fittingEntries(req.Entries) < len(req.Entries) {
 		return nil, errors.New("the follower is too far behind for a pipeline")
 	}
+
+	if len(req.Entries) == 0 && req.LeaderCommitIndex == p.sentIndex && time.Since(p.sentAt) < p.idlePause {
+		return nil, nil
+	}
+
+	p.sentAt, p.sentIndex = time.Now(), req.LeaderCommitIndex
 	return p.AppendPipeline.AppendEntries(req, resp)
 }
 

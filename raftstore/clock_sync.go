@@ -37,7 +37,7 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	}
 }
 
-// queryClocks requests the clock estimates of the other servers concurrently. It waits for all of them no longer than for
+// queryClocks requests the clock estimates of the other servers, except edges. It waits for all of them no longer than for
 // a heartbeat. It waits longer for the first, because without any, a wrong wall clock here would end drains early.
 func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport {
 	heartbeat := time.Now().Add(s.cfg.HeartbeatTimeout)
@@ -46,7 +46,7 @@ func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport
 
 	var others []string
 	for _, server := range servers {
-		if server.ID != s.cfg.ServerID {
+		if server.ID != s.cfg.ServerID && !s.isEdge(server.ID) {
 			others = append(others, server.Addr)
 		}
 	}

@@ -68,6 +68,8 @@ type Config struct {
 	// Dir.
 	Joined bool
 
+	// Edge reports that this node is an edge, which never votes, and gets fewer messages while the cluster is idle.
+	Edge bool
 	// Hold starts the store as if [Store.Hold] had been called, so that a node that was down does not publish each
 	// outdated state as it catches up.
 	Hold bool
@@ -145,6 +147,10 @@ func (c Config) withDefaults() Config {
 	c.HeartbeatTimeout = scale(c.HeartbeatTimeout)
 	c.ElectionTimeout = scale(c.ElectionTimeout)
 	c.LeaseTimeout = scale(c.LeaseTimeout)
+	if c.Edge {
+		c.HeartbeatTimeout *= edgePatience
+		c.ElectionTimeout *= edgePatience
+	}
 
 	if c.SnapshotThreshold == 0 {
 		c.SnapshotThreshold = 8192

@@ -102,7 +102,7 @@ func (s *Store) TransferLeadership() {
 
 // transferLeadership transfers leadership to another node within a bounded time, as before a planned stop.
 func (s *Store) transferLeadership(inst *instance) {
-	if inst.raft.State() != raft.Leader || len(inst.raft.GetConfiguration().Configuration().Servers) < 2 {
+	if inst.raft.State() != raft.Leader || len(s.otherVoters()) == 0 {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), min(s.cfg.HeartbeatTimeout+time.Second, stopTimeout))

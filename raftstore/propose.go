@@ -274,7 +274,7 @@ func (s *Store) commit(ctx context.Context, inst *instance, lt *leaderTerm, e ch
 func (s *Store) confirmLead(ctx context.Context, inst *instance) error {
 	_, err := await(ctx, inst, func() (struct{}, error) {
 		defer func() { <-s.proposalSlots }()
-		return struct{}{}, inst.raft.VerifyLeader().Error()
+		return struct{}{}, s.verifyLead(ctx, inst)
 	})
 	if err != nil {
 		return apierr.Errorf(apierr.NotLeader, "%v", err)

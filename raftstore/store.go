@@ -337,7 +337,7 @@ func (s *Store) newTransport(inst *instance) raft.Transport {
 			MaxRPCsInFlight: maxAppendsInFlight,
 		}),
 		resolve: s.cfg.Where, ended: inst.ended, replicatesTo: func(id raft.ServerID) bool { return s.running.Load() == inst && inst.replicatesTo(id) },
-		heartbeats: map[raft.ServerID]*signal{}, campaign: &inst.campaign,
+		heartbeats: map[raft.ServerID]*signal{}, campaign: &inst.campaign, idlePause: s.idlePause,
 	}
 	return &screenedTransport{t, func(rpc raft.RPC) bool { return s.admits(inst, rpc) }, make(chan raft.RPC)}
 }

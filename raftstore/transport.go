@@ -54,7 +54,7 @@ type tcpAddress string
 func (tcpAddress) Network() string  { return "tcp" }
 func (a tcpAddress) String() string { return string(a) }
 
-// transport wraps raft.NetworkTransport, and changes it in four ways.
+// transport wraps raft.NetworkTransport, and changes it in five ways.
 //
 // It names the expected server when it dials, and resolves the current address of a server that has moved.
 //
@@ -67,12 +67,16 @@ func (a tcpAddress) String() string { return string(a) }
 // send entries only once a heartbeat has succeeded.
 //
 // It splits a request whose entries exceed maxAppendBytes.
+//
+// It sends an edge fewer heartbeats and empty appends. Raft has one pace for all followers.
 type transport struct {
 	*raft.NetworkTransport
 	resolve      func(id, addr string) string // see Config.Where
 	ended        <-chan struct{}              // closed when the Raft instance ends
 	replicatesTo func(id raft.ServerID) bool  // reports whether this node is the leader and id a member
 	campaign     *campaign
+
+	idlePause func(id raft.ServerID) time.Duration // see Store.idlePause
 
 	mu         sync.Mutex
 	heartbeats map[raft.ServerID]*signal // fires when a follower answers a heartbeat
@@ -102,10 +106,21 @@ func (t *transport) AppendEntries(id raft.ServerID, addr raft.ServerAddress, req
 	switch {
 	case heartbeat && err == nil:
 		t.heartbeatSignal(id).fire()
+		t.pauseHeartbeats(id)
 	case !heartbeat && err != nil:
 		t.awaitHeartbeat(id)
 	}
 	return err
+}
+
+// pauseHeartbeats blocks for a follower's idle pause, and so delays its next heartbeat.
+func (t *transport) pauseHeartbeats(id raft.ServerID) {
+	if pause := t.idlePause(id); pause > 0 {
+		select {
+		case <-time.After(pause):
+		case <-t.ended:
+		}
+	}
 }
 
 // awaitHeartbeat blocks until a follower answers a heartbeat, or this node no longer replicates to it.
