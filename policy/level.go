@@ -7,11 +7,11 @@ import (
 )
 
 // SupportedFeatureLevel returns the highest feature level that this version and every member can apply, and the sorted labels of the
-// members that support less than this version.
+// members that support less than this version. It leaves out the edges that are confirmed as stopped.
 func (s *State) SupportedFeatureLevel() (level int, behind []string) {
 	level = feature.Latest
 	for _, m := range s.Members.All {
-		if m.Feature < feature.Latest {
+		if m.Feature < feature.Latest && !s.IsStoppedEdge(m.ID) {
 			level = min(level, m.Feature)
 			behind = append(behind, m.Node)
 		}

@@ -66,6 +66,13 @@ type Member struct {
 // ServesDNS reports whether the member is a nameserver, which agents and witnesses are not.
 func (m Member) ServesDNS() bool { return !m.Agent && !m.Witness }
 
+// IsStoppedEdge reports whether the member with an ID is an edge that an operator has confirmed as stopped. Nothing needs
+// to wait for such an edge, because it serves nothing until it has caught up.
+func (s *State) IsStoppedEdge(id string) bool {
+	m, stop := s.Members.Ref(id), s.Stops.Ref(id)
+	return m != nil && m.Edge && stop != nil && stop.Confirmed != nil
+}
+
 // Check validates the description that a member gives of itself.
 func (m Member) Check() error {
 	if err := apierr.CheckLabel(m.Node); err != nil {

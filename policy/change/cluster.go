@@ -44,7 +44,7 @@ func (b RaiseFeature) apply(tx *txn) error {
 	}
 
 	for _, m := range tx.Members.All {
-		if m.Feature < b.Level {
+		if m.Feature < b.Level && !tx.IsStoppedEdge(m.ID) {
 			return apierr.Errorf(apierr.Conflict, "node %s is at feature level %d; upgrade it before level %d is switched on for the cluster, because its Meridian version lacks the features of that level", m.Node, m.Feature, b.Level)
 		}
 	}

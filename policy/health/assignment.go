@@ -11,10 +11,14 @@ import (
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
-// Vantages returns all members as vantages, sorted by ID.
+// Vantages returns all members but the edges as vantages, sorted by ID.
 func Vantages(s *policy.State) []Vantage {
 	var list []Vantage
 	for id, m := range s.Members.All {
+		if m.Edge {
+			continue
+		}
+
 		a := Vantage{ID: id, Label: m.Node, Region: m.Region, Budget: m.Budget, Absent: m.Absent, Node: !m.Agent}
 		if r := s.Region(m.Region); r != nil {
 			a.Provider, a.Continent = r.Provider, r.Continent
