@@ -123,7 +123,7 @@ func (s *server) CreateControl(c *gin.Context, params api.CreateControlParams) {
 	wg.Go(func() { overloads = s.controlLoadWarnings(ctx, state, control.ID) })
 	overlap := make(chan policy.ControlOverlap, 1)
 	go func() { overlap <- state.ControlOverlaps()[control.ID] }()
-	w := s.controlWindow(context.WithoutCancel(c.Request.Context()), state, control)
+	w := s.newControlWindow(context.WithoutCancel(c.Request.Context()), state, control)
 	var nodes []policy.Publication
 	for i := range w.Nodes {
 		nodes = append(nodes, w.Nodes[i].Publication)

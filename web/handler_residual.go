@@ -46,6 +46,10 @@ type observation struct {
 // PutObservations accepts observations of clients connecting to endpoints. It returns at once, because they are kept on
 // this node and not in the state.
 func (s *server) PutObservations(c *gin.Context) {
+	if !s.requireVoter(c) {
+		return
+	}
+
 	data, media, err := readBody(c, maxObservationsBody, mediaJSON, mediaNDJSON)
 	var list []observation
 	if err == nil {

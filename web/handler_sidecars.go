@@ -39,6 +39,10 @@ type sidecarKeeper interface {
 
 // CheckInSidecar records what a sidecar does, and tells it whether to close its server's connections.
 func (s *server) CheckInSidecar(c *gin.Context) {
+	if !s.requireVoter(c) {
+		return
+	}
+
 	var in api.SidecarReport
 	_, err := readJSON(c, maxSmallBody, &in)
 	if err == nil {

@@ -15,6 +15,19 @@ func (s *server) controlWindow(ctx context.Context, state *policy.State, v polic
 	return pendingWindow(s.cfg.Node.Settle(ctx, v.CreationIndex()))
 }
 
+// A briefWindower is a node that can answer a write without waiting long for slow edges.
+type briefWindower interface {
+	WindowOfWrite(context.Context, policy.WindowQuery) policy.Window
+}
+
+// newControlWindow is like controlWindow, for the response to the write that has created the control.
+func (s *server) newControlWindow(ctx context.Context, state *policy.State, v policy.Control) policy.Window {
+	if node, ok := s.cfg.Node.(briefWindower); ok && v.Active() {
+		return node.WindowOfWrite(ctx, state.WindowOf(v, v.CreationIndex()))
+	}
+	return s.controlWindow(ctx, state, v)
+}
+
 // knownWindow returns a TTL window without waiting long for a dead node. It waits only if a reachable node has yet to
 // publish the change, because that node then reports no TTL.
 func (s *server) knownWindow(ctx context.Context, q policy.WindowQuery) policy.Window {

@@ -143,9 +143,9 @@ func (n *Node) StepDown(ctx context.Context, from, to string) (previous, leader 
 }
 
 // Settle waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
-// node's result.
+// node's result. It waits only briefly for edges.
 func (n *Node) Settle(ctx context.Context, index uint64) []policy.Publication {
-	return n.confirmer.Confirm(ctx, index)
+	return n.confirmer.ConfirmWrite(ctx, index)
 }
 
 // Departures asks every node which endpoints recently left its answers, and merges the entries that stem from one
@@ -196,9 +196,10 @@ func (n *Node) Logs(ctx context.Context) (series []tail.Series, missing []string
 }
 
 // Health returns the health of the endpoints that match accepts, ordered by pool. match sees everything but the
-// vantages' reports. Health makes no calls to other members.
+// vantages' reports. Health makes no calls to other members, except on an edge.
 func (n *Node) Health(match func(*policy.EndpointHealth) bool) []policy.EndpointHealth {
 	logs := n.requests.Logs()
+	n.refreshVotes(context.Background())
 	return n.evidence.Health(func(h *policy.EndpointHealth) bool {
 		logs.MarkFailing(h)
 		return match(h)
@@ -207,6 +208,7 @@ func (n *Node) Health(match func(*policy.EndpointHealth) bool) []policy.Endpoint
 
 // HealthOf is like Health for the endpoints with some IDs, and is much quicker in a large installation.
 func (n *Node) HealthOf(ids []string) []policy.EndpointHealth {
+	n.refreshVotes(context.Background())
 	list, logs := n.evidence.HealthOf(ids), n.requests.Logs()
 	for i := range list {
 		logs.MarkFailing(&list[i])
@@ -217,6 +219,7 @@ func (n *Node) HealthOf(ids []string) []policy.EndpointHealth {
 // Evidence returns an endpoint's health in full: the result of Health, the samples of every vantage that answers within
 // a second, and the recent verdict changes that this node has seen.
 func (n *Node) Evidence(ctx context.Context, id string) (policy.EndpointHealth, error) {
+	n.refreshVotes(ctx)
 	h, err := n.evidence.Evidence(ctx, id)
 	n.requests.Logs().MarkFailing(&h)
 	return h, err
@@ -291,6 +294,11 @@ func (n *Node) ServersNeeding(ctx context.Context, s *zonesign.Signing, tags []u
 // Window returns the TTL window of a change that removes endpoints from the answers, across all nodes and secondaries.
 func (n *Node) Window(ctx context.Context, q policy.WindowQuery) policy.Window {
 	return n.windows.Window(ctx, q)
+}
+
+// WindowOfWrite is like Window, but waits only briefly for edges.
+func (n *Node) WindowOfWrite(ctx context.Context, q policy.WindowQuery) policy.Window {
+	return n.windows.WindowOfWrite(ctx, q)
 }
 
 // Windows is like Window for several changes, but does not wait for nodes to publish them.

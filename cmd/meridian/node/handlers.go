@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/agent"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/delegation"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/edge"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
@@ -35,6 +36,8 @@ func (n *Node) registerPeerHandlers() {
 	n.port.HandleForAgents("renew", n.members.HandleRenewAgent)
 
 	n.port.Handle(freshness.Call, rpc.JSONHandler(n.freshness.Exchange))
+	n.port.Handle(edge.Call, rpc.JSONHandler(n.checkIns.Serve))
+	n.port.Handle(vantage.CallVotes, rpc.JSONHandler(n.votes.Serve))
 	n.port.Handle(island.Call, rpc.JSONHandler(n.island.Exchange))
 	n.port.Handle(incidents.Call, rpc.JSONHandler(n.incidents.Local))
 	n.port.Handle(incidents.CallSegments, rpc.JSONHandler(n.incidents.Segments))
@@ -90,6 +93,7 @@ func (n *Node) newAPIServer() *http.Server {
 		Yield: n.yield, Behind: n.freshness.Behind, Incidents: n.incidents, Tracer: &n.incidents.Tracer,
 		LocalToken: n.localToken, ClockAhead: n.members.ClockAhead, ProviderProxy: n.cfg.Proxy.For,
 		Fits: n.admission.Check, CallLoginCodes: n.callLoginCodes, Leaderless: n.leaders.Leaderless, BackupKeys: n.dir,
+		Edge: n.cfg.Edge,
 	})
 	n.port.Handle(loginCodesCall, handler.ServeLoginCodes)
 

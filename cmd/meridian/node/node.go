@@ -23,6 +23,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnsreach"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/dnssec"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/edge"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/events"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
@@ -136,6 +137,12 @@ type Node struct {
 	admission    *admission.Gate
 	upgradeTimer leader.UpgradeTimer
 	validated    change.ValidationCache // shared by the log, dry runs and canaries
+
+	// Edges.
+	edgeSetting bool       // as in node.yaml; cfg.Edge follows the member record
+	link        *edge.Link // nil unless this node is an edge
+	checkIns    *edge.Server
+	votes       *vantage.VoteServer
 
 	// Serving.
 	dns        *dnsserver.Server

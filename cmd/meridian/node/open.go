@@ -155,6 +155,9 @@ func (n *Node) openData() (err error) {
 		return err
 	}
 
+	n.edgeSetting = n.cfg.Edge
+	n.cfg.Edge = membership.IsEdge(n.dir, n.journal.Initial, n.edgeSetting)
+
 	// Only a node with a state starts in spite of a broken file.
 	err = n.files.Err()
 	if err != nil && n.journal.Initial == nil && !raftstore.HasRaftState(n.dir.Path(datadir.RaftDir)) {
@@ -224,6 +227,7 @@ func (n *Node) openRecorder() {
 		Watcher: window.NewWatcher(n.Window, n.events.Emit),
 		Prober:  window.NewAnswerProber(n.cfg.Node, n.State, n.clock),
 		Initial: n.journal.Initial,
+		Edge:    n.cfg.Edge,
 		OnPublished: func(s *snapshot.Snapshot, at time.Time, failovers map[metrics.Failover]bool) {
 			n.metrics.ObserveSnapshot(s, at, failovers)
 			if !n.cfg.Witness {
@@ -295,6 +299,7 @@ func (n *Node) openProber() (err error) {
 	}
 
 	record := func(check string, s policy.Sample, _, _ policy.Opinion) {
+		n.vantage.Edge.Record(check, s)
 		n.evidence.RecordSample(check, s)
 		n.metrics.ObserveProbe(check, s, time.Now())
 	}

@@ -108,11 +108,14 @@ func (n *Node) Run(ctx context.Context) error {
 	work.Go(func() error { return n.keyring.Run(workCtx) })
 	work.Go(func() error { return n.members.RunDiscovery(workCtx) })
 	work.Go(func() error { return n.members.RunCopyCheck(workCtx) })
-	work.Go(func() error { return n.dnsReach.Run(workCtx) })
+	if !n.cfg.Edge {
+		work.Go(func() error { return n.dnsReach.Run(workCtx) })
+		work.Go(func() error { return n.recorder.Watcher.Run(workCtx) })
+		work.Go(func() error { return n.recorder.Prober.Run(workCtx) })
+		work.Go(func() error { return n.paths.Run(workCtx) })
+	}
 	work.Go(func() error { return n.beacons.Run(workCtx) })
 	work.Go(func() error { return n.outgoing.Run(workCtx) })
-	work.Go(func() error { return n.recorder.Watcher.Run(workCtx) })
-	work.Go(func() error { return n.recorder.Prober.Run(workCtx) })
 	work.Go(func() error { return n.evidence.RunHistory(workCtx) })
 	work.Go(func() error { return n.incidents.Run(workCtx) })
 	work.Go(func() error { return n.backups.Run(workCtx) })
@@ -129,7 +132,6 @@ func (n *Node) Run(ctx context.Context) error {
 		return n.members.NewWakeGuard(n.publisher.ServedIndex, n.stranded.SetWaking).Run(workCtx)
 	})
 	work.Go(func() error { return n.stranded.Run(workCtx) })
-	work.Go(func() error { return n.paths.Run(workCtx) })
 	work.Go(func() error { return n.members.RunHashChecks(workCtx) })
 	work.Go(func() error { return n.losses.Run(workCtx) })
 	work.Go(func() error { return n.stops.Run(workCtx) })
@@ -204,7 +206,7 @@ func (n *Node) runTelemetry(ctx context.Context) {
 // runReporter sends this node's opinions to the other nodes until ctx is done.
 func (n *Node) runReporter(ctx context.Context) error {
 	r := vantage.Reporter{
-		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.members.OtherNodes,
+		BytesSent: vantage.NewBytesCounter(n.registry), Recipients: n.reportRecipients,
 		Changed: n.vantage.Prober.Changed(), DeliverLocal: n.vantage.AddReport,
 		Blocked: func() bool { return n.vantage.Prober.Blocked(alarms.StallLimit) },
 		Current: func() policy.Report { return n.vantage.OwnReport(n.State().Feature) },
@@ -241,18 +243,24 @@ func (n *Node) steps() []timing.Step {
 		n.publisher.SetFrozen(n.vantage.UpdateFrozen(hasLeader))
 	}
 
-	return []timing.Step{
+	steps := []timing.Step{
 		{Interval: freshness.Interval, Do: n.freshness.Poll},
 		{Interval: tickInterval, Do: tick},
 		{Interval: tickInterval, Do: n.island.Save},
 		{Interval: tickInterval, Do: recheck},
 		{Interval: time.Second, Do: n.island.Poll},
-		{Interval: time.Second, Do: freeze},
-		{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},
 		{Interval: time.Second, Do: func(context.Context) { n.admission.Usage() }},
 		{Interval: requests.Interval, Do: n.requests.Poll},
-		{Interval: requests.RecordInterval, Do: n.requests.Record},
 	}
+	if n.cfg.Edge {
+		return append(steps, n.link.Steps()...)
+	}
+
+	return append(steps,
+		timing.Step{Interval: time.Second, Do: freeze},
+		timing.Step{Interval: time.Second, Do: func(context.Context) { n.vantage.UpdateDissent() }},
+		timing.Step{Interval: requests.RecordInterval, Do: n.requests.Record},
+	)
 }
 
 // applyState passes a new state to the components that depend on it.
@@ -266,7 +274,9 @@ func (n *Node) applyState(s *policy.State) {
 	n.dns.SetHandOff(transfers.NeedsHandOff(s))
 	n.cookieKeys.Load(s.Cluster.Cookies)
 	n.vantage.UpdateProbes()
-	n.vantage.References.SetPeers(n.cfg.Region, find.Nodes(s, n.id.Get()))
+	if !n.cfg.Edge {
+		n.vantage.References.SetPeers(n.cfg.Region, find.Voters(s, n.id.Get()))
+	}
 }
 
 // recordCommit passes the state after a commit to the components that must see every version of a zone.
@@ -346,6 +356,7 @@ func (n *Node) awaitRestart(ctx context.Context) error {
 // would. The function does not refer to n, so that its state can be freed.
 func (n *Node) runAgain() func(ctx context.Context, before io.ReadWriteCloser) error {
 	cfg, opts, sockets := n.cfg, n.opts, n.sockets
+	cfg.Edge = n.edgeSetting
 
 	return func(ctx context.Context, before io.ReadWriteCloser) (err error) {
 		opts.Before = before

@@ -47,6 +47,7 @@ func (n *Node) connect() {
 	n.connectKeys()
 	n.connectReporting()
 	n.connectStops()
+	n.connectEdges()
 	n.connectAlerting()
 	n.connectZones()
 	n.connectStatus()
@@ -80,6 +81,7 @@ func (n *Node) connectCluster() {
 		SavedAhead: raftstore.SavedClockAhead(n.dir.Path(datadir.RaftDir)), OnState: n.applyState,
 		OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes,
 		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit, Trust: n.trust,
+		Answers: n.dnsReach.Answers, Reloaded: n.opts.Before != nil,
 	})
 
 	n.connectIsland()
@@ -104,15 +106,15 @@ func (n *Node) connectCluster() {
 func (n *Node) connectIsland() {
 	grace := time.Duration(n.cfg.Cluster.Grace)
 	n.freshness = freshness.NewTracker(freshness.Deps{
-		Grace: grace, Peers: n.peers, Others: n.members.OtherNodes, Log: n.log,
+		Grace: grace, Peers: n.peers, Others: n.members.OtherVoters, Log: n.log,
 		Leader: n.leaders.LeaderID, Leaderless: n.leaders.Leaderless,
 		Stopped: n.members.ApplyStopped, Served: n.publisher.ServedPosition,
 		Applied: func() policy.Position { return n.State().Position() },
 	})
 
 	n.island = island.NewWatcher(island.Deps{
-		Grace: grace, State: n.publisher.ServedState, Lag: n.freshness.Lag, ClockAhead: n.members.ClockAhead,
-		Others: n.members.OtherNodes, Peers: n.peers, Dir: n.dir,
+		Grace: grace, Edge: n.cfg.Edge, State: n.publisher.ServedState, Lag: n.freshness.Lag, ClockAhead: n.members.ClockAhead,
+		Others: n.members.OtherVoters, Peers: n.peers, Dir: n.dir,
 		Vantage: n.vantage, Publisher: n.publisher, Emit: n.events.Emit, Log: n.log,
 	})
 	n.island.Load(n.journal.Initial)
@@ -121,7 +123,7 @@ func (n *Node) connectIsland() {
 // connectLinks creates the components that notice when the links to other nodes work only in part. It needs the
 // membership manager, and the checker of DNS addresses.
 func (n *Node) connectLinks() {
-	n.paths = &pathmtu.Checker{Others: n.members.OtherNodes, Send: n.port.CallApart}
+	n.paths = &pathmtu.Checker{Others: n.replicationPaths, Send: n.port.CallApart}
 	n.stranded = &stranded.Guard{
 		Grace: time.Duration(n.cfg.Cluster.Grace), State: n.State, Peers: n.peers, Intake: n.members.Intake,
 		Answers: n.dnsReach.Answers, Withhold: n.dns.SetWithheld, Log: n.log,
@@ -151,14 +153,14 @@ func (n *Node) connectReporting() {
 		Logs: n.requests.Logs, Log: n.log,
 	}, n.started)
 	n.drillEnv = &drills.ClusterEnv{
-		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.Settle,
+		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.confirmer.Confirm,
 		ClockAhead: n.members.ClockAhead, Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails,
 		CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni, Logs: n.requests.Logs,
 	}
 
 	n.incidents = incidents.New(incidents.Deps{
 		Node: n.cfg.Node, Dir: n.dir.Path(datadir.HistoryDir), Log: n.log, Peers: n.peers, State: n.State,
-		Snapshot: served, Yield: n.yield, ClockAhead: n.members.ClockAhead, Onset: n.drillEnv.FailureOnset,
+		Snapshot: served, Yield: n.yield, ClockAhead: n.members.ClockAhead, Onset: n.failureOnset,
 		Departures: n.drillEnv.Departures, Logs: n.requests.Logs,
 		Current: func() bool { return n.freshness.Lag().For == 0 },
 		CutOff:  func() bool { return n.freshness.Behind() > 0 && !n.cfg.Witness }, // no client gets a witness's view
@@ -176,7 +178,7 @@ func (n *Node) connectReporting() {
 func (n *Node) connectStops() {
 	n.stops = &stops.Service{
 		Actor: n.actor(), State: n.State, Peers: n.peers, Clock: n.clock, Log: n.log, Ages: n.vantage.Reports.Ages,
-		Leaderless: n.leaders.Leaderless, Propose: n.Propose, Settle: n.Settle,
+		Edge: n.cfg.Edge, Leaderless: n.leaders.Leaderless, Propose: n.Propose, Settle: n.Settle,
 		LastServed: func(ctx context.Context) policy.Shutdown {
 			return n.residual.WithTraffic(ctx, n.windows.LastServed(ctx))
 		},
@@ -199,6 +201,7 @@ func (n *Node) connectAlerting() {
 		Clock: n.clock, Certificates: n.Certificates, VoterLacksLeader: n.island.VoterLacksLeader, Stranded: n.stranded,
 		ProberStalled: func() bool { return n.status.Stalls().Prober != nil },
 		Answers:       n.dnsReach.Answers,
+		Edge:          n.cfg.Edge,
 	}
 }
 
@@ -211,7 +214,7 @@ func (n *Node) connectZones() {
 	n.outgoing = transfers.NewOutgoing(transfers.OutgoingDeps{
 		Node: n.cfg.Node, State: n.State, Changed: n.Changed, AwaitPublished: n.publisher.Wait, Peers: n.peers,
 		DNS: n.dns, Unseal: n.dir.Unseal, TSIGKey: n.tsigKey, Guard: guard, OnSerial: n.recorder.Tracker.NoteSerial,
-		Log: n.log, Witness: n.cfg.Witness,
+		Log: n.log, NoNotify: n.cfg.Witness || n.cfg.Edge,
 	}, n.port, n.registry)
 	n.incoming = &transfers.Incoming{
 		ID: n.id.Get, State: n.State, Peers: n.peers, Leaders: n.leaders, AddressOf: n.members.AddressOf,
@@ -221,8 +224,8 @@ func (n *Node) connectZones() {
 	n.incoming.Register(n.port, n.registry)
 
 	n.signing = &dnssec.Service{
-		Config: n.cfg, State: n.State, Peers: n.peers, Others: n.members.OtherNodes, Keys: n.dir, DNS: n.dns,
-		Wall: wall, Settle: n.Settle, SecondariesBehind: n.outgoing.SecondariesBehind,
+		Config: n.cfg, State: n.State, Peers: n.peers, Others: n.members.OtherVoters, Keys: n.dir, DNS: n.dns,
+		Wall: wall, Settle: n.confirmer.Confirm, SecondariesBehind: n.outgoing.SecondariesBehind,
 		QueryFailed: n.resolver.Failures.Inc, Log: n.log, SavedAhead: n.members.SavedAhead,
 	}
 	n.delegations = &delegation.Checker{
@@ -242,7 +245,7 @@ func (n *Node) connectStatus() {
 		Port: n.port, Peers: n.peers, Members: n.members, Leaders: n.leaders, Freshness: n.freshness,
 		Upgrade: &n.upgradeTimer, DNS: n.dns, DNSReach: n.dnsReach, Publisher: n.publisher, Outgoing: n.outgoing,
 		BreakGlass: n.breakGlass, Vantage: n.vantage, Crashes: n.crashes, Losses: n.losses, Admission: n.admission,
-		Stranded: n.stranded, Paths: n.paths,
+		Stranded: n.stranded, Paths: n.paths, EdgeSetting: n.edgeSetting, RefreshVotes: n.refreshVotes,
 		Wall: func() time.Time { return n.wall() },
 	}
 }
@@ -261,7 +264,7 @@ func (n *Node) connectTelemetry() {
 
 	n.demand = &traffic.Demand{
 		Disabled: n.cfg.Census.Disabled, State: n.State, Compile: n.Draft, Peers: n.peers, DNS: n.dns, Dir: n.dir,
-		Log: n.log, Yield: n.yield, Clock: n.clock,
+		Log: n.log, Yield: n.yield, Clock: n.clock, Edge: n.cfg.Edge,
 		Leading: func() bool { return n.leaders.LeaderID() == n.id.Get() },
 		Commit:  n.commit,
 	}

@@ -3,6 +3,7 @@ package node
 import (
 	"slices"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/edge"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rekey"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 )
@@ -30,7 +31,7 @@ func (n *Node) connectKeys() {
 	}
 	n.trust.Addrs = func() []string {
 		addrs := slices.Clone(n.cfg.Cluster.Join)
-		for _, m := range n.members.OtherNodes() {
+		for _, m := range append(n.members.OtherVoters(), edge.Any(n.State(), n.id.Get())...) {
 			addrs = append(addrs, m.Cluster)
 		}
 		return addrs

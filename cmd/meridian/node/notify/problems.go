@@ -112,8 +112,14 @@ func (w *watched) recovery(s *policy.State, at time.Time) notification.Notice {
 // ownEvents lists the critical alarms that have an event of their own.
 var ownEvents = []string{leaderlessKey, "ds-without-key"}
 
-// isCause reports whether an alarm is critical, and neither has its own event nor follows from another.
+// edgesLost is the code of the only alarm that gets a notice although it is a warning.
+const edgesLost = "edges-lost"
+
+// isCause reports whether an alarm calls for a notice, and neither has its own event nor follows from another.
 func (p Problems) isCause(alarm policy.Alarm) bool {
+	if alarm.Code == edgesLost {
+		return true
+	}
 	if alarm.Severity != policy.SeverityCritical || slices.Contains(ownEvents, alarm.Code) {
 		return false
 	}
@@ -152,7 +158,7 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 
 	for _, alarm := range p.Alarms {
 		if p.isCause(alarm) && !conds[alarm.Code].down {
-			w := add("alarm/"+alarm.Code, "member", "alarm", notification.Critical, alarm.Text)
+			w := add("alarm/"+alarm.Code, "member", "alarm", string(alarm.Severity), alarm.Text)
 			w.Witnesses = append(w.Witnesses, alarm.Members...)
 			if alarm.Members == nil { // those of the cluster can only be counted
 				w.Witnesses = append(w.Witnesses, fmt.Sprint("#", len(texts[w.Key])))
@@ -238,6 +244,9 @@ func (n *Notifier) ObserveProblems(p Problems, now time.Time) {
 		}
 
 		graver := present && found[key].Severity == notification.Critical && w.Severity != notification.Critical
+		if key == "alarm/"+edgesLost && present { // a further edge must last too, or each restart would be news
+			graver = found[key].extent().Exceeds(w.announced)
+		}
 		if present {
 			w.Text, w.Witnesses = found[key].Text, found[key].Witnesses
 			w.Regions, w.Services = found[key].Regions, found[key].Services

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -35,7 +36,7 @@ const (
 func (t *tally) total(s *policy.State, d *tally) size {
 	sum := t.size
 	sum.add(d.size, 1)
-	sum[votes] = sum[checks] * int64(s.Members.Len())
+	sum[votes] = sum[checks] * int64(len(find.Vantages(s)))
 	sum[hanging] = min(sum[checks]/checksPerHanging, maxHanging)
 
 	left := int64(snapshot.MaxDivided)

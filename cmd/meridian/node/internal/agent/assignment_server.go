@@ -89,7 +89,7 @@ func (as *Assigner) HandleAssignment(_ context.Context, from string, body []byte
 	}
 
 	a := assignment{
-		Digest: digest, At: s.Position(), Self: self, Nodes: find.Nodes(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
+		Digest: digest, At: s.Position(), Self: self, Nodes: find.Voters(s, ""), Checks: list.ChecksOf(from), Secrets: map[string]string{}, Roles: roles,
 		Failures: failures, Lookups: lookups, Outage: outage.ChecksOf(from),
 	}
 	if slices.ContainsFunc(a.Checks, vantage.FollowsRedirects) {

@@ -15,7 +15,8 @@ import (
 const MemberLostAfter = 10 * time.Second
 
 // ForCluster derives the cluster's problems from its status: missing members, failure tolerance, the members' own
-// problems, clocks, certificates and versions. othersLeader is as for [AddMissingMembers].
+// problems, clocks, certificates and versions. It leaves edges to [AddNameserverAlarms].
+// othersLeader is as for [AddMissingMembers].
 func ForCluster(c policy.ClusterStatus, othersLeader string, now time.Time) (a policy.Alarms) {
 	AddMissingMembers(c, othersLeader, &a)
 	addPresentMembers(c, &a, now)
@@ -30,25 +31,10 @@ func ForPresentMembers(c policy.ClusterStatus, now time.Time) (a policy.Alarms) 
 
 // addPresentMembers reports the members' own problems, clocks, certificates and versions.
 func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) {
-	addMemberProblems(c, a)
-	for _, m := range c.Members {
-		if m.Clock != nil && m.Clock.Off {
-			d := time.Duration(m.Clock.Difference)
-			direction := "ahead of"
-			if d < 0 {
-				direction = "behind"
-			}
-			a.RaiseWarning("clock-skew", "the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
-				m.Node, units.Duration(d.Abs()).Brief(), direction, c.Node, m.Clock.Uncertainty.Brief())
-		}
-
-		switch {
-		case m.Certificate == nil || !m.Certificate.Soon:
-		case m.Certificate.Expires.Before(now):
-			a.RaiseCritical("member-certificate", "the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
-		default:
-			a.RaiseWarning("member-certificate", "the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
-		}
+	vantages := slices.DeleteFunc(slices.Clone(c.Members), func(m policy.MemberStatus) bool { return m.Edge })
+	addMemberProblems(vantages, a)
+	for _, m := range vantages {
+		addClockAndCertificate(m, c.Node, a, now)
 	}
 
 	if c.Authority != nil && c.Authority.Soon {
@@ -64,7 +50,29 @@ func addPresentMembers(c policy.ClusterStatus, a *policy.Alarms, now time.Time) 
 	addMixedVersions(c, a)
 }
 
-// AddMissingMembers reports unreachable nodes and silent or absent agents, and the effect on failure tolerance.
+// addClockAndCertificate reports a member's clock if it differs from that of the node self, and its certificate if it
+// expires soon.
+func addClockAndCertificate(m policy.MemberStatus, self string, a *policy.Alarms, now time.Time) {
+	if m.Clock != nil && m.Clock.Off {
+		d := time.Duration(m.Clock.Difference)
+		direction := "ahead of"
+		if d < 0 {
+			direction = "behind"
+		}
+		a.RaiseWarning("clock-skew", "the clock of %s is %s %s that of %s (±%s): check NTP on both. Events may appear out of order, and a node that is off by over an hour cannot renew certificates",
+			m.Node, units.Duration(d.Abs()).Brief(), direction, self, m.Clock.Uncertainty.Brief())
+	}
+
+	switch {
+	case m.Certificate == nil || !m.Certificate.Soon:
+	case m.Certificate.Expires.Before(now):
+		a.RaiseCritical("member-certificate", "the certificate of %s expired on %s, so other nodes reject it; check its log for the renewal error", m.Node, expiryDate(m.Certificate))
+	default:
+		a.RaiseWarning("member-certificate", "the certificate of %s expires on %s and was not renewed automatically four months ahead; check its log for the error", m.Node, expiryDate(m.Certificate))
+	}
+}
+
+// AddMissingMembers reports unreachable voters and silent or absent agents, and the effect on failure tolerance.
 // othersLeader is the label of the leader that other nodes follow, or "".
 func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Alarms) {
 	var silent, absent []string
@@ -85,7 +93,7 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 			absent = append(absent, m.Node)
 		case m.Agent && time.Duration(m.LastHeard) > MemberLostAfter:
 			silent = append(silent, m.Node)
-		case !m.Agent && !m.Reachable:
+		case !m.Agent && !m.Edge && !m.Reachable:
 			gone = true
 			a.RaiseWarning("node-unreachable", "node %s cannot be reached from %s", m.Node, c.Node)
 		}
@@ -122,23 +130,28 @@ func AddMissingMembers(c policy.ClusterStatus, othersLeader string, a *policy.Al
 	}
 }
 
-// describeAgents returns the start of a sentence about agents, such as "agents a, b are". It names at most ten.
+// describeAgents returns the start of a sentence about agents, such as "agents a, b are".
 func describeAgents(labels []string) string {
-	const most = 10
 	if len(labels) == 1 {
 		return "agent " + labels[0] + " is"
 	}
+	return "agents " + listSome(labels) + " are"
+}
+
+// listSome joins up to ten labels, and counts the rest.
+func listSome(labels []string) string {
+	const most = 10
 	if more := len(labels) - most; more > 0 {
-		return fmt.Sprintf("agents %s and %d more are", strings.Join(labels[:most], ", "), more)
+		return fmt.Sprintf("%s and %d more", strings.Join(labels[:most], ", "), more)
 	}
-	return "agents " + strings.Join(labels, ", ") + " are"
+	return strings.Join(labels, ", ")
 }
 
 // addMemberProblems adds the problems that members report about themselves, merging identical ones.
-func addMemberProblems(c policy.ClusterStatus, a *policy.Alarms) {
+func addMemberProblems(members []policy.MemberStatus, a *policy.Alarms) {
 	var merged []*policy.Alarm
 	byText := map[string]*policy.Alarm{}
-	for _, m := range c.Members {
+	for _, m := range members {
 		for _, alarm := range m.All() {
 			first := byText[alarm.Text]
 			if first == nil {
@@ -169,7 +182,7 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 		if m.Version != "" {
 			versions[m.Version] = append(versions[m.Version], m.Node)
 		}
-		if !m.Agent {
+		if !m.Agent && !(m.Edge && m.Stopped != "") {
 			levels[m.Feature] = true
 		}
 	}
@@ -179,7 +192,7 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 	case len(versions) > 1:
 		var parts []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
-			parts = append(parts, v+" on "+strings.Join(versions[v], ", "))
+			parts = append(parts, v+" on "+listSome(versions[v]))
 		}
 		text := "versions are mixed: " + strings.Join(parts, "; ")
 		if len(levels) > 1 {

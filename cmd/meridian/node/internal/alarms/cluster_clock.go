@@ -17,7 +17,7 @@ func AddClusterClock(members []policy.MemberStatus, ownAhead time.Duration, a *p
 	nodes := 0
 	ahead := []time.Duration{ownAhead}
 	for _, m := range members {
-		if m.Agent {
+		if m.Agent || m.Edge {
 			continue
 		}
 

@@ -59,7 +59,7 @@ func AddMissingReferences(a *policy.Alarms, s *policy.State, addr string, target
 
 	regions := map[string]bool{}
 	for _, m := range s.Members.All {
-		if !m.Agent && m.Region != "" {
+		if !m.Agent && !m.Edge && m.Region != "" {
 			regions[m.Region] = true
 		}
 	}

@@ -69,7 +69,7 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 			}
 		}
 
-		groups = append(groups, strings.Join(nodes, ", "))
+		groups = append(groups, listSome(nodes))
 		if 2*votes > voters {
 			hasMajority = true
 		} else {

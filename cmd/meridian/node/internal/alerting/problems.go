@@ -94,13 +94,13 @@ func (w *Watcher) watchProblems(ctx context.Context) {
 	w.Notifier.ObserveProblems(p, time.Now())
 }
 
-// lostMembers returns, by name, how long each lost member has been silent. One that this process has never heard counts
+// lostMembers returns, by name, how long each lost vantage has been silent. One that this process has never heard counts
 // from when it was first expected. Just after a gap it returns none: if this node was cut off, the others only seem silent.
 func (w *Watcher) lostMembers() map[string]time.Duration {
 	lost := map[string]time.Duration{}
 	for id, m := range w.State().Members.Refs {
 		silent := w.Vantage.Reports.Silence(id)
-		if id != w.Peers.Self() && silent > alarms.MemberLostAfter && w.Leaders.LedFor() >= rpc.SilentAfter {
+		if id != w.Peers.Self() && !m.Edge && silent > alarms.MemberLostAfter && w.Leaders.LedFor() >= rpc.SilentAfter {
 			lost[m.Node] = silent
 		}
 	}

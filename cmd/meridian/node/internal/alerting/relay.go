@@ -28,7 +28,7 @@ func (w *Watcher) Relay(ctx context.Context, req notify.RelayRequest) (notify.Re
 	err := errors.New("no other node can be reached")
 	silent := ""
 	fresh := w.Vantage.FreshMembers()
-	for _, m := range find.Nodes(w.State(), w.Peers.Self()) {
+	for _, m := range find.Voters(w.State(), w.Peers.Self()) {
 		if !fresh(m.ID) {
 			continue
 		}

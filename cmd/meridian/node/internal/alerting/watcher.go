@@ -47,6 +47,7 @@ type Watcher struct {
 	Leaders   *membership.LeaderTracker
 	Stranded  *stranded.Guard
 	Grace     time.Duration // without a leader, before the node says so
+	Edge      bool          // the node never leads, and does not say that it has no leader
 
 	Cluster       func(context.Context) policy.ClusterStatus // with the expiring certificates that other members see
 	Certificates  func() []policy.SeenCertificate            // that this node sees
@@ -69,8 +70,10 @@ func (w *Watcher) Run(ctx context.Context) {
 	}
 
 	all.Go(func() { w.saveAlerts(ctx) })
-	all.Go(func() { w.pollProblems(ctx) })
-	all.Go(func() { w.watchLeader(ctx) })
+	if !w.Edge {
+		all.Go(func() { w.pollProblems(ctx) })
+		all.Go(func() { w.watchLeader(ctx) })
+	}
 	w.Notifier.Follow(ctx, w.Initial, w.Changed)
 }
 

@@ -37,7 +37,7 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 	}
 
 	s, err := raftstore.ReplayLog(dir.Path(RaftDir), j.Initial, reached, log)
-	j.Complete = err == nil || len(find.Nodes(s, "")) == 1
+	j.Complete = err == nil || len(find.Voters(s, "")) == 1
 	switch {
 	case err == nil:
 		log.Warn("the journal is damaged; recovering from Raft's files", "index", s.Index)
@@ -64,7 +64,7 @@ func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
 		return
 	}
 
-	j.Complete = len(find.Nodes(s, "")) == 1
+	j.Complete = len(find.Voters(s, "")) == 1
 	if j.Complete {
 		log.Warn("the newest journal file was missing or empty; recovering from Raft's files", "index", s.Index)
 		j.Initial = s

@@ -107,7 +107,8 @@ func (w *Watcher) poll(ctx context.Context, s *policy.State, req lookupRequest) 
 	}
 
 	local := func(ctx context.Context) (results, error) { return w.lookUp(ctx, req), nil }
-	replies := rpc.Broadcast(ctx, w.Peers, find.Nameservers(s, ""), req.Timeout+replyMargin, Call, req, local)
+	lookers := slices.DeleteFunc(find.Voters(s, ""), func(m policy.Member) bool { return m.Witness })
+	replies := rpc.Broadcast(ctx, w.Peers, lookers, req.Timeout+replyMargin, Call, req, local)
 	for _, key := range req.Keys {
 		var votes []policy.EntryPoint
 		for _, r := range replies {

@@ -59,8 +59,9 @@ func (c *Checker) AddAlarms(replies []rpc.Reply[rpc.StatusReply], a *policy.Alar
 			if target.DNSAddress == "" {
 				advice = "that address is a guess until the cluster's new features are switched on (meridian cluster upgrade)"
 			}
-			a.RaiseNote("dns-unverified", "%s has never answered another node's DNS query at %s (%s), so a blocked port would go unnoticed; %s",
+			text := fmt.Sprintf("%s has never answered another node's DNS query at %s (%s), so a blocked port would go unnoticed; %s",
 				target.Node, addr, failure, advice)
+			a.Raise(policy.Alarm{Code: "dns-unverified", Severity: policy.SeverityNote, Text: text, Members: []string{target.Node}})
 		}
 	}
 
@@ -76,7 +77,7 @@ const restartTime = time.Minute
 // mayBeRestarting reports whether a member is a node that has only just stopped, or has yet to check the others. It may
 // be the one that gets answers.
 func (c *Checker) mayBeRestarting(peer rpc.Reply[rpc.StatusReply]) bool {
-	if peer.Agent {
+	if peer.Agent || peer.Edge {
 		return false
 	}
 	if peer.Value.Reachable {

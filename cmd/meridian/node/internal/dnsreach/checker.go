@@ -39,7 +39,7 @@ type Checker struct {
 	excused  sync.Map // when a node last said that it withholds its answers
 }
 
-// Run checks the other nodes until ctx is done.
+// Run checks the other nodes until ctx is done. Edges do not call it.
 func (c *Checker) Run(ctx context.Context) error {
 	c.loadAnswered()
 	return timing.Every(ctx, checkInterval, func() { c.checkAll(ctx) })
@@ -54,9 +54,20 @@ func (c *Checker) Results() map[string]rpc.DNSCheck {
 	return nil
 }
 
-// CountSilent returns the number of nodes whose address has stopped answering this one.
+// VoterResults is like Results, but leaves out the edges.
+func (c *Checker) VoterResults() map[string]rpc.DNSCheck {
+	all, results := c.Results(), map[string]rpc.DNSCheck{}
+	for _, m := range find.Voters(c.State(), "") {
+		if r, ok := all[m.ID]; ok {
+			results[m.ID] = r
+		}
+	}
+	return results
+}
+
+// CountSilent returns the number of voters whose address has stopped answering this node.
 func (c *Checker) CountSilent() (n int) {
-	for _, r := range c.Results() {
+	for _, r := range c.VoterResults() {
 		if r.Error != "" && r.HasAnswered {
 			n++
 		}

@@ -31,7 +31,7 @@ const (
 	maxListed     = 10              // names or records in a message
 )
 
-// CheckStopped returns an error if a node's DNS address answers any other node for the cluster's zones, unless it
+// CheckStopped returns an error if a node's DNS address answers any voter for the cluster's zones, unless it
 // belongs to another member or to one that is joining. Once removed, the node would serve addresses that drains no
 // longer wait for.
 func (c *Checker) CheckStopped(ctx context.Context, m policy.Member, joining ...policy.Member) error {
@@ -42,7 +42,7 @@ func (c *Checker) CheckStopped(ctx context.Context, m policy.Member, joining ...
 
 	others := find.Nodes(s, m.ID)
 	local := func(ctx context.Context) (bool, error) { return query(ctx, s, m) == nil, nil }
-	replies := rpc.Broadcast(ctx, c.Peers, others, checkTimeout, CallAnswers, m.ID, local)
+	replies := rpc.Broadcast(ctx, c.Peers, find.Voters(s, m.ID), checkTimeout, CallAnswers, m.ID, local)
 	if !slices.ContainsFunc(replies, func(r rpc.Reply[bool]) bool { return r.Value }) {
 		return ctx.Err()
 	}

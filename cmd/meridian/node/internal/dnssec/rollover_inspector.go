@@ -115,7 +115,7 @@ func (i *signingInspector) serversBehind(ctx context.Context, s *policy.State, z
 }
 
 // nodesBehind lists the nodes that have not published index. It includes unreachable nodes, because those may still be
-// answering queries.
+// answering queries, but not the edges that are confirmed as stopped.
 func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []string {
 	i.mu.Lock()
 	defer i.mu.Unlock()
@@ -127,7 +127,7 @@ func (i *signingInspector) nodesBehind(ctx context.Context, index uint64) []stri
 	if len(i.behind) == 0 || time.Since(i.askedAt) >= recheckNodes {
 		i.behind = nil
 		for _, p := range i.Settle(ctx, index) {
-			if !p.Done() {
+			if !p.Done() && !i.State().IsStoppedEdge(p.ID) {
 				i.behind = append(i.behind, "node "+p.Node)
 			}
 		}
@@ -152,7 +152,7 @@ func (i *signingInspector) nodesUnable(ctx context.Context, s *policy.State) (li
 
 	local := func(context.Context) (bool, error) { return i.DNS.CanSign() == nil, nil }
 	for _, r := range rpc.Broadcast(ctx, i.Peers, find.Nameservers(s, ""), rpc.ConfirmTimeout, "can-sign", nil, local) {
-		if !r.Value {
+		if !r.Value && !s.IsStoppedEdge(r.ID) {
 			list = append(list, "node "+r.Node)
 		}
 	}

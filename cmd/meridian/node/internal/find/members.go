@@ -10,25 +10,42 @@ import (
 
 // Nodes returns the members that are nodes, not agents, leaving out the one with the ID except.
 func Nodes(s *policy.State, except string) []policy.Member {
-	var list []policy.Member
-	for id, m := range s.Members.All {
-		if id != except && !m.Agent {
-			list = append(list, m)
-		}
-	}
-	return list
+	return filter(s, func(m *policy.Member) bool { return m.ID != except && !m.Agent })
+}
+
+// Voters is like [Nodes], but leaves out the edges. It includes the nodes that will vote once they have caught up.
+//
+// Whatever each node does periodically goes to these. Among all nodes, it would cost the square of their number.
+func Voters(s *policy.State, except string) []policy.Member {
+	return filter(s, func(m *policy.Member) bool { return m.ID != except && !m.Agent && !m.Edge })
+}
+
+// Edges returns the edges, leaving out the one with the ID except.
+func Edges(s *policy.State, except string) []policy.Member {
+	return filter(s, func(m *policy.Member) bool { return m.ID != except && m.Edge })
 }
 
 // Nameservers is like [Nodes], but also leaves out the witnesses.
 func Nameservers(s *policy.State, except string) []policy.Member {
-	return slices.DeleteFunc(Nodes(s, except), func(m policy.Member) bool { return m.Witness })
+	return filter(s, func(m *policy.Member) bool { return m.ID != except && m.ServesDNS() })
 }
 
-// Vantages returns all members, since both nodes and agents probe.
+// Vantages returns the members that probe, which are all but the edges.
 func Vantages(s *policy.State) []policy.Member {
-	var list []policy.Member
-	for _, m := range s.Members.All {
-		list = append(list, m)
+	return filter(s, func(m *policy.Member) bool { return !m.Edge })
+}
+
+// Members returns all members.
+func Members(s *policy.State) []policy.Member {
+	return filter(s, func(*policy.Member) bool { return true })
+}
+
+// filter returns the members for which keep is true, sorted by ID.
+func filter(s *policy.State, keep func(*policy.Member) bool) (list []policy.Member) {
+	for _, m := range s.Members.Refs {
+		if keep(m) {
+			list = append(list, *m)
+		}
 	}
 	return list
 }

@@ -104,10 +104,10 @@ func (r *Recorder) copySegments(ctx context.Context, timeout time.Duration) (mis
 	return missing
 }
 
-// otherNodes returns the other nodes of the cluster.
+// otherNodes returns the nodes whose history this one copies. Nobody copies that of an edge.
 func (r *Recorder) otherNodes() []policy.Member {
 	if s := r.State(); s != nil {
-		return find.Nodes(s, r.Peers.Self())
+		return find.Voters(s, r.Peers.Self())
 	}
 	return nil
 }

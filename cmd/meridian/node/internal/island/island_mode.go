@@ -129,6 +129,9 @@ func (i *island) stands(in *inputs, v *ownVerdict, at int, quorum policy.Status)
 	}
 
 	mayBeAdopted := in.lag.For > 0 || adopts(in.state)
+	if in.edge { // only the same failure from a voter
+		mayBeAdopted = in.now.Sub(i.behindAt) <= LeaderReturnGrace
+	}
 	return health.Held(v.Verdict, c.Monitor, in.clock) && mayBeAdopted && !i.disputed(in, v, at)
 }
 
@@ -260,7 +263,7 @@ func (i *island) judgeReach(in *inputs, at int, v policy.Verdict) policy.Reach {
 // rankFallbacks records how good a fallback the endpoint of each down check is. Without any opinion, it keeps its rank.
 // tally may be nil.
 func (i *island) rankFallbacks(in *inputs, tally []policy.Opinion, next *snapshot.Local) {
-	others := find.Nodes(in.state, in.self)
+	others := find.Voters(in.state, in.self)
 	for at := range in.list.Checks {
 		c := &in.list.Checks[at]
 		agreed, _ := in.state.Verdicts.Get(c.ID)

@@ -75,7 +75,7 @@ func (i *island) messageFor(in *inputs, id string) Message {
 
 // failures returns the failures of this node, except those that its leader finds by the same votes.
 func (i *island) failures(in *inputs) (list []Failure) {
-	others := find.Nodes(in.state, in.self)
+	others := find.Voters(in.state, in.self)
 	for id, v := range i.verdicts {
 		at, ok := in.list.PositionOfKey(v.Key)
 		if !ok || v.Status != policy.Down || !i.result.Down[id] {

@@ -139,7 +139,7 @@ func (g *writerGuard) adoptable(in *inputs) (list []policy.Promotion) {
 			_, ok := reply.SawWritable[m.Pool]
 			return ok
 		}
-		if !m.Disputed && g.island.allReplied(in, find.Nodes(in.state, in.self), hasAnswer) {
+		if !m.Disputed && g.island.allReplied(in, find.Voters(in.state, in.self), hasAnswer) {
 			list = append(list, m.Promotion)
 		}
 	}

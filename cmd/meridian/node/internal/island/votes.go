@@ -19,6 +19,7 @@ type inputs struct {
 	list       *vantage.CheckList
 	reports    []health.VantageReport
 	self       string // this node's member ID
+	edge       bool   // no leader adopts what this node finds
 	lag        freshness.Lag
 	abstaining bool
 	now        time.Time

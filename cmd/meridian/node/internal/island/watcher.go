@@ -33,10 +33,11 @@ type Watcher struct {
 // Deps holds the dependencies of a Watcher.
 type Deps struct {
 	Grace      time.Duration // of being behind, before island mode starts
+	Edge       bool          // the node is an edge
 	State      func() *policy.State
 	Lag        func() freshness.Lag
 	ClockAhead func() time.Duration   // returns how far the wall clock is ahead of the state's
-	Others     func() []policy.Member // returns the other nodes
+	Others     func() []policy.Member // returns the other voters
 	Peers      *rpc.Client
 	Dir        *datadir.Dir
 	Vantage    *vantage.Vantage
@@ -104,14 +105,14 @@ func (w *Watcher) update() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	in := &inputs{state: w.State(), self: w.Peers.Self(), lag: w.Lag(), abstaining: abstaining, now: time.Now()}
+	in := &inputs{state: w.State(), self: w.Peers.Self(), edge: w.Edge, lag: w.Lag(), abstaining: abstaining, now: time.Now()}
 	if in.state.Index == 0 {
 		return
 	}
 
 	in.clock = max(in.state.Clock, in.now.Add(-w.ClockAhead()).UnixNano())
 	in.list = w.Vantage.Checks(in.state)
-	if w.countdown.step(in.state, in.list, w.Vantage.Reports, in.lag.For == 0, in.now) {
+	if !w.Edge && w.countdown.step(in.state, in.list, w.Vantage.Reports, in.lag.For == 0, in.now) {
 		w.Publisher.SetCountdowns(w.countdown.remaining)
 	}
 
@@ -130,10 +131,30 @@ func (w *Watcher) update() {
 	}
 }
 
-// Poll starts an exchange of messages with each other node.
-func (w *Watcher) Poll(ctx context.Context) { w.poller.Poll(ctx, w.Others(), 2*freshFor, w.call) }
+// Countdowns returns how soon verdicts may change, by check ID. The caller must not modify the result.
+func (w *Watcher) Countdowns() map[string]units.Duration {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.countdown.remaining
+}
 
-// Consult exchanges messages with all other nodes, or until ctx is done, and publishes the result. A starting node calls
+// NeedsVotes reports whether the node is behind, or still departs from the cluster's verdicts or primaries.
+func (w *Watcher) NeedsVotes() bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+
+	in, v := w.last, w.view
+	return in != nil && (in.lag.For > 0 || v.island.active(in) || v.writers.isolated(in) || len(v.writers.byPool) > 0)
+}
+
+// Poll starts an exchange of messages with each other voter. An edge does so only while it needs their votes.
+func (w *Watcher) Poll(ctx context.Context) {
+	if !w.Edge || w.NeedsVotes() {
+		w.poller.Poll(ctx, w.Others(), 2*freshFor, w.call)
+	}
+}
+
+// Consult exchanges messages with all other voters, or until ctx is done, and publishes the result. A starting node calls
 // it before it answers.
 func (w *Watcher) Consult(ctx context.Context) {
 	w.update()
@@ -161,11 +182,16 @@ func (w *Watcher) Exchange(from string, m Message) Message {
 	return w.messageFor(from)
 }
 
+// receive stores a voter's message. An edge has no vote, so nobody borrows or adopts its failures and promotions.
 func (w *Watcher) receive(from string, m Message) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	if w.last != nil {
+	if w.last == nil {
+		return
+	}
+
+	if sender, _ := w.last.state.Members.Get(from); !sender.Edge {
 		w.view.island.receive(w.last, from, m)
 	}
 }
@@ -174,7 +200,7 @@ func (w *Watcher) messageFor(id string) Message {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	if w.last == nil {
+	if w.last == nil || w.Edge {
 		return Message{}
 	}
 

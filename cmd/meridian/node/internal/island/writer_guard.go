@@ -171,7 +171,7 @@ func (g *writerGuard) stands(in *inputs, m move, seen *roles, agreed policy.Prim
 	switch {
 	case m.Endpoint == agreed.Endpoint, find.PoolEndpoint(seen.spec, m.Endpoint) == nil:
 		return false
-	case in.lag.For > 0, awaitsAdoption(in.state, m):
+	case in.lag.For > 0, awaitsAdoption(in.state, m) && (!in.edge || g.isolated(in)): // a voter may have made the same move
 		return true
 	case m.Standing.Decided:
 		return g.isolated(in) || promotedLater(m.Standing, agreed)

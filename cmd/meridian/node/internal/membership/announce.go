@@ -77,7 +77,7 @@ func (m *Manager) announce(ctx context.Context) error {
 		return err
 	}
 
-	for _, member := range m.OtherNodes() {
+	for _, member := range m.OtherVoters() {
 		if _, err = m.Port.Call(ctx, member.Cluster, "announce", body); err == nil {
 			return nil
 		}

@@ -42,6 +42,10 @@ type CatchUp struct {
 	StartServing   func()                                                   // starts serving the state that is visible now
 	Finish         func()                                                   // makes all applied changes visible and starts serving
 	Finished       func() bool                                              // reports whether catching up is over
+
+	// AwaitStored, if set, replaces the usual limits. It returns true once the stored state may be served, or false when
+	// ctx is done.
+	AwaitStored func(ctx context.Context) bool
 }
 
 // Progress is another node's position in the log.
@@ -104,6 +108,13 @@ func (c *CatchUp) Run(ctx context.Context) {
 
 // serveStoredLater starts serving the stored state once waiting longer would do more harm, unless ctx is done first.
 func (c *CatchUp) serveStoredLater(ctx context.Context, attempt *catchUpAttempt) {
+	if c.AwaitStored != nil {
+		if c.AwaitStored(ctx) {
+			c.StartServing()
+		}
+		return
+	}
+
 	began := time.Now()
 	tick := time.NewTicker(serveStoredAfter)
 	defer tick.Stop()
@@ -269,9 +280,14 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 		},
 	}
 
+	first := a
+	if m.Config.Edge && !m.Reloaded {
+		first.AwaitStored = edgeStart{voters: m.OtherVoters, look: m.lookAt}.await
+	}
+
 	starting, started := context.WithCancel(ctx)
 	go m.logStart(starting, a.Position)
-	a.Run(ctx)
+	first.Run(ctx)
 	started()
 
 	if ctx.Err() == nil && !m.IsRemoved() {
@@ -303,10 +319,10 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 	}
 }
 
-// peerAddrs returns the cluster addresses of the other nodes. A node without a state uses Raft's configuration and
+// peerAddrs returns the cluster addresses of the other voters. A node without a state uses Raft's configuration and
 // cluster.join.
 func (m *Manager) peerAddrs() (list []string) {
-	for _, member := range m.OtherNodes() {
+	for _, member := range m.OtherVoters() {
 		list = append(list, member.Cluster)
 	}
 
@@ -317,7 +333,9 @@ func (m *Manager) peerAddrs() (list []string) {
 	list = append(list, m.Config.Cluster.Join...)
 	if store := m.store.Load(); store != nil {
 		for _, server := range store.Status().Servers {
-			list = append(list, server.Addr)
+			if server.Voter {
+				list = append(list, server.Addr)
+			}
 		}
 	}
 

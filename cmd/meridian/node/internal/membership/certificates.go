@@ -124,7 +124,7 @@ const maxClockError = time.Hour
 // CheckClock compares this node's clock with the others', and returns an error if most of those that answer contradict
 // it. checked is false if none answers, unless this is the only node.
 func (m *Manager) CheckClock(ctx context.Context) (checked bool, err error) {
-	others := m.OtherNodes()
+	others := m.OtherVoters()
 	var off []time.Duration
 	for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, others, time.Second, "status", struct{}{}, nil) {
 		if !r.Value.At.IsZero() {

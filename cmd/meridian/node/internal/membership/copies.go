@@ -126,7 +126,7 @@ func CheckAgentCopy(ctx context.Context, port *peer.Port, addrs []string, instan
 // checkCopy returns an error if another process runs as this member at its recorded address.
 func (m *Manager) checkCopy(ctx context.Context) error {
 	addrs := slices.Clone(m.Config.Cluster.Join)
-	for _, other := range m.OtherNodes() {
+	for _, other := range m.OtherVoters() {
 		addrs = append(addrs, other.Cluster)
 	}
 

@@ -159,7 +159,7 @@ func (m *Manager) reportLostIdentity(identity *peer.Identity, votes bool, damage
 	}
 
 	switch {
-	case len(m.OtherNodes())+len(m.Config.Cluster.Join) == 0:
+	case len(m.OtherVoters())+len(m.Config.Cluster.Join) == 0:
 		text += "; it knows no other node of its cluster; " + recoverAdvice
 	case identity != nil:
 		text += "; it will use its certificate to rejoin with a new id once it reaches another node"
@@ -177,7 +177,7 @@ func (m *Manager) handleLostLog(why error) {
 		m.saveFromMemory()
 	}
 
-	if len(m.OtherNodes())+len(m.Config.Cluster.Join) > 0 { // its list of members may be lost too
+	if len(m.OtherVoters())+len(m.Config.Cluster.Join) > 0 { // its list of members may be lost too
 		m.Rejoin(why.Error())
 		return
 	}

@@ -19,7 +19,7 @@ import (
 // ID.
 func (m *Manager) joinCluster(ctx context.Context, id string) error {
 	addrs := append([]string(nil), m.Config.Cluster.Join...)
-	for _, member := range m.OtherNodes() {
+	for _, member := range m.OtherVoters() {
 		addrs = append(addrs, member.Cluster)
 	}
 
@@ -99,7 +99,6 @@ func jitter(d time.Duration) time.Duration {
 func (m *Manager) joinAt(ctx context.Context, addr, id string) error {
 	request := joinRequest(m.Config, id, nil)
 	request.Memory = m.Memory
-	request.Edge = m.IsEdge()
 	request.Replaces = m.previousID()
 
 	key, reply, err := m.requestJoin(ctx, addr, request)

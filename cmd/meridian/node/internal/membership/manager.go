@@ -60,6 +60,7 @@ type Deps struct {
 	Notify   func(line string) // shows the operator a new admin token; may be nil
 	Terminal bool              // the token itself may be shown, not only its path
 	Began    time.Time         // when the node began to start
+	Reloaded bool              // the process takes over from one that serves DNS
 	Memory   int64             // bytes that the process may use; 0 if unknown
 
 	SavedAhead time.Duration // the previous process's result of ClockAhead
@@ -83,6 +84,8 @@ type Deps struct {
 
 	// CheckStopped returns an error if a member's DNS address still answers, and is no other or joining member's.
 	CheckStopped func(ctx context.Context, m policy.Member, joining ...policy.Member) error
+	// Answers reports whether another node answers a DNS query.
+	Answers func(context.Context, policy.Member) bool
 
 	OnState   func(*policy.State)                     // receives the store's visible state whenever that may have changed
 	OnCommit  func(*policy.State)                     // receives the state after every commit
@@ -224,6 +227,7 @@ func (m *Manager) runStore(outer context.Context) error {
 		Dir: m.Dir.Path(datadir.RaftDir), ServerID: m.ID.Get(), LocalAddr: m.Config.Cluster.Advertise,
 		Streams: m.Port.Streams(), Calls: m.Port, Logger: m.Log, Registry: registry,
 		Bootstrap: bootstrap, Initial: initial, Joined: joined, Hold: bootstrap == nil, Multiplier: m.Config.Cluster.RaftMultiplier,
+		Edge: m.Config.Edge,
 		OnCommit: func(c raftstore.Commit) {
 			m.Journal.AppendTimed(c.Index, c.Data, c.State, c.Took)
 			m.OnCommit(c.State)
@@ -329,17 +333,9 @@ func MemberRecord(c nodeconfig.Config, id string) policy.Member {
 	}
 }
 
-// IsEdge reports whether this node is an edge. Its member record decides that, and node.yaml only until it has one.
-func (m *Manager) IsEdge() bool {
-	if record := m.State().Members.Ref(m.ID.Get()); record != nil {
-		return record.Edge
-	}
-	return m.Config.Edge
-}
-
-// OtherNodes returns the other nodes, with the addresses at which they were last found.
-func (m *Manager) OtherNodes() []policy.Member {
-	list := find.Nodes(m.State(), m.ID.Get())
+// OtherVoters returns the other nodes except the edges, with the addresses at which they were last found.
+func (m *Manager) OtherVoters() []policy.Member {
+	list := find.Voters(m.State(), m.ID.Get())
 	for i, member := range list {
 		list[i].Cluster = m.AddressOf(member.ID, member.Cluster)
 	}

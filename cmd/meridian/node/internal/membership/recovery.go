@@ -67,6 +67,9 @@ func NewRecovery(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (
 	if cfg.Role == nodeconfig.RoleAgent {
 		return nil, apierr.Errorf(apierr.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
 	}
+	if cfg.Edge {
+		return nil, apierr.Errorf(apierr.Invalid, `%s is an edge, and recovery would make it the only voter. Recover on a voter if one is left; otherwise remove "edge: true" from node.yaml, and try again`, cfg.Node)
+	}
 	if _, err := os.Stat(r.dir.Path(datadir.RecoveredDir)); err == nil {
 		return nil, apierr.Errorf(apierr.Conflict, "the cluster in the data directory %s is already recovered; start the node (meridian serve)", cfg.DataDir)
 	}
@@ -180,7 +183,7 @@ func (r *Recovery) checkNeeded() error {
 	voters := 0
 	liveVoters := 0
 
-	if r.remains.Short == nil { // a node with incomplete data cannot vote
+	if r.remains.Short == nil && !IsEdge(r.dir, s, false) { // a node with incomplete data cannot vote
 		liveVoters++
 	}
 
@@ -199,7 +202,7 @@ func (r *Recovery) checkNeeded() error {
 		}
 	}
 
-	if liveVoters > voters/2 && len(r.others) > 0 {
+	if liveVoters > voters/2 && slices.ContainsFunc(r.others, func(m RecoveryPeer) bool { return !m.Edge }) {
 		return apierr.Errorf(apierr.Conflict, "recovery is not needed: %d of %d nodes are available, which is a majority. Start this node, or replace it if its data is damaged", liveVoters, voters)
 	}
 

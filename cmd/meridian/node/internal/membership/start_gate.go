@@ -42,7 +42,7 @@ func (m *Manager) OpenGate(ctx context.Context, gate *StartGate, consult func(co
 	ctx, cancel := context.WithTimeout(ctx, consultTimeout)
 	defer cancel()
 
-	for len(m.OtherNodes()) > 0 && m.Port.Identity() == nil && ctx.Err() == nil {
+	for len(m.OtherVoters()) > 0 && m.Port.Identity() == nil && ctx.Err() == nil {
 		timing.Sleep(ctx, time.Millisecond)
 	}
 	consult(ctx)

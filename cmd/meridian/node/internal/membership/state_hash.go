@@ -22,6 +22,7 @@ import (
 // builds the cause may be the program, and rejoining would not help.
 const (
 	hashCheckInterval      = 2 * time.Second
+	edgeHashCheckInterval  = 10 * time.Second
 	mismatchesBeforeAction = 3         // consecutive mismatches before the node acts
 	minRejoinInterval      = time.Hour // if the node diverges again this soon, rejoining does not help
 )
@@ -107,7 +108,13 @@ func (c *corruptionChecker) nextAction(by int, leader, self string, now time.Tim
 func (m *Manager) RunHashChecks(ctx context.Context) error {
 	var a corruptionChecker
 	buildID() // reads the whole executable, which is too slow for the first status request
-	return timing.Every(ctx, hashCheckInterval, func() {
+
+	interval := hashCheckInterval
+	if m.Config.Edge {
+		interval = edgeHashCheckInterval
+	}
+
+	return timing.Every(ctx, interval, func() {
 		store := m.store.Load()
 		if store == nil || store.Held() || m.IsRemoved() {
 			a.mismatches = 0
@@ -127,13 +134,13 @@ func (m *Manager) RunHashChecks(ctx context.Context) error {
 		}
 
 		own := m.StateHashAt(sum.At)
-		if own == nil || !slices.Contains(voters, m.ID.Get()) {
+		if own == nil || !(m.Config.Edge || slices.Contains(voters, m.ID.Get())) {
 			a.mismatches = 0
 			return
 		}
 
 		results := map[string]rpc.StateHash{}
-		for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, m.OtherNodes(), time.Second, "status", rpc.StatusRequest{Sum: sum.At}, nil) {
+		for _, r := range rpc.Broadcast[rpc.StatusReply](ctx, m.Peers, m.OtherVoters(), time.Second, "status", rpc.StatusRequest{Sum: sum.At}, nil) {
 			if r.Value.Sum != nil && r.Value.ID == r.ID {
 				results[r.ID] = *r.Value.Sum
 			}

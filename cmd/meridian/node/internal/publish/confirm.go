@@ -28,15 +28,24 @@ type Confirmer struct {
 // Confirm waits up to two seconds for every reachable node to publish and journal the change at index, and returns each
 // nameserver's result. It waits for witnesses too, because they serve the API.
 func (c *Confirmer) Confirm(ctx context.Context, index uint64) []policy.Publication {
+	return c.confirm(ctx, c.Peers, index)
+}
+
+// ConfirmWrite is like Confirm, but waits only briefly for edges.
+func (c *Confirmer) ConfirmWrite(ctx context.Context, index uint64) []policy.Publication {
+	return c.confirm(ctx, c.Peers.WaitingForEdges(rpc.WriteWait), index)
+}
+
+func (c *Confirmer) confirm(ctx context.Context, peers *rpc.Client, index uint64) []policy.Publication {
 	local := func(ctx context.Context) (policy.Publication, error) { return c.ConfirmLocal(ctx, index), nil }
-	replies := rpc.Broadcast(ctx, c.Peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, "settle", rpc.ConfirmRequest{Index: index}, local)
+	replies := rpc.Broadcast(ctx, peers, find.Nodes(c.State(), ""), rpc.ConfirmTimeout, "settle", rpc.ConfirmRequest{Index: index}, local)
 	replies = slices.DeleteFunc(replies, func(r rpc.Reply[policy.Publication]) bool { return r.Witness })
 
 	list := make([]policy.Publication, len(replies))
 	for i, r := range replies {
 		list[i] = r.Value
 		if r.Err != nil {
-			list[i] = policy.Publication{Error: r.Err.Error()}
+			list[i] = policy.Publication{Reachable: r.Err == rpc.ErrSlow, Error: r.Err.Error()}
 		}
 		list[i].Node, list[i].ID = r.Node, r.ID
 	}

@@ -1,5 +1,5 @@
 // Package requests follows what access logs say about the latest requests of each endpoint, and which logs and sidecars
-// are reporting. Each reports to any one node, so every node collects the others' summaries, and has policy/assess judge
+// are reporting. Each reports to any one voter, so every node collects the voters' summaries, and has policy/assess judge
 // the totals. That needs no leader. Only the names of new sidecars, and their loads, go into the Raft log. Start reading
 // at watcher.go.
 package requests
@@ -36,7 +36,7 @@ const (
 	keepReplies = 15 * time.Second // so that a lost call changes nothing
 
 	// After a poll the watcher rests for each log, sidecar and endpoint, up to maxRest. That bounds the traffic between
-	// nodes, and the work for addresses that thousands of endpoints share.
+	// nodes, and the work for addresses that thousands of endpoints share. An edge always rests for maxRest.
 	restPerLog      = 2 * time.Millisecond
 	restPerEndpoint = 100 * time.Microsecond
 	maxRest         = 10 * time.Second
@@ -139,7 +139,7 @@ func (w *Watcher) Poll(ctx context.Context) {
 		return
 	}
 
-	others := find.Nodes(snap.State, w.peers.Self())
+	others := find.Voters(snap.State, w.peers.Self())
 	local := func(context.Context) (reply, error) { return reply{}, nil }
 	for _, r := range rpc.Broadcast(ctx, w.peers, others, callTimeout, Call, struct{}{}, local) {
 		if r.Err == nil {
@@ -165,6 +165,9 @@ func (w *Watcher) Poll(ctx context.Context) {
 	w.publish(logs, snap.State.Index)
 
 	rest := time.Duration(len(all)+len(own.Sidecars))*restPerLog + time.Duration(len(logs.Endpoints))*restPerEndpoint
+	if self, _ := snap.State.Members.Get(w.peers.Self()); self.Edge {
+		rest = maxRest
+	}
 	w.restUntil = time.Now().Add(min(rest, maxRest))
 }
 

@@ -21,6 +21,21 @@ type Client struct {
 	Call func(ctx context.Context, addr, name string, in, out any) error
 	// Leader returns the leader, or the zero value if there is none. It may be nil.
 	Leader func() policy.Member
+
+	edgeTimeout time.Duration // 0 for that of the other members
+}
+
+// WriteWait is how long a write waits for edges. It allows for a round trip between continents.
+const WriteWait = 500 * time.Millisecond
+
+// ErrSlow is the error of an edge that is heard, but has not replied within the time of [Client.WaitingForEdges].
+var ErrSlow = apierr.Errorf(apierr.Unavailable, "it has not replied yet")
+
+// WaitingForEdges returns a client whose broadcasts wait no longer than timeout for an edge.
+func (c *Client) WaitingForEdges(timeout time.Duration) *Client {
+	brief := *c
+	brief.edgeTimeout = timeout
+	return &brief
 }
 
 // SilentAfter is how long a member may send no report before broadcasts stop waiting for it. Reports come at least once
@@ -42,7 +57,8 @@ type Reply[T any] struct {
 // node is among them, local answers for it.
 //
 // A member that has been silent for a while gets an error without being called, so that it delays nothing. The "status"
-// call is the exception, because its purpose is to show which members can be reached.
+// call is the exception, because its purpose is to show which members can be reached. A silent edge does not get even
+// that, because some are always down.
 func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, timeout time.Duration, name string, in any, local func(context.Context) (T, error)) []Reply[T] {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -58,12 +74,14 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 				r.Err = apierr.Errorf(apierr.Unavailable, "this node is starting")
 			case self:
 				r.Value, r.Err = local(ctx)
-			case silence > 0 && name != "status":
+			case silence > 0 && (name != "status" || m.Edge):
 				r.Err = apierr.Errorf(apierr.Unavailable, "no contact for %s", units.Duration(silence).Brief())
 			case silence > 0:
 				brief, cancel := context.WithTimeout(ctx, silentTimeout)
 				defer cancel()
 				r.Err = c.Call(brief, m.Cluster, name, in, &r.Value)
+			case m.Edge && c.edgeTimeout > 0:
+				r.Value, r.Err = callBriefly[T](ctx, c, m.Cluster, name, in)
 			default:
 				r.Err = c.Call(ctx, m.Cluster, name, in, &r.Value)
 			}
@@ -77,6 +95,30 @@ func Broadcast[T any](ctx context.Context, c *Client, members []policy.Member, t
 
 	all.Wait()
 	return replies
+}
+
+// callBriefly makes a call, and returns ErrSlow after c.edgeTimeout. The call goes on until the deadline of ctx, because
+// ending it would close its connection, and make the next one slower still.
+func callBriefly[T any](ctx context.Context, c *Client, addr, name string, in any) (none T, _ error) {
+	deadline, _ := ctx.Deadline()
+	done := make(chan Reply[T], 1)
+	go func() {
+		ctx, cancel := context.WithDeadline(context.WithoutCancel(ctx), deadline)
+		defer cancel()
+
+		var r Reply[T]
+		r.Err = c.Call(ctx, addr, name, in, &r.Value)
+		done <- r
+	}()
+
+	select {
+	case r := <-done:
+		return r.Value, r.Err
+	case <-time.After(c.edgeTimeout):
+		return none, ErrSlow
+	case <-ctx.Done():
+		return none, ctx.Err()
+	}
 }
 
 // CallJSON makes a call on the cluster port with a JSON request and response. out may be nil.

@@ -56,7 +56,7 @@ func Gather[T any](ctx context.Context, c *Client, members []policy.Member, time
 		}
 
 		all.Go(func() {
-			if m.ID == c.Self() || m.ID == leader.ID {
+			if m.ID == c.Self() || m.ID == leader.ID || (m.Edge && c.edgeTimeout > 0) {
 				replies[i] = direct(ctx)
 			} else {
 				replies[i] = hedge(ctx, direct, indirect)

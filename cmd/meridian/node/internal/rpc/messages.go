@@ -13,6 +13,7 @@ type StatusRequest struct {
 	Expiring bool            `json:"expiring,omitempty"` // asks a node for StatusReply.Expiring
 
 	Withholding bool `json:"withholding,omitempty"` // the caller gives no DNS answers, on purpose
+	EdgeChecks  bool `json:"edgeChecks,omitempty"`  // asks for the edges in StatusReply.DNSChecks too
 }
 
 // StatusReply is a member's reply to a status request. Earlier releases send only the MemberStatus.
@@ -22,6 +23,8 @@ type StatusReply struct {
 	Sum      *StateHash      `json:"sum,omitempty"`      // its state hash at the requested position; nil if unknown
 	Able     int             `json:"able"`               // the highest feature level that it supports
 	RaisedIn *units.Duration `json:"raisedIn,omitempty"` // when it would raise the feature level, if it were the leader
+
+	Revision uint64 `json:"revision,omitempty"` // of its state; earlier releases do not say
 
 	NoBackups bool   `json:"noBackups,omitempty"` // it schedules none; earlier releases do not say
 	Leader    string `json:"leader,omitempty"`    // label of the leader that it follows; earlier releases do not say

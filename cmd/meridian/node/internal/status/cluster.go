@@ -23,6 +23,9 @@ import (
 // packets between continents.
 const statusTimeout = 3 * time.Second
 
+// edgeStatusTimeout is the same for an edge. It allows for a new connection between continents.
+const edgeStatusTimeout = 1500 * time.Millisecond
+
 // Cluster asks every member for its status, and returns the cluster's status and problems as this node sees them.
 func (svc *Service) Cluster(ctx context.Context) policy.ClusterStatus { return svc.cluster(ctx, false) }
 
@@ -55,6 +58,7 @@ type survey struct {
 func (svc *Service) cluster(ctx context.Context, brief bool) policy.ClusterStatus {
 	s := svc.State()
 	c := svc.raftStatus(s)
+	svc.RefreshVotes(ctx)
 	found := svc.ask(ctx, s, brief)
 
 	c.Withholding = svc.Stranded.Withholding()
@@ -96,7 +100,7 @@ func (svc *Service) raftStatus(s *policy.State) policy.ClusterStatus {
 // ask asks the members and the secondaries at the same time. It waits only for the members.
 func (svc *Service) ask(ctx context.Context, s *policy.State, expiring bool) survey {
 	ages := svc.Vantage.Reports.Ages()
-	req := rpc.StatusRequest{Expiring: expiring}
+	req := rpc.StatusRequest{Expiring: expiring, EdgeChecks: true}
 	if store := svc.Members.RaftStore(); store != nil {
 		sum, _ := store.StableHash()
 		req.Sum = sum.At
@@ -106,12 +110,12 @@ func (svc *Service) ask(ctx context.Context, s *policy.State, expiring bool) sur
 	go func() { secondaries <- svc.Outgoing.SecondaryProblems(ctx, s) }()
 
 	own := func(context.Context) (rpc.StatusReply, error) {
-		reply := svc.reply(rpc.StatusRequest{Sum: req.Sum})
+		reply := svc.reply(rpc.StatusRequest{Sum: req.Sum, EdgeChecks: true})
 		reply.At = time.Time{} // no need to compare this node's clock with itself
 		return reply, nil
 	}
 
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Vantages(s), statusTimeout, callStatus, req, own)
+	replies := rpc.Broadcast(ctx, svc.Peers.WaitingForEdges(edgeStatusTimeout), find.Members(s), statusTimeout, callStatus, req, own)
 	return survey{ages: ages, replies: replies, secondaries: secondaries}
 }
 
@@ -120,7 +124,7 @@ func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 	reached := map[string]bool{}
 	c.NoBackups = len(found.replies) > 0
 	for _, r := range found.replies {
-		c.NoBackups = c.NoBackups && (r.Agent || r.Value.NoBackups)
+		c.NoBackups = c.NoBackups && (r.Agent || r.Value.NoBackups || (r.Edge && r.Err != nil))
 		c.NeedsJoinToken = c.NeedsJoinToken || (!r.Agent && r.Value.Unattended)
 
 		st := r.Value.MemberStatus
@@ -189,6 +193,16 @@ func leaderOfOthers(s *policy.State, self string, replies []rpc.Reply[rpc.Status
 	return ""
 }
 
+// withholding returns the labels of the nodes that give no DNS answers on purpose.
+func withholding(replies []rpc.Reply[rpc.StatusReply]) (labels []string) {
+	for _, r := range replies {
+		if r.Value.Withholding {
+			labels = append(labels, r.Node)
+		}
+	}
+	return labels
+}
+
 // addAlarms adds the alarms and notes to a status that is otherwise complete.
 func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found survey, brief bool) {
 	if svc.Members.IsRemoved() { // the others refuse it, so it knows nothing about them
@@ -225,7 +239,9 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	}
 
 	alarms.AddHashMismatches(hashes, &c.Amiss)
-	svc.DNSReach.AddAlarms(found.replies, &c.Amiss)
+	var dns policy.Alarms
+	svc.DNSReach.AddAlarms(found.replies, &dns)
+	alarms.AddNameserverAlarms(c, dns.Coded, withholding(found.replies), time.Now())
 	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
 	alarms.AddRekey(s, svc.Clock.Now(), &c.Amiss)

@@ -73,14 +73,22 @@ func (svc *Service) RegisterMetrics(registry prometheus.Registerer) {
 		return 0
 	})
 
-	gauge("dns_silent_peers", "Running nodes whose DNS address has stopped answering this node.",
+	gauge("dns_silent_peers", "Running voters whose DNS address has stopped answering this node.",
 		func() float64 { return float64(svc.DNSReach.CountSilent()) })
 	gauge("stale_signals", "How many signals have not been sent again within their maximum age. The monitors that use them follow their `whenStale`.",
 		func() float64 { return float64(svc.State().StaleSignals(svc.Clock.Now())) })
-	gauge("spare_voters", "How many more voting nodes the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
-		func() float64 { return float64(svc.Vantage.FailureTolerance(svc.Vantage.FreshMembers()).Voters) })
-	gauge("spare_vantages", "How many more probing members the cluster can lose and still decide health, as seen by this node. Below 0, some endpoints cannot fail over.",
-		func() float64 { return float64(svc.Vantage.FailureTolerance(svc.Vantage.FreshMembers()).Vantages) })
+	gauge("edge", "1 on an edge, which has no vote.", func() float64 {
+		if svc.Config.Edge {
+			return 1
+		}
+		return 0
+	})
+	if !svc.Config.Edge {
+		gauge("spare_voters", "How many more voting nodes the cluster can lose and still accept changes, as seen by this node. Below 0, changes are blocked.",
+			func() float64 { return float64(svc.Vantage.FailureTolerance(svc.Vantage.FreshMembers()).Voters) })
+		gauge("spare_vantages", "How many more probing members the cluster can lose and still decide health, as seen by this node. Below 0, some endpoints cannot fail over.",
+			func() float64 { return float64(svc.Vantage.FailureTolerance(svc.Vantage.FreshMembers()).Vantages) })
+	}
 
 	registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 		Name: "meridian_node_info", Help: "Always 1. Its labels describe this node.",

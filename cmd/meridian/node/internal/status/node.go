@@ -49,13 +49,17 @@ func (svc *Service) reply(req rpc.StatusRequest) rpc.StatusReply {
 		Sum:          svc.Members.StateHashAt(req.Sum),
 		Able:         feature.Latest,
 		RaisedIn:     svc.Upgrade.RaisedIn(svc.State(), time.Now()),
-		DNSChecks:    svc.DNSReach.Results(),
+		Revision:     svc.State().Revision,
+		DNSChecks:    svc.DNSReach.VoterResults(),
 		NoBackups:    svc.Config.Backup.Dir == "",
 		PassphraseID: svc.Backups.PassphraseID(),
 		Unattended:   svc.Config.Cluster.WaitForPeers,
 		Leader:       svc.Leaders.LeaderLabel(),
 		Withholding:  svc.Stranded.Withholding(),
 		Stalled:      svc.Paths.Stalled(),
+	}
+	if req.EdgeChecks {
+		reply.DNSChecks = svc.DNSReach.Results()
 	}
 	if req.Expiring && svc.Stalls().Prober == nil {
 		reply.Expiring = alarms.ExpiringForPeers(svc.Vantage.Prober.Certificates(), time.Now())
@@ -105,6 +109,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 		a.RaiseWarning("raft-snapshot-unsaved", "cannot save a raft snapshot, so the log keeps growing; check the disk of %s", svc.Config.DataDir)
 	}
 
+	alarms.AddEdgeSetting(&a, svc.State().Members.Ref(svc.ID()), svc.EdgeSetting)
 	svc.Members.AddDeletionAlarm(&a)
 	svc.Members.AddRefusalAlarm(&a)
 	svc.Losses.AddAlarms(&a)
@@ -141,12 +146,12 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 		island.AddWriterAlarms(&a, svc.State(), local.Writers)
 	}
 	if stalls.Prober == nil { // these ask the prober
-		alarms.AddAbstention(&a, svc.Vantage.References.Abstaining(), len(find.Nodes(svc.State(), svc.ID())) == 0)
+		alarms.AddAbstention(&a, svc.Vantage.References.Abstaining(), len(find.Voters(svc.State(), svc.ID())) == 0)
 		vantage.AddOwnAlarms(&a, svc.Vantage.Prober, svc.Vantage.References)
 		vantage.AddUnprobedWarning(&a, svc.State(), svc.Vantage.Checks(svc.State()),
 			svc.Vantage.Reports.LastOpinions(svc.ID()))
 	}
-	if s := svc.State(); len(find.Nodes(s, svc.ID())) > 0 {
+	if s := svc.State(); len(find.Voters(s, svc.ID())) > 0 && !svc.Config.Edge {
 		alarms.AddMissingReferences(&a, s, svc.Config.Cluster.Advertise, svc.Config.Probing.Reference)
 	}
 

@@ -3,6 +3,7 @@
 package status
 
 import (
+	"context"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/crashloop"
@@ -40,6 +41,9 @@ type Service struct {
 	ID      func() string // returns this node's member ID
 	State   func() *policy.State
 	Logs    func() assess.Logs
+
+	EdgeSetting  bool                  // as in node.yaml; Config.Edge follows the member record
+	RefreshVotes func(context.Context) // makes sure that the node has the vantages' reports
 
 	// Files.
 	Journal *datadir.Journal

@@ -37,11 +37,22 @@ func (svc *Service) Contacts(string, struct{}) map[string]Contact {
 	return contacts
 }
 
-// survey returns what all reachable nodes together know of each node. It remembers what they serve, so that the index of
+// NoteServed records the log index that an edge says it answers from.
+func (svc *Service) NoteServed(id string, index uint64) {
+	svc.mu.Lock()
+	defer svc.mu.Unlock()
+
+	if svc.served == nil {
+		svc.served = map[string]uint64{}
+	}
+	svc.served[id] = index
+}
+
+// survey returns what all reachable voters together know of each node. It remembers what they serve, so that the index of
 // a dead node outlasts a rolling restart of the others.
 func (svc *Service) survey(ctx context.Context) map[string]Contact {
 	local := func(context.Context) (map[string]Contact, error) { return svc.Contacts("", struct{}{}), nil }
-	replies := rpc.Broadcast(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, Call, struct{}{}, local)
+	replies := rpc.Broadcast(ctx, svc.Peers, find.Voters(svc.State(), ""), time.Second, Call, struct{}{}, local)
 
 	all, served := map[string]Contact{}, map[string]uint64{}
 	for _, r := range replies {
@@ -80,6 +91,10 @@ func (svc *Service) Confirmation(ctx context.Context, names []string) (body chan
 	all.Wait()
 
 	contacts := svc.survey(ctx)
+	if len(contacts) == 0 {
+		return body, apierr.Errorf(apierr.Unavailable, "this edge reaches no voter, so it cannot tell which nodes are running; use another node")
+	}
+
 	for i, m := range nodes {
 		switch {
 		case isConflict(errs[i]) && contacts[m.ID].Heard:

@@ -28,6 +28,7 @@ const (
 // Service records and ends the stops of nodes.
 type Service struct {
 	Actor      string
+	Edge       bool // this node is an edge, which hears of most others only through a voter, and leaves their stops to those
 	State      func() *policy.State
 	Peers      *rpc.Client
 	Clock      timing.ClusterClock
@@ -47,6 +48,10 @@ type Service struct {
 
 // Run ends the stops of nodes that are back, and follows what the others serve, until ctx is done.
 func (svc *Service) Run(ctx context.Context) error {
+	if svc.Edge {
+		return nil
+	}
+
 	timing.RunSteps(ctx, []timing.Step{
 		{Interval: time.Second, Do: svc.endHeard},
 		{Interval: pollInterval, Do: svc.endAnswering},
@@ -63,7 +68,7 @@ func (svc *Service) Run(ctx context.Context) error {
 // leader.
 func (svc *Service) Of(id string) *policy.Stop {
 	stop := svc.State().Stops.Ref(id)
-	if stop == nil || svc.heardSince(id, stop) {
+	if stop == nil || (!svc.Edge && svc.heardSince(id, stop)) {
 		return nil
 	}
 	return stop

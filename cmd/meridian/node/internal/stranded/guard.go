@@ -96,7 +96,7 @@ func (g *Guard) step(ctx context.Context) {
 	resuming := g.Withholding() && time.Since(g.overdueAt) <= resumeWithin
 	g.conclude(found.leader, (overdue || resuming) && g.zones.canSpare(s, g.Peers.Self(), found.answering))
 
-	g.statusPoller.Poll(ctx, find.Nodes(s, g.Peers.Self()), statusLifetime, g.askStatus)
+	g.statusPoller.Poll(ctx, find.Voters(s, g.Peers.Self()), statusLifetime, g.askStatus)
 	if found.majorityAhead {
 		g.dnsPoller.Poll(ctx, found.current, answerLifetime, g.askDNS)
 	}
@@ -119,7 +119,7 @@ func (g *Guard) survey(s *policy.State, committed uint64) (found survey) {
 	self, _ := s.Members.Get(g.Peers.Self())
 
 	voters, ahead := 0, 0
-	for _, m := range find.Nodes(s, "") {
+	for _, m := range find.Voters(s, "") {
 		if m.Voter {
 			voters++
 		}
@@ -130,7 +130,8 @@ func (g *Guard) survey(s *policy.State, committed uint64) (found survey) {
 		}
 
 		found.leader = max(found.leader, v.Leader)
-		if m.Voter && v.Applied > committed {
+		// An edge that has missed only verdicts follows the votes, and so needs nobody to answer in its place.
+		if m.Voter && v.Applied > committed && (!self.Edge || v.Revision > s.Revision) {
 			ahead++
 		}
 		if v.isBehind() || v.Published.Index <= s.Index {

@@ -35,6 +35,7 @@ const (
 // Demand keeps this node's census, and merges those of all nodes.
 type Demand struct {
 	Disabled bool // count no clients; peak loads are still kept
+	Edge     bool // merge the nodes' counts only on request, because all edges doing so would cost the square of their number
 	State    func() *policy.State
 	Compile  func(*policy.State) (*snapshot.Snapshot, error)
 	Leading  func() bool // reports whether this node is the leader
@@ -119,21 +120,23 @@ func (svc *Demand) Run(ctx context.Context) {
 	}
 
 	var tasks sync.WaitGroup
-	tasks.Go(func() { svc.watchHeadroom(ctx) })
 	tasks.Go(func() {
 		for timing.Sleep(ctx, saveInterval); ctx.Err() == nil; timing.Sleep(ctx, saveInterval) {
 			svc.save()
 		}
 	})
 
-	tasks.Go(func() { svc.commitWeights(ctx) })
-	tasks.Go(func() {
-		_ = timing.Every(ctx, censusInterval, func() {
-			if svc.wanted.Swap(false) {
-				svc.Merged(ctx, false)
-			}
+	if !svc.Edge {
+		tasks.Go(func() { svc.watchHeadroom(ctx) })
+		tasks.Go(func() { svc.commitWeights(ctx) })
+		tasks.Go(func() {
+			_ = timing.Every(ctx, censusInterval, func() {
+				if svc.wanted.Swap(false) {
+					svc.Merged(ctx, false)
+				}
+			})
 		})
-	})
+	}
 
 	_ = timing.Every(ctx, censusInterval, collect)
 	tasks.Wait()

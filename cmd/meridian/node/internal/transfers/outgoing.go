@@ -26,7 +26,7 @@ import (
 // OutgoingDeps holds the dependencies of an [Outgoing].
 type OutgoingDeps struct {
 	Node           string // this node's label
-	Witness        bool
+	NoNotify       bool   // leave NOTIFY to other nodes
 	State          func() *policy.State
 	Changed        func() <-chan struct{} // returns a channel that is closed when the state changes
 	AwaitPublished func(ctx context.Context, index uint64) (time.Time, error)
@@ -57,7 +57,7 @@ func NewOutgoing(cfg OutgoingDeps, port *peer.Port, registry prometheus.Register
 
 	o.Server = xfrout.New(xfrout.Config{
 		Node: o.Node, State: o.servedState, Changed: o.Changed, Unseal: o.Unseal, Key: o.TSIGKey, Sources: sources,
-		Guard: o.Guard.Check, Log: o.Log, AwaitZone: o.awaitIndexed, OnSerial: o.OnSerial, NoNotify: o.Witness,
+		Guard: o.Guard.Check, Log: o.Log, AwaitZone: o.awaitIndexed, OnSerial: o.OnSerial, NoNotify: o.NoNotify,
 	})
 	registry.MustRegister(o.Server)
 
@@ -86,7 +86,7 @@ func (o *Outgoing) servedState(ctx context.Context) *policy.State {
 // Transfers returns the transfer status of some zones' secondaries, merged from all nodes.
 func (o *Outgoing) Transfers(ctx context.Context, s *policy.State, zones []dnszone.Name) []policy.TransferStatus {
 	local := func(context.Context) ([]xfrout.Report, error) { return o.Server.Reports(zones), nil }
-	replies := rpc.Broadcast(ctx, o.Peers, find.Nameservers(s, ""), 2*time.Second, "transfers", zones, local)
+	replies := rpc.Broadcast(ctx, o.Peers.WaitingForEdges(rpc.WriteWait), find.Nameservers(s, ""), 2*time.Second, "transfers", zones, local)
 	list := make([]policy.TransferStatus, len(zones))
 	for i, zone := range zones {
 		var reports []xfrout.Report

@@ -27,7 +27,7 @@ type Roster struct {
 type Entry struct {
 	policy.MemberKey
 	Agent   bool   `json:"agent,omitempty"`
-	Address string `json:"address,omitempty"` // of a current node's cluster port
+	Address string `json:"address,omitempty"` // of a current voter's cluster port
 }
 
 // Version orders rosters. The clock comes before the index, which a cluster repeats if it goes back to disk snapshots.
@@ -57,7 +57,7 @@ func RosterOf(s *policy.State) *Roster {
 
 	for id, m := range s.Members.Refs {
 		e := Entry{MemberKey: s.Cluster.MemberKeys[id], Agent: m.Agent}
-		if !m.Agent {
+		if !m.Agent && !m.Edge {
 			e.Address = m.Cluster
 		}
 		r.Members[id] = e

@@ -192,10 +192,13 @@ func monitoredPools(s *policy.State, o *policy.Object[policy.Service]) map[strin
 	return pools
 }
 
-// AssignedTo reports whether the member id is one of a check's own vantages, as opposed to a stand-in.
+// AssignedTo reports whether the member id is one of a check's own vantages, as opposed to a stand-in or an edge.
 func (l *CheckList) AssignedTo(check int, id string) bool {
 	vantages := l.Assigned[check]
-	return vantages == nil || slices.ContainsFunc(vantages, func(i int32) bool { return l.Vantages[i].ID == id })
+	if vantages == nil {
+		return slices.ContainsFunc(l.Vantages, func(v health.Vantage) bool { return v.ID == id })
+	}
+	return slices.ContainsFunc(vantages, func(i int32) bool { return l.Vantages[i].ID == id })
 }
 
 // FollowsRedirects reports whether a check follows HTTP redirects.

@@ -128,7 +128,7 @@ func (svc *Inspector) History(ctx context.Context, q policy.HistoryQuery) (polic
 
 // gatherHistory returns each node's history: this node's first, then the others' by label. Agents keep none.
 func (svc *Inspector) gatherHistory(ctx context.Context, s *policy.State, req historyRequest) []rpc.Reply[historyReply] {
-	members := find.Nodes(s, svc.ID())
+	members := find.Voters(s, svc.ID())
 	slices.SortFunc(members, func(a, b policy.Member) int { return strings.Compare(a.Node+a.ID, b.Node+b.ID) })
 	members = append([]policy.Member{{ID: svc.ID(), Node: svc.Node}}, members...)
 	return rpc.Broadcast(ctx, svc.Peers, members, rpc.ConfirmTimeout, "history", req, func(context.Context) (historyReply, error) { return svc.localHistory(req) })

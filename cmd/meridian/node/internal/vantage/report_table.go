@@ -20,6 +20,7 @@ type ReportTable struct {
 	last  map[string]*receivedReport // by member ID
 	fresh chan struct{}              // signalled when a report has a changed opinion
 
+	contacts      map[string]time.Time // for members that send this node no reports: when they were last heard
 	expectedSince map[string]time.Time // for members that have never reported: when a report was first expected
 
 	outage outageCache
@@ -70,7 +71,18 @@ func (r *receivedReport) corroborated(all []health.VantageReport) []policy.Opini
 
 // NewReportTable returns an empty table.
 func NewReportTable() *ReportTable {
-	return &ReportTable{last: map[string]*receivedReport{}, fresh: make(chan struct{}, 1), expectedSince: map[string]time.Time{}}
+	return &ReportTable{
+		last: map[string]*receivedReport{}, fresh: make(chan struct{}, 1),
+		contacts: map[string]time.Time{}, expectedSince: map[string]time.Time{},
+	}
+}
+
+// NoteContact records that a member is running. It takes the place of a report for Ages and Silence, because edges
+// neither send reports nor get them.
+func (t *ReportTable) NoteContact(id string) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.contacts[id] = time.Now()
 }
 
 // Changed returns a channel that is signalled when a report has a changed opinion.
@@ -113,6 +125,16 @@ func (t *ReportTable) latest(id string) (policy.Report, bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if v := t.last[id]; v != nil {
+		return v.report, true
+	}
+	return policy.Report{}, false
+}
+
+// recent is like latest, but only for a report that is no older than maxAge.
+func (t *ReportTable) recent(id string, maxAge time.Duration) (policy.Report, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if v := t.last[id]; v != nil && time.Since(v.at) <= maxAge {
 		return v.report, true
 	}
 	return policy.Report{}, false
@@ -187,13 +209,16 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Vant
 	return list
 }
 
-// Ages returns the age of each vantage's latest report, by member ID.
+// Ages returns the age of each member's latest report or contact, by ID.
 func (t *ReportTable) Ages() map[string]units.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	ages := make(map[string]units.Duration, len(t.last))
-	for id, v := range t.last {
-		ages[id] = units.Duration(time.Since(v.at))
+	ages := make(map[string]units.Duration, len(t.last)+len(t.contacts))
+	for id := range t.last {
+		ages[id] = units.Duration(t.sinceHeard(id))
+	}
+	for id := range t.contacts {
+		ages[id] = units.Duration(t.sinceHeard(id))
 	}
 	return ages
 }
@@ -202,7 +227,7 @@ func (t *ReportTable) Ages() map[string]units.Duration {
 func (t *ReportTable) Silence(id string) time.Duration {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if d := t.sinceLastReport(id); d > rpc.SilentAfter {
+	if d := t.sinceHeard(id); d > rpc.SilentAfter {
 		return d
 	}
 	return 0
@@ -219,22 +244,26 @@ func (t *ReportTable) present(s *policy.State) (list []health.VantageReport) {
 	defer t.mu.Unlock()
 
 	for id, m := range s.Members.All {
-		if units.Duration(t.sinceLastReport(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
+		if !m.Edge && units.Duration(t.sinceHeard(id)) <= health.StandInAfter && !slices.Contains(ignored, m.Node) {
 			list = append(list, health.VantageReport{Vantage: id, Abstaining: t.last[id] != nil && t.last[id].report.Abstaining})
 		}
 	}
 	return list
 }
 
-// sinceLastReport returns the time since a member's last report, or since one was first expected. The caller must hold
-// h.mu.
-func (t *ReportTable) sinceLastReport(id string) time.Duration {
-	since, ok := t.expectedSince[id]
+// sinceHeard returns the time since a member's last report or contact, or since one was first expected. The caller must
+// hold t.mu.
+func (t *ReportTable) sinceHeard(id string) time.Duration {
+	heard := t.contacts[id]
 	if v := t.last[id]; v != nil {
-		since = v.at
-	} else if !ok { // either that member or this node is new
-		since = time.Now()
-		t.expectedSince[id] = since
+		heard = timing.Later(heard, v.at)
 	}
-	return time.Since(since)
+	if !heard.IsZero() {
+		return time.Since(heard)
+	}
+
+	if _, ok := t.expectedSince[id]; !ok { // either that member or this node is new
+		t.expectedSince[id] = time.Now()
+	}
+	return time.Since(t.expectedSince[id])
 }

@@ -29,9 +29,11 @@ type Vantage struct {
 	Removed    func() bool   // reports whether the node was removed from the cluster
 	Outdated   func() bool   // reports whether State stays at an older configuration than the cluster's; may be nil
 	Postponed  func() bool   // reports whether the node must do without its check list for now; may be nil
+	CutOff     func() bool   // reports whether the node, an edge, must probe by itself; nil on other nodes
 	Reports    *ReportTable
 	Prober     *probes.Prober
 	References *probes.References
+	Edge       EdgeProbes
 
 	cache      CheckCache
 	newest     CheckCache // for the cluster's configuration, while State is outdated
@@ -78,6 +80,15 @@ func (v *Vantage) UpdateProbes() {
 	}
 
 	s := v.State()
+	if v.CutOff != nil {
+		var list *CheckList
+		if v.CutOff() {
+			list = v.servedChecks(s)
+		}
+		v.Edge.update(s, list, v.Prober.SetChecks)
+		return
+	}
+
 	list, present := v.servedChecks(s), v.Reports.present(s)
 	v.workload.update(list, v.ID(), present, v.Prober.SetChecks)
 	v.updateOutage(v.Reports.Outage(s, list), present)
@@ -93,6 +104,9 @@ func (v *Vantage) OwnReport(level int) policy.Report {
 	r.Roles = level >= feature.Roles
 	r.Failures = level >= feature.FailureRates
 	r.Lookups = level >= feature.Lookups
+	if v.CutOff != nil {
+		v.Edge.withhold(r.Opinions)
+	}
 	return r
 }
 
@@ -158,11 +172,16 @@ func NewProber(cfg nodeconfig.Config, crashes *crashloop.Guard, secret func(name
 		standbys = func() []policy.Check { return nil }
 	}
 
-	references, err = probes.NewReferences(probes.ReferencesConfig{
+	ownNetwork := probes.ReferencesConfig{
 		Targets: cfg.Probing.Reference, Log: log, Answers: func() (int, int) { return prober.ReplyCounts() },
 		Standbys: func(ctx context.Context) bool { return prober.AnyReplies(ctx, standbys()) },
 		Distant:  func(ctx context.Context) bool { return prober.AnyDistantReplies(ctx, cfg.Region, standbys()) },
-	})
+	}
+	if cfg.Edge { // EdgeProbes tests its network
+		ownNetwork = probes.ReferencesConfig{}
+	}
+
+	references, err = probes.NewReferences(ownNetwork)
 	if err != nil {
 		return nil, nil, err
 	}

@@ -147,7 +147,7 @@ func (p *answerProber) Run(ctx context.Context) error {
 	}
 }
 
-// runWatch queries every node repeatedly until the watch ends.
+// runWatch queries the nodes repeatedly until the watch ends. Of the edges, it queries only those that a drill silences.
 func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 	ctx, cancel := context.WithTimeout(ctx, maxWatchDuration)
 	defer cancel()
@@ -161,7 +161,7 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 		if m.Node == p.node {
 			addr = dnsaddr.Local(m)
 		}
-		if addr == "" {
+		if addr == "" || (m.Edge && !p.state().Silenced(m.Node, p.clock.Now())) {
 			continue
 		}
 

@@ -18,6 +18,7 @@ type Recorder struct {
 	Watcher     *Watcher
 	Prober      *answerProber
 	Initial     *policy.State                                                  // the journal's state at startup, or nil
+	Edge        bool                                                           // the node watches no others, because all edges doing so would cost the square of their number
 	OnPublished func(*snapshot.Snapshot, time.Time, map[metrics.Failover]bool) // updates the metrics
 }
 
@@ -37,6 +38,10 @@ func (r *Recorder) RecordSwap(l publish.Swap) {
 	gone := r.Tracker.Record(l)
 	left := GroupByDecision(gone)
 	r.OnPublished(l.Next, l.UnusedAt, failovers(left))
+	if r.Edge {
+		return
+	}
+
 	for _, g := range left {
 		g.before = cmp.Or(l.Old, l.Next).State
 		r.Watcher.follow(g)

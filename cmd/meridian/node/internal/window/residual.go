@@ -105,7 +105,7 @@ func (svc *Residual) gather(ctx context.Context, q seriesQuery) (all []tail.Seri
 	}
 
 	var parts []tail.Series
-	for _, r := range rpc.Gather(ctx, svc.Peers, find.Nodes(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
+	for _, r := range rpc.Gather(ctx, svc.Peers, find.Voters(svc.State(), ""), time.Second, "series", remote, func(context.Context) ([]tail.Series, error) { return svc.localSeries(q), nil }) {
 		if r.Err != nil && (q.AllLogs || svc.mayHideLogs(r.Member)) {
 			missing = append(missing, r.Node)
 		}

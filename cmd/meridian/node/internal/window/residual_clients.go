@@ -110,7 +110,7 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 
 // nodesSince returns the nodes that may have received logs since a time of the wall clock.
 func (svc *Residual) nodesSince(since time.Time) []policy.Member {
-	return slices.DeleteFunc(find.Nodes(svc.State(), ""), func(m policy.Member) bool {
+	return slices.DeleteFunc(find.Voters(svc.State(), ""), func(m policy.Member) bool {
 		stop := svc.Stops.of(m.ID)
 		return stop != nil && stop.Confirmed != nil && time.Unix(0, stop.Confirmed.At).Add(svc.Clock.Lag()).Before(since)
 	})

@@ -78,16 +78,25 @@ func (svc *Service) Window(ctx context.Context, q policy.WindowQuery) policy.Win
 	return svc.Windows(ctx, []policy.WindowQuery{q}, true)[0]
 }
 
+// WindowOfWrite is like Window, but waits only briefly for edges.
+func (svc *Service) WindowOfWrite(ctx context.Context, q policy.WindowQuery) policy.Window {
+	return svc.windows(ctx, svc.Peers.WaitingForEdges(rpc.WriteWait), []policy.WindowQuery{q}, true)[0]
+}
+
 // Windows asks every nameserver about several windows, and merges the replies with what this node knows of the listed
 // secondaries. If wait is set, nodes wait for publication.
 func (svc *Service) Windows(ctx context.Context, list []policy.WindowQuery, wait bool) []policy.Window {
+	return svc.windows(ctx, svc.Peers, list, wait)
+}
+
+func (svc *Service) windows(ctx context.Context, peers *rpc.Client, list []policy.WindowQuery, wait bool) []policy.Window {
 	limit := rpc.ConfirmTimeout
 	if !wait {
 		limit = noWaitTimeout
 	}
 
 	req := Request{list, wait}
-	replies := rpc.Gather(ctx, svc.Peers, find.Nameservers(svc.State(), ""), limit, "window", req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
+	replies := rpc.Gather(ctx, peers, find.Nameservers(svc.State(), ""), limit, "window", req, func(ctx context.Context) ([]Reply, error) { return svc.LocalWindows(ctx, req), nil })
 	windows := make([]policy.Window, len(list))
 	for k, q := range list {
 		nodes := make([]policy.NodeWindow, len(replies))
@@ -122,7 +131,7 @@ func (svc *Service) mayServeAgain(q policy.WindowQuery) bool {
 func nodeWindow(r *rpc.Reply[[]Reply], k, n int) (w policy.NodeWindow) {
 	switch {
 	case r.Err != nil:
-		w.Error = r.Err.Error()
+		w.Reachable, w.Error = r.Err == rpc.ErrSlow, r.Err.Error()
 	case len(r.Value) != n:
 		w.Error = fmt.Sprintf("it answered %d of %d queries", len(r.Value), n)
 	default:

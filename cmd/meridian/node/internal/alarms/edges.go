@@ -1,0 +1,159 @@
+package alarms
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
+
+// Some edges are always down, so no problem of an edge is critical, and each kind is one alarm that names the edges. What
+// is critical is that too few nameservers are left.
+
+// AddNameserverAlarms adds to c the alarms about its edges, and those in dns, which are about the nodes' DNS addresses.
+// withholding has the labels of the nodes that give no answers on purpose.
+func AddNameserverAlarms(c *policy.ClusterStatus, dns []policy.Alarm, withholding []string, now time.Time) {
+	edges := map[string]*policy.Alarms{} // by label
+	for _, m := range c.Members {
+		if m.Edge {
+			edges[m.Node] = &policy.Alarms{Coded: slices.Clone(m.All())}
+			addClockAndCertificate(m, c.Node, edges[m.Node], now)
+		}
+	}
+
+	silent := map[string]bool{}
+	for _, alarm := range dns {
+		node := alarm.Members[0]
+		silent[node] = alarm.Severity == policy.SeverityCritical
+		switch {
+		case edges[node] == nil:
+			c.Raise(alarm)
+		case !silent[node]:
+			edges[node].Raise(alarm)
+		}
+	}
+
+	if len(edges) == 0 {
+		return
+	}
+
+	addLostEdges(c, silent, len(edges))
+	addEdgeProblems(c, edges)
+	if c.Leader != "" { // otherwise this node may be the one that is cut off
+		addFewNameservers(c, func(node string) bool { return silent[node] || slices.Contains(withholding, node) })
+	}
+}
+
+// addLostEdges warns of the edges that cannot be reached, or whose DNS is silent.
+func addLostEdges(c *policy.ClusterStatus, silent map[string]bool, edges int) {
+	var unreachable, deaf []string
+	unconfirmed := false
+	for _, m := range c.Members {
+		switch {
+		case !m.Edge:
+		case !m.Reachable:
+			unreachable = append(unreachable, m.Node)
+			unconfirmed = unconfirmed || m.Stopped == ""
+		case silent[m.Node]:
+			deaf = append(deaf, m.Node)
+		}
+	}
+
+	slices.Sort(unreachable)
+	slices.Sort(deaf)
+	lost := slices.Concat(unreachable, deaf)
+	if len(lost) == 0 {
+		return
+	}
+
+	text := fmt.Sprintf("lost %d of %d edges", len(lost), edges)
+	if len(unreachable) > 0 {
+		text += fmt.Sprintf("; %s cannot be reached from %s", listSome(unreachable), c.Node)
+	}
+	if len(deaf) > 0 {
+		text += fmt.Sprintf("; DNS queries to %s get no answer", listSome(deaf))
+	}
+	if unconfirmed {
+		text += ". Drains wait for an unreachable edge until you run meridian cluster confirm-stopped"
+	}
+	c.Raise(policy.Alarm{Code: "edges-lost", Severity: policy.SeverityWarning, Text: text, Members: lost})
+}
+
+// addEdgeProblems adds one alarm for each code among the edges' own, with the text of the first edge that has it.
+func addEdgeProblems(c *policy.ClusterStatus, edges map[string]*policy.Alarms) {
+	byCode := map[string]*policy.Alarm{}
+	for _, node := range slices.Sorted(maps.Keys(edges)) {
+		for _, alarm := range edges[node].Coded {
+			first := byCode[alarm.Code]
+			if first == nil {
+				first = &policy.Alarm{Code: alarm.Code, Severity: policy.SeverityNote, Text: alarm.Text}
+				byCode[alarm.Code] = first
+			}
+
+			if alarm.Severity != policy.SeverityNote {
+				first.Severity = policy.SeverityWarning
+			}
+			if !slices.Contains(first.Members, node) {
+				first.Members = append(first.Members, node)
+			}
+		}
+	}
+
+	for _, code := range slices.Sorted(maps.Keys(byCode)) {
+		alarm := *byCode[code]
+		if code == "node-behind" {
+			alarm.Code = "edges-behind"
+		}
+
+		alarm.Text = "edge " + alarm.Members[0] + ": " + alarm.Text
+		if others := alarm.Members[1:]; len(others) > 0 {
+			alarm.Text += ". The same goes for " + listSome(others)
+		}
+		c.Raise(alarm)
+	}
+}
+
+// addFewNameservers raises an alarm if the loss of edges leaves fewer than half of the nameservers, or fewer than two.
+// mute reports whether a running node is known to give no answers.
+func addFewNameservers(c *policy.ClusterStatus, mute func(node string) bool) {
+	all, left, edgeLost := 0, 0, false
+	for _, m := range c.Members {
+		if !m.ServesDNS() {
+			continue
+		}
+
+		all++
+		if isLeft(m) && !mute(m.Node) {
+			left++
+		} else if m.Edge {
+			edgeLost = true
+		}
+	}
+
+	if edgeLost && (2*left < all || left < 2) {
+		c.RaiseCritical("few-nameservers", "only %d of the %d nameservers are left, and they take all queries; "+
+			"bring edges back, or run meridian cluster remove for those that are gone for good", left, all)
+	}
+}
+
+// isLeft reports whether a nameserver runs, and does not say that it fails queries. One that is heard counts, even if
+// it was too slow to give its status.
+func isLeft(m policy.MemberStatus) bool {
+	if !m.Reachable {
+		return m.Stopped == "" && time.Duration(m.LastHeard) <= MemberLostAfter
+	}
+	return m.Published.Index > 0 && !slices.ContainsFunc(m.All(), func(a policy.Alarm) bool { return a.Code == "signing-failed" })
+}
+
+// AddEdgeSetting warns if the setting in node.yaml contradicts the node's member record, which may be nil.
+func AddEdgeSetting(a *policy.Alarms, record *policy.Member, setting bool) {
+	switch {
+	case record == nil || record.Edge == setting:
+	case setting:
+		a.RaiseWarning("edge-setting", `node.yaml has "edge: true", but this node joined as a voter, and stays one; remove that line, or empty its data directory and run meridian join --edge`)
+	default:
+		a.RaiseWarning("edge-setting", `node.yaml lacks "edge: true", but this node joined as an edge, and stays one; add that line, or empty its data directory and run meridian join`)
+	}
+}
