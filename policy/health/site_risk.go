@@ -18,7 +18,12 @@ type SiteRisk struct {
 // SiteRiskOf reports whether a region holds at least half of several voters, and describes that.
 func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
 	without, serving := map[string]Voters{}, map[string]bool{}
+	edges, allEdges := map[string]int{}, 0
 	for _, m := range members {
+		if m.Edge {
+			edges[m.Region]++
+			allEdges++
+		}
 		if m.ServesDNS() {
 			serving[m.Region] = true
 		}
@@ -52,6 +57,10 @@ func SiteRiskOf(members []policy.Member) (risk SiteRisk, ok bool) {
 	risk.Effect = "if " + lost + " is lost, there is no majority: changes, drains, drills and failover plans stop, and so do " +
 		"writers with unconfirmed: refuse. Clients still fail over, other writers follow a promotion, and pages are sent"
 	for _, region := range regions {
+		if without[region].Left == 0 && edges[region] < allEdges {
+			risk.Effect = "if " + region + " is lost, no voter is left: changes, drains, drills and failover plans stop, and no page " +
+				"reports that. The edges still answer DNS, and fail over by themselves"
+		}
 		if len(serving) == 1 && serving[region] {
 			risk.Effect = "if " + region + " is lost, there is no majority and no nameserver: DNS, failover, changes and drains all stop"
 			risk.Next = "Spread the nodes over three regions, with nameservers in at least two"

@@ -18,12 +18,17 @@ func TestSiteRisk(t *testing.T) {
 		"a a b":         "Add 2 voters outside a",
 		"a b":           "Add a voter in another place",
 		"a a b c":       "Region a holds 2 of the 4 voters",
+		"a a a b/edge":  "no voter is left",
+		"a a a a/edge":  "no majority and no nameserver",
+		"a b c a/edge":  "",
 		"a a b/witness": "no majority and no nameserver",
 	} {
 		var members []policy.Member
 		for field := range strings.FieldsSeq(layout) {
 			region, role, _ := strings.Cut(field, "/")
-			members = append(members, policy.Member{Region: region, Voter: role != "agent", Agent: role == "agent", Witness: role == "witness"})
+			members = append(members, policy.Member{
+				Region: region, Voter: role == "" || role == "witness", Agent: role == "agent", Witness: role == "witness", Edge: role == "edge",
+			})
 		}
 
 		if risk, ok := SiteRiskOf(members); ok != (want != "") || !strings.Contains(risk.Summary+": "+risk.Effect+risk.Next, want) {

@@ -16,6 +16,7 @@ func (s settings) PassphraseFile() string { return filepath.Join(s.DataDir, node
 // describeBackups tells the owner of a new node what to keep elsewhere.
 func (m *machine) describeBackups() {
 	switch b := m.cfg.Backup; {
+	case b.Dir == "" && m.cfg.Edge: // the voters take them
 	case b.Dir == "":
 		m.say("note: this node takes no backups. If no other does, run meridian schedule-backups once it has started.")
 	case m.settings.Backups:

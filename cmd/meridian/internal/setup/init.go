@@ -100,7 +100,7 @@ func initCluster(m *machine) error {
 		m.say("note: if your servers have private addresses, run this again with --allow NETWORK before other nodes join.")
 	}
 
-	running, err := m.start(1)
+	running, err := m.start(clusterSize{voters: 1})
 	if err != nil {
 		return err
 	}
@@ -160,7 +160,7 @@ func initAgain(m *machine) error {
 		return err
 	}
 
-	running, err := m.start(0)
+	running, err := m.start(clusterSize{})
 	if m.origin == packaged { // that file created the cluster, which no later run can tell
 		if !running || addKeepNames(m.cmd.Context(), m.cfg) != nil {
 			m.say("warning: the rule against mass deletions was not added. Once the node runs, add this to "+

@@ -36,12 +36,18 @@ If two sites have the same number of nodes, join one more elsewhere with --witne
 either site can be lost. A witness votes and probes, but serves no DNS and needs no port 53.
 Like any node, it holds all of the cluster's data and keys.
 
+Beyond seven voters, join with --edge. An edge serves every answer, but has no vote, so any
+number of edges can be down. It too holds all of the data and keys. To convert a node, stop
+it, empty its data directory, and join again under the same name.
+
 It asks for the token that init printed, or reads it from standard input or --token-file.
 The token holds the address of the node that printed it, and its values of --allow and
 --reference, which are the defaults here. If that node takes the daily backups that init
-schedules, so does this one. With --peer, any token with the role node will do.`,
+schedules, so does this one, unless it is an edge. With --peer, any token with the role node
+will do.`,
 		Example: `  sudo meridian join --region eu-central
   sudo meridian join --region office --witness
+  sudo meridian join --region ap-south --edge
   sudo meridian join --region us-west --public-address 203.0.113.53 --token-file join.token`,
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) > 0 { // it may be the token, so it is not shown
@@ -107,7 +113,12 @@ func runJoin(m *machine) error {
 		return err
 	}
 
-	running, err := m.start(nodes)
+	size := m.sizeAfterJoin(members)
+	if !m.isMember() { // before the start, which may fail
+		m.adviseEdge(size)
+	}
+
+	running, err := m.start(size)
 	if err != nil {
 		return err
 	}
@@ -121,7 +132,7 @@ func runJoin(m *machine) error {
 	if !m.isMember() {
 		m.say("Commands need no token here, as in: %s", m.asAdmin("status"))
 	}
-	if !m.isMember() && !m.cfg.Witness {
+	if !m.isMember() && !m.cfg.Witness && !m.cfg.Edge {
 		m.say("If the cluster has zones, correct their nameservers, and then your DNS provider's records:")
 		m.say("  %s    # if this node replaces one at another address", m.asAdmin("zone nameservers"))
 		m.say("  %s    # if it is an additional node", m.asAdmin("zone nameservers --add "+m.cfg.Node))
@@ -205,7 +216,7 @@ func (m *machine) useToken(token *joinToken) error {
 	}
 
 	s.Join = []string{token.Address}
-	s.Backups = s.Backups || (token.Backups && m.origin != edited)
+	s.Backups = s.Backups || (token.Backups && m.origin != edited && !s.Edge)
 	if s.Allow == nil && !m.cmd.Flags().Changed("allow") {
 		s.Allow = token.Allow
 	}
@@ -224,7 +235,7 @@ func (m *machine) explainJoin(err error, token joinToken) error {
 		return fmt.Errorf("%w\nOpen %s (TCP) to them, or check --public-address, and run this again", err, m.cfg.Cluster.Advertise)
 	case apierr.KindOf(err) == apierr.Invalid:
 		return fmt.Errorf("%w\nIf the token has expired, was revoked or is from before a rekey, %s", err, newTokenHint)
-	case apierr.KindOf(err) == apierr.Conflict && m.cfg.Witness: // the cause may be the feature level
+	case apierr.KindOf(err) == apierr.Conflict && (m.cfg.Witness || m.cfg.Edge): // the cause may be the feature level
 		return fmt.Errorf("%w\nIf the name %s is taken, pass another with --name", err, m.cfg.Node)
 	case apierr.KindOf(err) == apierr.Conflict:
 		return fmt.Errorf("%w\nTo join under another name than %s, pass --name", err, m.cfg.Node)

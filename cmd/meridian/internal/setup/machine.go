@@ -57,16 +57,21 @@ func (m *machine) inspect() error {
 	if err != nil {
 		return err
 	}
-	if m.origin == edited && len(changed) > 0 {
-		return fmt.Errorf("%s has been edited, so it is not replaced, and it disagrees with %s; "+
-			"change the file, or move it away", m.file, strings.Join(changed, " and "))
-	}
 
 	if m.origin == generated { // --data-dir must not orphan its data
 		m.clusterID, err = node.ClusterID(m.old.DataDir)
 	}
 	if err == nil && !m.isMember() {
 		m.clusterID, err = node.ClusterID(m.settings.DataDir)
+	}
+
+	if m.isMember() && m.old != nil && slices.Contains(changed, "--edge") {
+		return fmt.Errorf("this machine is already the node %s, and --edge does not convert a node that has joined; to convert it, %s",
+			m.old.Node, m.conversion(m.old, m.settings.Edge))
+	}
+	if m.origin == edited && len(changed) > 0 {
+		return fmt.Errorf("%s has been edited, so it is not replaced, and it disagrees with %s; "+
+			"change the file, or move it away", m.file, strings.Join(changed, " and "))
 	}
 
 	if m.origin == edited && m.old.Cluster.Bootstrap {
@@ -255,7 +260,7 @@ func (m *machine) update() error {
 
 		ctx, cancel := context.WithTimeout(m.cmd.Context(), quietWait)
 		defer cancel()
-		if status, err := node.LocalStatus(ctx, *m.old); err == nil && status.Spare.Voters < 1 {
+		if status, err := node.LocalStatus(ctx, *m.old); err == nil && !isEdge(status) && spareVoters(status) < 1 {
 			impact += "\nThe cluster has no node to spare, so it takes no changes until this one is back."
 		}
 	}

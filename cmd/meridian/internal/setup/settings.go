@@ -28,7 +28,7 @@ type settings struct {
 	Reference, Join               []string
 	HTTPS                         httpsSettings
 	Backups                       bool // daily, with a generated passphrase
-	Witness                       bool
+	Witness, Edge                 bool
 }
 
 var defaults = settings{
@@ -40,7 +40,7 @@ func settingsOf(cfg *node.Config) settings {
 	s := settings{
 		Name: cfg.Node, Region: cfg.Region, DataDir: cfg.DataDir, HTTPS: httpsOf(cfg),
 		Allow: cfg.Probing.Allow, Reference: cfg.Probing.Reference, Join: cfg.Cluster.Join,
-		Witness: cfg.Witness, DNSPort: defaults.DNSPort,
+		Witness: cfg.Witness, Edge: cfg.Edge, DNSPort: defaults.DNSPort,
 	}
 
 	s.Address, s.ClusterPort = splitAddress(cfg.Cluster.Listen)
@@ -76,6 +76,9 @@ var configTemplate = template.Must(template.New("").Funcs(template.FuncMap{
 }).Parse(`node: {{quote .Name}}
 region: {{quote .Region}}
 dataDir: {{quote .DataDir}}
+{{- if .Edge}}
+edge: true
+{{- end}}
 {{- if .Witness}}
 witness: true
 {{- else}}
@@ -156,6 +159,8 @@ var settingFlags = []struct {
 		set: func(s *settings, v string) error { return setLabel(&s.Name, v) }},
 	{name: "witness", usage: "vote and probe, but serve no DNS", only: "join",
 		boolean: true, set: func(s *settings, v string) error { return assign(&s.Witness, v == "true") }},
+	{name: "edge", usage: "serve DNS, but have no vote", only: "join",
+		boolean: true, set: func(s *settings, v string) error { return assign(&s.Edge, v == "true") }},
 	{name: "address", usage: "the `IP` address to listen on (default: the machine's own)",
 		set: func(s *settings, v string) error { return setAddress(&s.Address, v) }},
 	{name: "public-address", usage: "behind NAT, as on EC2, the `IP` address at which others reach this machine",
@@ -214,6 +219,10 @@ func (s *settings) applyFlags(cmd *cobra.Command) (changed []string, err error) 
 		}
 	}
 
+	if s.Witness && s.Edge {
+		return nil, errors.New("an edge serves DNS without a vote, and a witness votes without serving DNS; " +
+			"choose one, and pass --witness=false or --edge=false if node.yaml has the other")
+	}
 	if s.Witness && cmd.Flags().Changed("dns-port") {
 		return nil, errors.New("a witness serves no DNS; leave out --dns-port")
 	}

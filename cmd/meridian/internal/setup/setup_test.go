@@ -153,6 +153,8 @@ func TestRefusalsChangeNothing(t *testing.T) {
 		{args: "join", config: file + "witness: true\ndns: {listen: [\"127.0.0.1:4\"]}\n", want: "a witness does not serve DNS"},
 		{args: "join", config: file + "witness: true\nrole: agent\n", want: "which an agent does not"},
 		{args: "init", config: file + "  bootstrap: true\nwitness: true\n", want: "a witness cannot start a cluster"},
+		{args: "join --edge --witness" + fresh, want: "choose one"},
+		{args: "join --edge", config: file, want: "disagrees with --edge"},
 		{args: "join" + fresh, want: "there is no join token"},
 		{args: "join" + fresh, input: "mer_secret", want: "not a join token"},
 		{args: "join" + fresh, input: valid[:60], want: "incomplete or mistyped"},

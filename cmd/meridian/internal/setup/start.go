@@ -57,8 +57,8 @@ func systemctl(ctx context.Context, args ...string) error {
 }
 
 // start starts the node and waits until it is ready, or prints how to start it. It reports whether the node runs with
-// its present settings. nodes is the size of a new node's cluster.
-func (m *machine) start(nodes int) (running bool, err error) {
+// its present settings. size is that of a new node's cluster.
+func (m *machine) start(size clusterSize) (running bool, err error) {
 	serve := StartCommand(m.cmd.Context(), m.file)
 
 	switch {
@@ -68,7 +68,7 @@ func (m *machine) start(nodes int) (running bool, err error) {
 		}
 	case !m.isMember():
 		m.say("No systemd unit runs this node. Start it now, and keep it running:\n\n  %s\n", serve)
-		m.say("Once all nodes run, the cluster has %s", describeTolerance(nodes, (nodes-1)/2))
+		m.say("Once all nodes run, the cluster has %s", size.describe((size.voters-1)/2))
 		return false, nil
 	case m.rewrite:
 		m.say("Stop the node if it runs, and start it with its new settings:\n\n  %s\n", serve)
@@ -101,7 +101,7 @@ func accepts(addr string) bool {
 	return err == nil
 }
 
-// awaitReady waits until the node serves and votes, and prints how many nodes may fail.
+// awaitReady waits until the node serves and, unless it is an edge, votes. It prints how many nodes may fail.
 func (m *machine) awaitReady() error {
 	var status policy.ClusterStatus
 	err := m.await(m.cmd.Context(), func(ctx context.Context) (err error) {
@@ -118,14 +118,17 @@ func (m *machine) awaitReady() error {
 			"See its log (under systemd, journalctl -u meridian), and run this again to keep waiting", err)
 	}
 
-	nodes := 0
+	if isEdge(status) != m.cfg.Edge {
+		m.say("warning: the setting edge in %s has no effect, because it does not convert a node that has joined. To convert it, %s.",
+			m.file, m.conversion(m.cfg, m.cfg.Edge))
+	}
+
+	var size clusterSize
 	var members []policy.Member
 	for _, member := range status.Members {
 		members = append(members, member.Member)
-		if !member.Agent {
-			nodes++
-		}
-		if !member.Reachable {
+		size.count(member.Member)
+		if !member.Reachable && !member.Edge {
 			m.say("warning: %s does not answer at %s. Is it running, and is that port open to this machine?", member.Node, member.Cluster)
 		}
 	}
@@ -136,16 +139,16 @@ func (m *machine) awaitReady() error {
 		}
 	}
 
-	m.say("%s is ready. The cluster has %s", m.cfg.Node, describeTolerance(nodes, status.Spare.Voters))
+	m.say("%s is ready. The cluster has %s", m.cfg.Node, size.describe(spareVoters(status)))
 	m.adviseOnVoters(members)
 	return nil
 }
 
-// adviseOnVoters says what would stop with a region that holds half of the voters, once all nodes vote.
+// adviseOnVoters says what would stop with a region that holds half of the voters, once all nodes but the edges vote.
 func (m *machine) adviseOnVoters(members []policy.Member) {
 	members = slices.Clone(members)
 	for i := range members {
-		members[i].Voter = !members[i].Agent
+		members[i].Voter = willVote(members[i])
 	}
 
 	if risk, ok := health.SiteRiskOf(members); ok {
@@ -153,7 +156,8 @@ func (m *machine) adviseOnVoters(members []policy.Member) {
 	}
 }
 
-// checkVoting returns an error unless the cluster has a leader, and every node that can be reached is a voter.
+// checkVoting returns an error unless the cluster has a leader, and every node that can be reached is a voter
+// or an edge.
 func checkVoting(status policy.ClusterStatus) error {
 	if status.Leader == "" {
 		return errors.New("the cluster has no leader; most nodes must run and reach each other's cluster ports " +
@@ -163,7 +167,7 @@ func checkVoting(status policy.ClusterStatus) error {
 	listed := false
 	for _, member := range status.Members {
 		listed = listed || member.ID == status.ID
-		if member.Reachable && !member.Agent && !member.Voter {
+		if member.Reachable && willVote(member.Member) && !member.Voter {
 			return fmt.Errorf("%s is still catching up", member.Node)
 		}
 	}
@@ -199,16 +203,3 @@ func (m *machine) await(ctx context.Context, check func(context.Context) error) 
 }
 
 func isConflict(err error) bool { return err != nil && apierr.KindOf(err) == apierr.Conflict }
-
-// describeTolerance completes the sentence "The cluster has".
-func describeTolerance(nodes, spare int) string {
-	switch {
-	case spare > 0:
-		return fmt.Sprintf("%d nodes, and %d may fail.", nodes, spare)
-	case nodes == 1:
-		return "1 node, and none may fail. With 3, one may."
-	case nodes == 2:
-		return "2 nodes, and none may fail. With 3, one may."
-	}
-	return fmt.Sprintf("%d nodes, and no more may fail.", nodes)
-}
