@@ -14,7 +14,7 @@ import (
 func (s *server) renderControl(v policy.Control, w policy.Window) api.Control {
 	a := api.Control{
 		Id: v.ID, Target: v.Target, Also: v.Also, Formerly: s.formerTargets(v), Action: string(v.Action), Reason: v.Reason, Actor: v.Actor, ActorName: s.actorName(v.Actor),
-		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: renderWindow(w),
+		Drill: v.Drill, CreatedAt: time.Unix(0, v.CreatedAt).UTC(), Phase: api.ControlPhase(v.Phase), Problem: s.display(v.Problem), Code: v.Why.GetCode(), Override: v.Override, GiveWay: v.GiveWay, Window: s.renderWindow(w),
 	}
 	if v.Local() { // a break-glass drain is served before its creation returns
 		a.Local = true

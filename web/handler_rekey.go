@@ -182,9 +182,12 @@ func rekeyMembers(state *policy.State, cluster policy.ClusterStatus) (list []api
 
 	for id, m := range state.Members.All {
 		member := api.RekeyMember{Id: id, Node: m.Node, Region: m.Region, Role: "voter", Cluster: m.Cluster, Silent: !replies[id].Reachable}
-		if m.Agent {
+		switch {
+		case m.Agent:
 			member.Role = "agent"
-		} else if !m.Voter {
+		case m.Edge:
+			member.Role = "edge"
+		case !m.Voter:
 			member.Role = "non-voter"
 		}
 

@@ -4002,6 +4002,7 @@ components:
         node: {type: string, description: The node's label.}
         id: {type: string, description: The node's Raft server ID.}
         reachable: {type: boolean, description: The node was reachable.}
+        edge: {type: boolean, description: 'The node is an edge, for which a write waits only briefly.'}
         publishedAt: {type: string, format: date-time, description: 'When the node''s last DNS worker switched to the change, by the node''s clock.'}
         journalledAt: {type: string, format: date-time, description: When the node wrote the change to disk.}
         error: {type: string, description: Why the node has not published the change.}
@@ -6663,7 +6664,7 @@ components:
         id: {type: string, description: Its ID.}
         node: {type: string, description: Its label.}
         region: {type: string, description: Its region.}
-        role: {type: string, description: '`voter`, `non-voter` or `agent`.'}
+        role: {type: string, description: '`voter`, `non-voter`, `edge` or `agent`.'}
         cluster: {type: string, description: The address of its cluster port.}
         silent: {type: boolean, description: Whether it has failed to answer this node.}
         takesBackups: {type: boolean, description: Whether it takes scheduled backups.}

@@ -232,7 +232,7 @@ func servedBefore(c *gin.Context) *snapshot.Snapshot {
 func (s *server) newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
 	r := api.WriteResult{
 		Revision: out.Revision, Index: out.Index, Replayed: out.Replayed,
-		Warnings: append([]string{}, out.Warnings...), WarningCodes: warningCodes(out), Nodes: renderPublications(nodes), Unpublished: []string{},
+		Warnings: append([]string{}, out.Warnings...), WarningCodes: warningCodes(out), Nodes: s.renderPublications(nodes), Unpublished: []string{},
 	}
 	for _, n := range nodes {
 		if !n.Done() {
@@ -250,14 +250,20 @@ func (s *server) newWriteResult(c *gin.Context, out policy.Outcome, nodes []poli
 }
 
 // renderPublications converts each node's progress in publishing a change to its API form.
-func renderPublications(nodes []policy.Publication) []api.Publication {
+func (s *server) renderPublications(nodes []policy.Publication) []api.Publication {
 	list := make([]api.Publication, 0, len(nodes))
 	for _, n := range nodes {
 		list = append(list, api.Publication{
-			Node: n.Node, Id: n.ID, Reachable: n.Reachable, PublishedAt: n.PublishedAt, JournalledAt: n.JournalledAt, Error: n.Error,
+			Node: n.Node, Id: n.ID, Edge: s.isEdge(n.ID), Reachable: n.Reachable, PublishedAt: n.PublishedAt, JournalledAt: n.JournalledAt, Error: n.Error,
 		})
 	}
 	return list
+}
+
+// isEdge reports whether the member with an ID is an edge.
+func (s *server) isEdge(id string) bool {
+	m := s.cfg.Node.State().Members.Ref(id)
+	return m != nil && m.Edge
 }
 
 // proposeAndRespond proposes a change, waits for its publication and responds with the result.

@@ -67,7 +67,7 @@ func (s *server) controlWindows(ctx context.Context, state *policy.State, contro
 }
 
 // renderWindow converts a TTL window, with each node's part in it, to its API form.
-func renderWindow(w policy.Window) api.Window {
+func (s *server) renderWindow(w policy.Window) api.Window {
 	out := api.Window{
 		State: api.WindowState(w.State), DecidedAt: apiTime(w.DecidedAt), CommittedAt: apiTime(w.CommittedAt), PublishedAt: apiTime(w.PublishedAt),
 		MaxTTL: int(w.MaxTTL), ClosesAt: apiTime(w.ClosesAt), LastAnswerAt: apiTime(w.LastAnswer), StillServed: w.StillServed,
@@ -77,7 +77,7 @@ func renderWindow(w policy.Window) api.Window {
 	for i := range w.Nodes {
 		n := &w.Nodes[i]
 		out.Nodes = append(out.Nodes, api.NodeWindow{
-			Node: n.Node, Id: n.ID, Reachable: n.Reachable, PublishedAt: apiTime(n.PublishedAt), JournalledAt: apiTime(n.JournalledAt), Error: n.Error,
+			Node: n.Node, Id: n.ID, Edge: s.isEdge(n.ID), Reachable: n.Reachable, PublishedAt: apiTime(n.PublishedAt), JournalledAt: apiTime(n.JournalledAt), Error: n.Error,
 			MaxTTL: int(n.MaxTTL), ClosesAt: apiTime(n.ClosesAt), LastAnswerAt: apiTime(n.LastAnswer), StillServed: n.StillServed, Stopped: n.Stopped,
 		})
 	}

@@ -206,7 +206,8 @@ func mayHide(m policy.Member, a netip.Addr) bool {
 	return err != nil || (policy.IsPrivateAddress(own.Addr()) && !policy.IsPrivateAddress(a))
 }
 
-// findUnlisted records the nodes to which none of a zone's nameservers can lead, apart from those mentioned.
+// findUnlisted records the nodes to which none of a zone's nameservers can lead, apart from those mentioned and
+// the edges, which are usually behind an anycast address.
 func (v *Nameservers) findUnlisted(zone dnszone.Name, servers []policy.Nameserver, mentioned []string) {
 	var addresses []netip.Addr // those of no known node
 	var labels []string        // the first labels of the nameservers whose addresses are unknown
@@ -231,7 +232,7 @@ func (v *Nameservers) findUnlisted(zone dnszone.Name, servers []policy.Nameserve
 			former, _ := v.state.FormerAddresses.Get(a.String())
 			return mayHide(m, a) || (former.Kind == policy.FormerKept && former.Node == label)
 		})
-		if !hidden && !slices.Contains(mentioned, label) && !slices.Contains(labels, label) {
+		if !m.Edge && !hidden && !slices.Contains(mentioned, label) && !slices.Contains(labels, label) {
 			missing = append(missing, label)
 		}
 	}

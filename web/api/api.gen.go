@@ -6026,6 +6026,9 @@ type NodeWindow struct {
 	// ClosesAt When this node's old answers expire. Absent until it has published and stopped serving the endpoints.
 	ClosesAt time.Time `json:"closesAt,omitempty,omitzero"`
 
+	// Edge The node is an edge, for which a write waits only briefly.
+	Edge bool `json:"edge,omitempty,omitzero"`
+
 	// Error Why the node has not published the change.
 	Error string `json:"error,omitempty,omitzero"`
 
@@ -6967,6 +6970,9 @@ type ProviderStep struct {
 //
 // Examples: {"id":"6f1c","node":"ns1","publishedAt":"2026-01-02T03:04:05Z","reachable":true}
 type Publication struct {
+	// Edge The node is an edge, for which a write waits only briefly.
+	Edge bool `json:"edge,omitempty,omitzero"`
+
 	// Error Why the node has not published the change.
 	Error string `json:"error,omitempty,omitzero"`
 
@@ -7500,7 +7506,7 @@ type RekeyMember struct {
 	// Region Its region.
 	Region string `json:"region,omitempty,omitzero"`
 
-	// Role `voter`, `non-voter` or `agent`.
+	// Role `voter`, `non-voter`, `edge` or `agent`.
 	Role string `json:"role"`
 
 	// Silent Whether it has failed to answer this node.

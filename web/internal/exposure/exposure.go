@@ -75,8 +75,18 @@ func date(clock int64) string {
 }
 
 func members(s *policy.State) (list []api.ExposedItem) {
+	var edges []string
 	for _, m := range s.RekeyPending() {
+		if m.Edge {
+			edges = append(edges, m.Node)
+			continue
+		}
 		list = append(list, item(m.Node, "missed the rekey", command("cluster remove --evict", m.Node), "meridian cluster rekey"))
+	}
+
+	if len(edges) > 0 {
+		slices.Sort(edges)
+		list = append(list, item(strings.Join(edges, ", "), "edges that missed the rekey", "meridian cluster remove --evict EDGE", "meridian cluster rekey"))
 	}
 
 	for id, at := range s.Removed.All {

@@ -14,14 +14,23 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// membership counts the members that a node can reach.
+// membership counts the members that a node can reach. The edges do not count among the nodes.
 type membership struct {
 	nodes, voters, votersReached int
 	lostNodes, lostAgents        []string
+	edges, edgesReached          int
 }
 
 func membershipOf(c policy.ClusterStatus) (n membership) {
 	for _, m := range c.Members {
+		if m.Edge {
+			n.edges++
+			if m.Reachable {
+				n.edgesReached++
+			}
+			continue
+		}
+
 		switch {
 		case m.Agent && (m.Absent || (!m.Reachable && time.Duration(m.LastHeard) > agentLostAfter)):
 			n.lostAgents = append(n.lostAgents, m.Node)
@@ -61,8 +70,12 @@ func reachesLeader(c policy.ClusterStatus) bool {
 // clusterSummary says in one line whether the cluster itself is sound.
 func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 	n := membershipOf(c)
-	s := api.StatusCluster{Tone: toneUp, Leader: c.Leader, Nodes: n.nodes, Reachable: n.nodes - len(n.lostNodes)}
+	s := api.StatusCluster{Tone: toneUp, Leader: c.Leader, Nodes: n.nodes + n.edges, Reachable: n.nodes - len(n.lostNodes) + n.edgesReached}
 	s.Summary = countOf(s.Reachable, s.Nodes, "node") + " reachable, "
+	if n.edges > 0 {
+		s.Summary = countOf(n.nodes-len(n.lostNodes), n.nodes, "voter") + " and " + countOf(n.edgesReached, n.edges, "edge") + " reachable, "
+	}
+
 	switch {
 	case c.Leader != "":
 		s.Summary += "leader " + c.Leader
@@ -82,7 +95,7 @@ func clusterSummary(c policy.ClusterStatus) api.StatusCluster {
 	switch {
 	case !judgesHealth(c) || len(c.Critical) > 0:
 		s.Tone = toneDown
-	case len(faults)+len(n.lostNodes)+len(n.lostAgents) > 0:
+	case len(faults)+len(n.lostAgents) > 0 || s.Reachable < s.Nodes:
 		s.Tone = toneDegraded
 	}
 	return s
@@ -112,6 +125,8 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 			continue
 		case alarm.Severity == policy.SeverityCritical:
 			p.rank, p.Tone = rankCritical, toneDown
+		case alarm.Code == "edges-lost":
+			adviseOnLostEdges(&p, c)
 		case alarm.Code == message.ReferencesMissing:
 			p.rank = rankAdvice
 			p.Kind = "set-up"
@@ -126,6 +141,26 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	}
 
 	return list
+}
+
+// adviseOnLostEdges gives the line about lost edges its next step.
+func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
+	p.Next = "To see the edges that have a problem"
+	p.Command = "meridian cluster status"
+	p.Manual = "/docs/operate/edges"
+
+	var silent []string
+	for _, m := range c.Members {
+		if m.Edge && !m.Reachable && m.Stopped == "" {
+			silent = append(silent, m.Node)
+		}
+	}
+
+	if len(silent) > 0 {
+		slices.Sort(silent)
+		p.Next = "Drains wait for a silent edge. Once you have checked that " + verb(len(silent), "it is", "they are") + " off"
+		p.Command = "meridian cluster confirm-stopped " + strings.Join(silent, " ")
+	}
 }
 
 // backupAdvice advises backups, if the cluster has zones and no node takes any.
@@ -199,7 +234,7 @@ func memberProblems(c policy.ClusterStatus, from Sources) (list []problem) {
 
 	if k := len(n.lostNodes); k > 0 {
 		cause := "a node that is down slows lookups, and one that is cut off misses changes"
-		lostDNS := slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ServesDNS() && !m.Reachable })
+		lostDNS := slices.ContainsFunc(c.Members, func(m policy.MemberStatus) bool { return m.ServesDNS() && !m.Edge && !m.Reachable })
 		if !lostDNS {
 			cause = "a witness only votes and probes, so lookups and drains go on"
 		}

@@ -27,7 +27,8 @@ type nameserver struct {
 	address netip.Addr
 }
 
-// Zone returns a new zone with an SOA record, and by default an NS record and an address for each node.
+// Zone returns a new zone with an SOA record, and by default an NS record and an address for each node that is not
+// an edge.
 func Zone(c Cluster, in api.ZoneOutline) (*api.ZoneSuggestion, error) {
 	zone, problems := buildZone(c, in)
 	return zone, problems.Err("the zone cannot be created")
@@ -115,15 +116,19 @@ func parseNameservers(apex dnszone.Name, items []string, p *apierr.Problems) (li
 }
 
 // nameserverLabels returns ns1, ns2 and so on, because a node's label need not be a DNS label, and may be wanted for a
-// service. A node that has such a label keeps it.
-func nameserverLabels(nodes []policy.MemberStatus) (labels []string) {
+// service. A node that has such a label keeps it, and so does an edge among the members.
+func nameserverLabels(nodes, members []policy.MemberStatus) (labels []string) {
 	for _, m := range nodes {
 		labels = append(labels, m.Node)
 	}
 
+	taken := func(label string) bool {
+		return slices.Contains(labels, label) || slices.ContainsFunc(members, func(m policy.MemberStatus) bool { return m.Edge && m.Node == label })
+	}
+
 	for i := range labels {
 		for n := 1; !policy.IsNumberedLabel(labels[i]); n++ {
-			if label := fmt.Sprint("ns", n); !slices.Contains(labels, label) {
+			if label := fmt.Sprint("ns", n); !taken(label) {
 				labels[i] = label
 			}
 		}
@@ -131,16 +136,21 @@ func nameserverLabels(nodes []policy.MemberStatus) (labels []string) {
 	return labels
 }
 
-// nodeNameservers returns a nameserver for each node, and warns of those that resolvers may not reach.
+// nodeNameservers returns a nameserver for each node but the edges, and warns of those that resolvers may not reach.
 func nodeNameservers(apex dnszone.Name, members []policy.MemberStatus, p *apierr.Problems) ([]nameserver, []string) {
-	nodes := slices.DeleteFunc(members, func(m policy.MemberStatus) bool { return m.DNSAddress == "" })
+	nodes := slices.DeleteFunc(slices.Clone(members), func(m policy.MemberStatus) bool { return m.DNSAddress == "" || m.Edge })
 	slices.SortFunc(nodes, func(a, b policy.MemberStatus) int { return strings.Compare(a.Node, b.Node) })
-	if len(nodes) == 0 {
+
+	switch {
+	case len(nodes) > 0:
+	case slices.ContainsFunc(members, func(m policy.MemberStatus) bool { return m.Edge }):
+		p.Add("/nameservers", "only edges serve DNS, and they are not listed by default; name the zone's nameservers yourself")
+	default:
 		p.Add("/nameservers", "no node serves DNS; set dns.listen, or name the zone's nameservers yourself")
 	}
 
 	var items, hidden []string
-	labels := nameserverLabels(nodes)
+	labels := nameserverLabels(nodes, members)
 	for i, m := range nodes {
 		host, port, _ := net.SplitHostPort(m.DNSAddress)
 		public := false
