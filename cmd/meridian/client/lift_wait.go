@@ -109,6 +109,7 @@ type readiness struct {
 	unfit       []string          // POOL/ENDPOINT, apart from those that a control keeps out
 	unmonitored []string
 	unreachable []string
+	lateEdges   []string
 }
 
 // obstacle returns why the target is not ready, or "".
@@ -323,7 +324,8 @@ func whyUnfit(h api.EndpointHealth) string {
 	return ""
 }
 
-// laggingNode looks for a reachable node whose answers may differ from those of the responding one.
+// laggingNode looks for a reachable node whose answers may differ from those of the responding one. An edge
+// that is only behind is noted, but not waited for.
 func (r *readiness) laggingNode(ctx context.Context) (string, error) {
 	cluster, err := cli.FetchCluster(ctx, r.conn)
 	if err != nil {
@@ -333,12 +335,14 @@ func (r *readiness) laggingNode(ctx context.Context) (string, error) {
 		return "node " + cluster.Node + " has no leader, so what it knows may be out of date", nil
 	}
 
-	r.unreachable = nil
+	r.unreachable, r.lateEdges = nil, nil
 	for _, m := range cluster.Members {
 		switch {
 		case m.Agent, m.Witness, m.Stopped != "":
 		case !m.Reachable:
 			r.unreachable = append(r.unreachable, m.Node)
+		case m.Edge && m.Published.Index < r.readyAt:
+			r.lateEdges = append(r.lateEdges, m.Node)
 		case m.Published.Index < r.readyAt:
 			return "node " + m.Node + " does not serve the change yet", nil
 		case slices.ContainsFunc(m.Withheld, r.overlaps):
@@ -395,6 +399,9 @@ func (r *readiness) summary() string {
 
 	if len(r.skipped) > 0 {
 		text += " That leaves out the servers that are switched off."
+	}
+	if len(r.lateEdges) > 0 {
+		text += " Not yet confirmed by " + cli.EdgeList(r.lateEdges) + "."
 	}
 	if len(r.unreachable) > 0 {
 		text += " Not reached: " + cli.ShortList(r.unreachable) + "."

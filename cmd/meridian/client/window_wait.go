@@ -52,7 +52,7 @@ func (wait *drainWait) announce(cmd *cobra.Command, drain api.Control) {
 	case drain.Phase != api.ControlPhaseInForce:
 		what = drain.Id + " to take full effect, and then for " + what
 	case w.State == api.WindowStateIncomplete:
-		what += " (cannot reach " + strings.Join(unconfirmedNodes(w), ", ") + ")"
+		what += " (cannot reach " + cli.ShortList(unconfirmedNodes(w)) + ")"
 		limit = cmp.Or(limit, unreachableTimeout(w))
 	case len(drain.Handovers) > 0:
 		what = "a new primary, and then for " + what
@@ -131,7 +131,7 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 			}
 			return fmt.Errorf("stopped waiting after %v: %s. The drain is still active (meridian get drain %s)", wait.timeout, text, id)
 		case w.State == api.WindowStateIncomplete && wait.timeout == 0 && time.Since(inForce) > unreachableTimeout(w):
-			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others%s", strings.Join(unconfirmedNodes(w), ", "), stopAdvice(w))
+			return fmt.Errorf("cannot confirm the drain on unreachable nodes: %s. They may still answer with the drained addresses. See what they answer with meridian dig NAME. On each that still runs, repeat the drain with --break-glass, or stop it so that resolvers ask the others%s", cli.ShortList(unconfirmedNodes(w)), stopAdvice(w))
 		}
 
 		select {
@@ -143,15 +143,27 @@ func awaitWindow(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection, d
 
 // stopAdvice returns the end of a line about a window: how to go on without its unreachable nodes, or whose word it
 // rests on.
-func stopAdvice(w api.Window) (text string) {
+func stopAdvice(w api.Window) string {
 	if w.State == api.WindowStateIncomplete {
 		return "; " + tail.ConfirmAdvice(unconfirmedNodes(w))
 	}
 
+	var statements []string
 	for _, n := range w.Nodes {
-		if n.Stopped != "" {
-			text += "; " + n.Stopped
+		statements = append(statements, n.Stopped)
+	}
+	return stoppedText(statements)
+}
+
+// stoppedText returns the end of a line with the first few statements that nodes are off. It skips empty ones.
+func stoppedText(statements []string) (text string) {
+	const maxStatements = 3
+	statements = slices.DeleteFunc(statements, func(s string) bool { return s == "" })
+	for i, s := range statements {
+		if i == maxStatements {
+			return fmt.Sprintf("%s; likewise for %d more", text, len(statements)-i)
 		}
+		text += "; " + s
 	}
 	return text
 }
@@ -208,7 +220,7 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 	case api.WindowStateDrained:
 		return "drained: cached answers have expired at every resolver that honours TTLs"
 	case api.WindowStateIncomplete:
-		return "incomplete: " + strings.Join(unconfirmedNodes(w), ", ") + " cannot be reached"
+		return "incomplete: " + cli.ShortList(unconfirmedNodes(w)) + " cannot be reached"
 	case api.WindowStateDraining:
 		serves := func(n api.NodeWindow) bool { return len(n.StillServed) > 0 }
 		if len(w.StillServed) > 0 && len(w.Nodes) > 0 && !slices.ContainsFunc(w.Nodes, serves) {
@@ -235,7 +247,7 @@ func windowText(w api.Window, covers *api.Coverage, live bool) string {
 	if len(behind) == 0 {
 		return "publishing"
 	}
-	return "publishing: " + strings.Join(behind, ", ") + " still pending"
+	return "publishing: " + cli.ShortList(behind) + " still pending"
 }
 
 // coveredServers names the servers of some endpoints of a control. Those that covers does not name keep their IDs.
@@ -265,10 +277,16 @@ func unconfirmedNodes(w api.Window) (names []string) {
 	return names
 }
 
-// printWindow prints each node's progress with a control, and the state of its TTL window.
+// printWindow prints each node's progress with a control, and the state of its TTL window. Edges are summarized.
 func printWindow(w io.Writer, v api.Control) {
+	printEdgeWindows(w, v)
+
 	var rows [][]string
 	for _, n := range slices.SortedFunc(slices.Values(v.Window.Nodes), func(a, b api.NodeWindow) int { return strings.Compare(a.Node, b.Node) }) {
+		if n.Edge {
+			continue
+		}
+
 		state := "live"
 		switch {
 		case n.Stopped != "":
@@ -292,6 +310,39 @@ func printWindow(w io.Writer, v api.Control) {
 	printTail(w, v)
 }
 
+// printEdgeWindows prints a line for each state in which some edges are, problems first.
+func printEdgeWindows(w io.Writer, v api.Control) {
+	var unreachable, pending, serving, stopped, live, served []string
+	for _, n := range v.Window.Nodes {
+		switch {
+		case !n.Edge:
+		case n.Stopped != "":
+			stopped = append(stopped, n.Node)
+		case !n.Reachable:
+			unreachable = append(unreachable, n.Node)
+		case n.PublishedAt.IsZero() || n.JournalledAt.IsZero():
+			pending = append(pending, n.Node)
+		case len(n.StillServed) > 0:
+			serving = append(serving, n.Node)
+			served = append(served, n.StillServed...)
+		default:
+			live = append(live, n.Node)
+		}
+	}
+
+	line := func(names []string, state string) {
+		if len(names) > 0 {
+			fmt.Fprintf(w, "%s: %s\n", cli.EdgeList(names), state)
+		}
+	}
+
+	line(unreachable, "cannot be reached")
+	line(pending, "pending")
+	line(serving, "still serving "+coveredServers(v.Covers, served))
+	line(stopped, "stopped")
+	line(live, "live")
+}
+
 // windowsKind defines get windows, which lists the endpoints that left the answers and when cached answers expire.
 var windowsKind = resourceKind{
 	name: "windows",
@@ -309,14 +360,14 @@ var windowsKind = resourceKind{
 			published = "unknown"
 		}
 		if awaited := slices.Concat(d.Unconfirmed, policy.SecondaryWindow{Behind: d.AwaitedZones}.Serving()); len(awaited) > 0 {
-			closes = "unknown: not confirmed by " + strings.Join(awaited, ", ")
+			closes = "unknown: not confirmed by " + cli.ShortList(awaited)
 		}
 
+		var statements []string
 		for _, n := range d.Nodes {
-			if n.Stopped != "" {
-				closes += "; " + n.Stopped
-			}
+			statements = append(statements, n.Stopped)
 		}
+		closes += stoppedText(statements)
 
 		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
 	}),

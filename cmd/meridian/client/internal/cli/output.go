@@ -180,15 +180,36 @@ func lags(n api.Publication) bool {
 }
 
 // PrintWriteStatus prints the nodes that have not applied a write, and any warnings. If a node lags, or with --verbose,
-// it first prints each node's publication.
+// it first prints each node's publication. Edges often lag, so without --verbose they share one line.
 func (g *GlobalFlags) PrintWriteStatus(w io.Writer, nodes []api.Publication, unpublished, warnings []string) {
-	if g.Verbose || slices.ContainsFunc(nodes, lags) {
-		printPublications(w, nodes)
+	var listed []api.Publication
+	var lateEdges []string
+	for _, n := range nodes {
+		if g.Verbose || !n.Edge {
+			listed = append(listed, n)
+		}
+		if n.Edge && lags(n) {
+			lateEdges = append(lateEdges, n.Node)
+		}
 	}
+
+	if g.Verbose || slices.ContainsFunc(listed, lags) {
+		printPublications(w, listed)
+	}
+
+	unpublished = slices.DeleteFunc(slices.Clone(unpublished), func(name string) bool { return slices.Contains(lateEdges, name) })
 	if len(unpublished) > 0 {
 		fmt.Fprintf(w, "The change is committed. %s will apply it once reachable (meridian cluster status).\n", strings.Join(unpublished, ", "))
 	}
+	if len(lateEdges) > 0 {
+		fmt.Fprintf(w, "The change is committed, but not yet confirmed by %s.\n", EdgeList(lateEdges))
+	}
 	PrintWarnings(w, warnings)
+}
+
+// EdgeList counts some edges, and names the first few in order: "2 edges (fra1, gru1)".
+func EdgeList(names []string) string {
+	return fmt.Sprintf("%s (%s)", CountText(len(names), "edge"), ShortList(slices.Sorted(slices.Values(names))))
 }
 
 // WarningsWithCode returns the warnings that have the given code. Older nodes send no codes, so their warnings are

@@ -34,7 +34,8 @@ func clusterStatusCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "status",
 		Short: "Show the leader and the state of each member",
 		Long: `Show the leader, the active feature level and each member, as seen by the node you query.
-Problems, such as nodes whose state has diverged, are listed at the top.
+Problems, such as nodes whose state has diverged, are listed at the top. Of the edges,
+only those with a problem are listed, unless you pass --verbose.
 
   REACHED      whether the queried node can reach the member
   APPLIED      the last Raft index the member applied
@@ -59,7 +60,7 @@ Problems, such as nodes whose state has diverged, are listed at the top.
 					return err
 				}
 
-				printClusterStatus(cmd.OutOrStdout(), status)
+				printClusterStatus(cmd.OutOrStdout(), status, g.Verbose)
 				printCanaryWarnings(cmd.Context(), cmd.OutOrStdout(), conn)
 				return nil
 			})
@@ -181,7 +182,10 @@ func printAfterRemoval(out io.Writer, s api.ClusterStatus, name string) {
 	}
 
 	fmt.Fprintln(out, "Its disk still holds the cluster's keys. Wipe it, or run meridian cluster rekey.")
-	if m := s.Members[i]; !m.Witness {
+	switch m := s.Members[i]; {
+	case m.Edge:
+		fmt.Fprintf(out, "Withdraw its anycast routes. If zones list it, run meridian zone nameservers --remove %s\n", m.Node)
+	case !m.Witness:
 		fmt.Fprintf(out, "If zones list it, run meridian zone nameservers once it is replaced.\n"+
 			"To take it out of them instead: meridian zone nameservers --remove %s\n", m.Node)
 	}
@@ -213,13 +217,15 @@ func memberRemovalImpact(s api.ClusterStatus, name string) string {
 	case m.Agent:
 		return fmt.Sprintf("%s (%s) stops probing, leaving %s",
 			m.Node, cli.OrDash(m.Region), cli.CountText(agents-1, "agent"))
+	case m.Edge:
+		return fmt.Sprintf("%s (%s) stops serving DNS; it is an edge, so the voters are unaffected", m.Node, cli.OrDash(m.Region))
 	case m.Voter:
 		return fmt.Sprintf("%s (%s) stops %s and voting, leaving %s; changes will need %d of them up", m.Node, cli.OrDash(m.Region), work, cli.CountText(voters-1, "voter"), (voters-1)/2+1)
 	}
 	return fmt.Sprintf("%s (%s) stops %s; it is not a voter", m.Node, cli.OrDash(m.Region), work)
 }
 
-func printClusterStatus(w io.Writer, s api.ClusterStatus) {
+func printClusterStatus(w io.Writer, s api.ClusterStatus, allEdges bool) {
 	leader := "no leader"
 	if s.Leader != "" {
 		leader = "leader " + s.Leader
@@ -245,8 +251,11 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 		fmt.Fprintln(w, featureLevelText(*f))
 	}
 
+	listed := membersToList(s, allEdges)
+	printEdgeSummary(w, s, listed)
+
 	var rows, machines [][]string
-	for _, m := range s.Members {
+	for _, m := range listed {
 		role := "voter"
 		reach := "yes"
 		applied := "-"
@@ -256,6 +265,8 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 			role = "leader"
 		case m.Agent:
 			role = "agent"
+		case m.Edge:
+			role = "edge"
 		case !m.Voter:
 			role = "non-voter"
 		}
@@ -271,7 +282,10 @@ func printClusterStatus(w io.Writer, s api.ClusterStatus) {
 		if m.Witness {
 			dns = "none (witness)"
 		}
-		if m.Stopped != "" {
+		if m.Stopped != "" && m.Edge {
+			reach = "no (stopped)"
+		}
+		if m.Stopped != "" && (allEdges || !m.Edge) {
 			fmt.Fprintln(w, m.Stopped)
 		}
 

@@ -29,8 +29,9 @@ Check first that each node really is off, for example in your provider's console
 command is refused while another node hears it or gets its DNS answers, but a node behind a
 cut link passes that check.
 
-The statement ends when the node is heard again. The node stays a member and a voter. You
-need the role operator, without scopes.`,
+The statement ends when the node is heard again. The node stays a member, and a voter keeps
+its vote. A confirmed edge holds back no upgrade, and serves nothing until it has caught up.
+You need the role operator, without scopes.`,
 		Example: `  meridian cluster confirm-stopped ns3 --reason "its disk has died"
   meridian cluster confirm-stopped ns4 ns5 --yes`,
 		Args: func(_ *cobra.Command, args []string) error {

@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"slices"
 	"time"
@@ -122,10 +123,18 @@ func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cl
 	}
 
 	slices.SortFunc(members, func(a, b api.MemberStatus) int { return cmp.Compare(a.Node, b.Node) })
+	edgesByUse := map[string][]string{}
 	for _, m := range members {
-		if !m.Agent {
-			fmt.Fprintf(out, "  %s: %s\n", m.Node, passphraseUse(m, r.Index))
+		switch use := passphraseUse(m, r.Index); {
+		case m.Edge:
+			edgesByUse[use] = append(edgesByUse[use], m.Node)
+		case !m.Agent:
+			fmt.Fprintf(out, "  %s: %s\n", m.Node, use)
 		}
+	}
+
+	for _, use := range slices.Sorted(maps.Keys(edgesByUse)) {
+		fmt.Fprintf(out, "  %s: %s\n", cli.EdgeList(edgesByUse[use]), use)
 	}
 
 	cli.PrintNoUndo(out, "a replaced passphrase only opens old backups")
@@ -135,7 +144,9 @@ func (r passphraseResult) print(cmd *cobra.Command, g *cli.GlobalFlags, conn *cl
 // awaitNewPassphrase returns the members once the reachable ones have written a new backup, or passphraseWait has passed.
 // index is that of the change.
 func awaitNewPassphrase(ctx context.Context, conn *cli.Connection, index uint64) ([]api.MemberStatus, error) {
-	pending := func(m api.MemberStatus) bool { return m.Backups != nil && (m.Applied < index || !m.Backups.Current) }
+	pending := func(m api.MemberStatus) bool {
+		return m.Reachable && m.Backups != nil && (m.Applied < index || !m.Backups.Current)
+	}
 	deadline := time.Now().Add(passphraseWait)
 
 	for {

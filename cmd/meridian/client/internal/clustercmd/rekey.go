@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/signal"
 	"slices"
-	"strings"
 	"syscall"
 	"time"
 
@@ -35,6 +34,7 @@ func clusterRekeyCommand(g *cli.GlobalFlags) *cobra.Command {
 		Long: `Replace the cluster's CA, every member's key, the cluster key and the backup passphrase.
 DNS, failovers and drains go on. Every member gets the new keys, so first remove a lost node
 with meridian cluster remove --evict. A rekey is refused while a voter is silent or lags.
+A silent edge gets the new keys when it returns.
 
 All sessions end, and existing tokens no longer admit members. The admin token bootstrap is
 replaced. The new one is shown once, and saved in your contexts that had the old one. With
@@ -257,7 +257,7 @@ func (r *rekey) follow(ctx context.Context) error {
 			since = time.Now()
 		}
 
-		if pending := strings.Join(r.Pending, ", "); r.Running && pending != named && time.Since(since) > 3*time.Second {
+		if pending := cli.ShortList(r.Pending); r.Running && pending != named && time.Since(since) > 3*time.Second {
 			fmt.Fprintf(r.out, "  waiting for %s\n", cmp.Or(pending, "the leader"))
 			named = pending
 		}
@@ -267,7 +267,7 @@ func (r *rekey) follow(ctx context.Context) error {
 
 // backUp waits for the nodes' backups, or else takes one. A failure is only a warning, because the keys are replaced.
 func (r *rekey) backUp(ctx context.Context) {
-	due := func(m api.RekeyMember) bool { return m.TakesBackups && m.Backup == "" }
+	due := func(m api.RekeyMember) bool { return m.TakesBackups && m.Backup == "" && !m.Silent }
 	if slices.ContainsFunc(r.Members, due) {
 		limit, cancel := context.WithTimeout(ctx, backupWait)
 		defer cancel()

@@ -14,6 +14,9 @@ import (
 const rekeyImpact = `This replaces the cluster's CA and keys, the backup passphrase and the admin token bootstrap.
 All sessions end, and existing tokens no longer admit members. It cannot be undone.`
 
+// roleEdge is the role of an edge in a rekey's status.
+const roleEdge = "edge"
+
 type rekeyStep struct {
 	name policy.RekeyStep
 	text string
@@ -37,7 +40,7 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 	}
 
 	var rows [][]string
-	for _, m := range s.Members {
+	for _, m := range rekeyOrder(s.Members) {
 		reached := "yes"
 		if m.Silent {
 			reached = "no"
@@ -47,18 +50,43 @@ func printRekeyMembers(out io.Writer, s api.RekeyStatus) {
 
 	fmt.Fprintln(out, "These members get the new keys, so check that each is yours, and in your hands:")
 	cli.PrintTable(out, []string{"NODE", "REGION", "ROLE", "ADDRESS", "REACHED"}, rows)
+
+	var silentEdges []string
 	for _, m := range s.Members {
-		if m.Silent && s.Refusal == "" {
+		switch {
+		case !m.Silent || s.Refusal != "":
+		case m.Role == roleEdge:
+			silentEdges = append(silentEdges, m.Node)
+		default:
 			fmt.Fprintf(out, "warning: %s is silent, and gets the new keys when it returns. If it may be in other hands, "+
 				"first run meridian cluster remove %[1]s\n", m.Node)
 		}
 	}
 
+	if len(silentEdges) > 0 {
+		fmt.Fprintf(out, "warning: no answer from %s. A silent edge gets the new keys when it returns. If one may be in other hands, "+
+			"first run meridian cluster remove EDGE\n", cli.EdgeList(silentEdges))
+	}
 	if s.LeftOut > 0 {
 		fmt.Fprintf(out, "warning: the rekey removes %s that did not rejoin after meridian recover. Such a node stops serving DNS\n"+
 			"when it returns, and must join with an empty data directory. First wait for any that you want to keep.\n", cli.CountText(s.LeftOut, "node"))
 	}
 	fmt.Fprintln(out)
+}
+
+// rekeyOrder returns the members with the edges last, and the silent ones first among those. None is left out, because a
+// stranger among them would get the new keys.
+func rekeyOrder(members []api.RekeyMember) []api.RekeyMember {
+	rank := func(m api.RekeyMember) int {
+		switch {
+		case m.Role != roleEdge:
+			return 0
+		case m.Silent:
+			return 1
+		}
+		return 2
+	}
+	return slices.SortedStableFunc(slices.Values(members), func(a, b api.RekeyMember) int { return rank(a) - rank(b) })
 }
 
 // printRekeyRisks warns of the ways in which a thief could get the new keys too.

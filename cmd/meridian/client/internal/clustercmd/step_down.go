@@ -41,8 +41,13 @@ not caught up, and during a database switchover.`,
 			if status.Leader == "" {
 				return errors.New("there is no leader to step down; see meridian cluster status")
 			}
-			if to != "" && !slices.ContainsFunc(status.Members, func(m api.MemberStatus) bool { return m.Node == to || m.Id == to }) {
+
+			switch i := slices.IndexFunc(status.Members, func(m api.MemberStatus) bool { return m.Node == to || m.Id == to }); {
+			case to == "":
+			case i < 0:
 				return fmt.Errorf("there is no member %q; see meridian cluster status", to)
+			case status.Members[i].Edge:
+				return fmt.Errorf("%s is an edge, which never leads; name a voter, or leave out --to", to)
 			}
 
 			call := func() (*http.Response, error) {

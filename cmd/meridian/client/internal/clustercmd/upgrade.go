@@ -6,12 +6,12 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strings"
 
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/tail"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -28,7 +28,9 @@ still downgrade any node. Afterwards you cannot. The command warns of each share
 drain whose clients the new level would move.
 
 The cluster raises the level automatically once every member has run the new version for a
-day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
+day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.
+
+An edge that is off holds back no upgrade after meridian cluster confirm-stopped.`,
 		Example: "  meridian cluster upgrade --dry-run\n  meridian cluster upgrade",
 		Args:    cobra.NoArgs,
 		RunE: func(cmd *cobra.Command, _ []string) error {
@@ -47,7 +49,7 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 				return errors.New("this node runs an older version or is not in a cluster, so it cannot enable new cluster features: upgrade it, or choose another node with --addr")
 			}
 			if len(f.Behind) > 0 {
-				return fmt.Errorf("these members still run an older version: %s. Upgrade them first%s", strings.Join(f.Behind, ", "), removalAdvice(status))
+				return fmt.Errorf("these members still run an older version: %s. Upgrade them first%s", cli.ShortList(f.Behind), removalAdvice(status))
 			}
 			if f.Able == f.Level {
 				fmt.Fprintf(cmd.OutOrStdout(), "Nothing to do: feature level %d is already the highest this version supports.\n", f.Level)
@@ -84,12 +86,22 @@ day (cluster.upgradeAfter in node.yaml). meridian cluster status shows when.`,
 	return c
 }
 
-// removalAdvice returns a line for each unreachable member that holds back the feature level.
+// removalAdvice returns a line for each unreachable member that holds back the feature level. The edges share one.
 func removalAdvice(s api.ClusterStatus) (text string) {
+	var edges []string
 	for _, m := range s.Members {
-		if !m.Reachable && slices.Contains(s.Feature.Behind, m.Node) {
+		switch {
+		case m.Reachable || !slices.Contains(s.Feature.Behind, m.Node):
+		case m.Edge:
+			edges = append(edges, m.Node)
+		default:
 			text += fmt.Sprintf("\n%[1]s cannot be reached. If it is gone for good, run meridian cluster remove %[1]s", m.Node)
 		}
+	}
+
+	if len(edges) > 0 {
+		slices.Sort(edges)
+		text += fmt.Sprintf("\n%s cannot be reached; %s", cli.CountText(len(edges), "edge"), tail.ConfirmAdvice(edges))
 	}
 	return text
 }
@@ -99,7 +111,7 @@ func featureLevelText(f api.FeatureStatus) string {
 	text := fmt.Sprintf("feature level %d", f.Level)
 	switch {
 	case len(f.Behind) > 0:
-		text += "; to reach the next level, upgrade: " + strings.Join(f.Behind, ", ")
+		text += "; to reach the next level, upgrade: " + cli.ShortList(f.Behind)
 	case f.Able > f.Level && f.RaisedIn != "":
 		text += fmt.Sprintf("; all members support level %d, which activates in %s (or run meridian cluster upgrade)", f.Able, cli.RoundDuration(f.RaisedIn))
 	case f.Able > f.Level:

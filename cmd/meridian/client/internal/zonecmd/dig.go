@@ -38,6 +38,7 @@ type digQuery struct {
 // digAnswer is one server's response to a digQuery.
 type digAnswer struct {
 	Node    string   `json:"node,omitempty"`
+	Edge    bool     `json:"edge,omitempty"`
 	Server  string   `json:"server"`
 	Status  string   `json:"status"`
 	TTL     uint32   `json:"ttl"`
@@ -55,7 +56,7 @@ func digCommand(g *cli.GlobalFlags) *cobra.Command {
 		Use:   "dig NAME [TYPE]",
 		Short: "Send a DNS query to every node and compare the answers",
 		Long: `Send a DNS query to every node and report whether the answers agree. Weighted services can
-answer differently each time.
+answer differently each time. Edges are summarized, unless you pass --verbose.
 
 Use --client to query on behalf of an address or prefix (EDNS Client Subnet). Use --server
 to query specific servers without going through the API.
@@ -117,7 +118,7 @@ func (q *digQuery) run(cmd *cobra.Command, g *cli.GlobalFlags) error {
 			return err
 		}
 	} else {
-		printDigAnswers(out, list)
+		printDigAnswers(out, list, g.Verbose)
 	}
 
 	for _, a := range list {
@@ -181,7 +182,7 @@ func (q *digQuery) targets(ctx context.Context, g *cli.GlobalFlags) ([]digAnswer
 
 	for _, m := range status.Members {
 		member := policy.Member{Cluster: m.Cluster, DNS: m.Dns, DNSAddress: m.DnsAddress}
-		target := digAnswer{Node: m.Node, Server: dnsaddr.Of(member)}
+		target := digAnswer{Node: m.Node, Edge: m.Edge, Server: dnsaddr.Of(member)}
 		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.Addresses(), isRemoteAPI) {
 			target.fallback = dnsaddr.Local(member)
 		}
@@ -244,9 +245,10 @@ func (q *digQuery) exchange(ctx context.Context, msg *dns.Msg, a *digAnswer) {
 	}
 }
 
-// printDigAnswers prints each server's answer, and whether the answers agree.
-func printDigAnswers(w io.Writer, list []digAnswer) {
+// printDigAnswers prints each server's answer, and whether the answers agree. Edges get rows only if allEdges is set.
+func printDigAnswers(w io.Writer, list []digAnswer, allEdges bool) {
 	var rows [][]string
+	edgesByResult := map[string][]string{}
 	serversByAnswer := map[string][]string{}
 	for _, a := range list {
 		scope, ttl := "-", "-"
@@ -258,13 +260,22 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 		}
 
 		answers := strings.Join(a.Answers, " ")
+		key := cli.OrDash(answers) + " (" + a.Status + ")"
 		if a.Error != "" {
-			answers = a.Error
+			answers, key = a.Error, ""
 		} else {
-			key := cli.OrDash(answers) + " (" + a.Status + ")"
 			serversByAnswer[key] = append(serversByAnswer[key], cmp.Or(a.Node, a.Server))
 		}
+
+		if a.Edge && !allEdges {
+			edgesByResult[key] = append(edgesByResult[key], a.Node)
+			continue
+		}
 		rows = append(rows, []string{cli.OrDash(a.Node), a.Server, a.Status, ttl, scope, cli.OrDash(answers)})
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(edgesByResult)) { // those without a response come first
+		fmt.Fprintf(w, "%s: %s\n", cli.EdgeList(edgesByResult[key]), cmp.Or(key, "no answer"))
 	}
 
 	slices.SortStableFunc(rows, func(a, b []string) int { return strings.Compare(a[0], b[0]) })
@@ -273,7 +284,11 @@ func printDigAnswers(w io.Writer, list []digAnswer) {
 	case len(serversByAnswer) > 1:
 		fmt.Fprintln(w, "The answers differ:")
 		for _, key := range slices.Sorted(maps.Keys(serversByAnswer)) {
-			fmt.Fprintf(w, "  %s: %s\n", strings.Join(serversByAnswer[key], ", "), key)
+			servers := strings.Join(serversByAnswer[key], ", ")
+			if len(edgesByResult) > 0 {
+				servers = cli.ShortList(serversByAnswer[key])
+			}
+			fmt.Fprintf(w, "  %s: %s\n", servers, key)
 		}
 		fmt.Fprintln(w, "This is normal for a service that picks among several servers. Otherwise, check meridian cluster status.")
 	case answered > 1:

@@ -24,7 +24,8 @@ func zoneNameserversCommand(g *cli.GlobalFlags) *cobra.Command {
 change at the parent zones. It is one change, which you confirm and can undo.
 
 Nameservers are added and removed only if you name them. Without ZONE, the command covers
-every zone that lists a node or its former address.`,
+every zone that lists a node or its former address. No zone is expected to list an edge,
+but --add takes one like any other node.`,
 		Example: `  meridian zone nameservers --dry-run
   meridian zone nameservers --add ns4 --remove ns3
   meridian zone nameservers gtm.example.com --add ns3=fra2`,
