@@ -55,7 +55,7 @@ function ClusterState() {
       <StateIcon state={state} size={11} />
       <b className="mono from-sm">{c.node}</b>
       {!outOfDate && <span className="from-sm">{c.leader ? <>leader <span className="mono">{c.leader}</span></> : <b>no leader</b>}</span>}
-      <span className="num">{outOfDate ? '?' : there}/{voters.length} nodes</span>
+      <span className="num">{outOfDate ? '?' : there}/{voters.length} {c.members.some((m) => m.edge) ? 'voters' : 'nodes'}</span>
       <span className="num from-lg">synced {age} ago</span>
     </Link>
   )

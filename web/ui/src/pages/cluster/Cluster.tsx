@@ -12,16 +12,18 @@ import { Command } from '../../shared/EmptyState'
 import { Go } from '../../shared/Go'
 import { manualOn } from '../../shared/manual'
 import { ManualLink } from '../../shared/ManualLink'
+import { some } from '../../shared/number'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { Chart, Sparkline } from '../../shared/chart'
 import { total } from '../../shared/traffic'
+import { edgeProblem } from './edges'
 import { NodeAudit } from './NodeAudit'
 import { NodeDetail } from './NodeDetail'
 import { Certificates, Until } from './Certificates'
-import { type Cluster, type Member, clockText, clusterState, lag, memberState, quorum, roleOf, toleranceText } from './members'
+import { type Cluster, type Member, clockText, clusterState, lag, memberState, quorum, roleOf, toleranceText, urgency } from './members'
 
 const route = getRouteApi('/app/cluster')
 
@@ -33,19 +35,22 @@ export default function ClusterPage() {
   const cluster = useCluster()
   const stats = useQuery({ ...get('/stats'), retry: false, refetchInterval: 5_000 })
   const c = cluster.data?.body
+  const detail = c && node && <NodeDetail c={c} name={node} stats={stats.data?.body} />
+  const many = !!c && c.members.length > 12 // the table would push a node's details out of sight
   return (
     <Page title="Cluster" lead={c && <>Live status as seen from <b className="mono">{c.node}</b> ({c.role}).</>} status={c && <StatusBadge {...clusterState(c)} />}
       actions={<CopyAs curl={{ path: '/cluster' }} cli="cluster status" json={c} />}>
       <Loaded of={cluster} lines={8}>
         {({ body }) => <>
           <Warnings c={body} />
-          {stats.data?.body.missing.length ? <Alert color="yellow" variant="light" p="xs"><Text size="sm">The query rates leave out these nodes, which cannot be reached: {stats.data.body.missing.join(', ')}.</Text></Alert> : null}
+          {stats.data?.body.missing.length ? <Alert color="yellow" variant="light" p="xs"><Text size="sm">The query rates leave out these nodes, which cannot be reached: {some(stats.data.body.missing, 8)}.</Text></Alert> : null}
           <Facts c={body} stats={stats.data?.body} />
           {stats.data && <Traffic stats={stats.data.body} />}
+          {many && detail}
           <Members c={body} stats={stats.data?.body} q={q} node={node} />
         </>}
       </Loaded>
-      {c && node && <NodeDetail c={c} name={node} stats={stats.data?.body} />}
+      {!many && detail}
       <Certificates />
       <NodeAudit />
     </Page>
@@ -67,11 +72,13 @@ function Warnings({ c }: { c: Cluster }) {
 function Facts({ c, stats }: { c: Cluster; stats?: Schemas['Stats'] }) {
   const votes = quorum(c)
   const levels = [...new Set(c.members.filter((m) => !m.agent).map((m) => m.feature))].sort((a, b) => a - b)
+  const edges = c.members.filter((m) => m.edge)
   const young = stats?.nodes.toSorted((a, b) => parseDuration(a.uptime) - parseDuration(b.uptime))[0]
   return (
     <dl className="facts">
       <div><dt>Leader</dt><dd className="mono">{c.leader ?? 'none'}</dd></div>
       <div><dt>Voters ({votes.needs} needed)</dt><dd className="num">{votes.up} of {votes.voters}</dd></div>
+      {edges.length > 0 && <div><dt>Edges reachable</dt><dd className="num">{edges.filter((m) => m.reachable).length} of {edges.length}</dd></div>}
       <div><dt>Fault tolerance</dt><dd>{toleranceText(votes.spare)}</dd></div>
       <div><dt>Raft term</dt><dd className="num">{c.term}</dd></div>
       <div><dt>Commit index</dt><dd className="num">{c.commit}</dd></div>
@@ -103,12 +110,12 @@ interface Row { m: Member; stats?: Schemas['NodeStats'] }
 
 function Members({ c, stats, q, node }: { c: Cluster; stats?: Schemas['Stats']; q?: string; node?: string }) {
   const navigate = route.useNavigate()
-  const rows = useMemo<Row[]>(() => c.members.map((m) => ({ m, stats: stats?.nodes.find((s) => s.id === m.id) })), [c, stats])
+  const rows = useMemo<Row[]>(() => c.members.toSorted((a, b) => a.node.localeCompare(b.node)).map((m) => ({ m, stats: stats?.nodes.find((s) => s.id === m.id) })), [c, stats])
   const known = !!stats
   const columns = useMemo<Column<Row>[]>(() => [
     { key: 'node', title: 'Node', width: 'minmax(120px, 1.2fr)', sort: ({ m }) => m.node, text: ({ m }) => `${m.node} ${m.id} ${m.region ?? ''} ${m.cluster} ${m.api ?? ''}`, cell: ({ m }) => <Go to="/cluster" search={{ q, node: m.node }} fw={600} className="mono" resetScroll={false}>{m.node}</Go> },
     { key: 'role', title: 'Role', width: '76px', sort: ({ m }) => roleOf(m, c), text: ({ m }) => roleOf(m, c), cell: ({ m }) => roleOf(m, c) === 'leader' ? <b>leader</b> : roleOf(m, c) },
-    { key: 'state', title: 'State', width: '126px', sort: ({ m }) => memberState(m, c), cell: ({ m }) => { const s = memberState(m, c); return <StatusBadge state={s} word={s === 'up' ? 'reachable' : s === 'down' ? (m.agent ? 'silent' : m.stopped ? 'stopped' : 'unreachable') : 'behind'} /> } },
+    { key: 'state', title: 'State', width: '126px', sort: ({ m }) => urgency(m, c), cell: ({ m }) => { const s = memberState(m, c); return <StatusBadge state={s} word={s === 'up' ? 'reachable' : s === 'down' ? (m.agent ? 'silent' : m.stopped ? 'stopped' : 'unreachable') : (m.edge && edgeProblem(m, c)) || 'behind'} /> } },
     { key: 'region', title: 'Region', width: 'minmax(118px, .9fr)', sort: ({ m }) => m.region ?? '', cell: ({ m }) => m.region ? <Go to="/health" search={{ q: m.region }} className="mono">{m.region}</Go> : '' },
     { key: 'lag', title: 'Lag', width: '56px', align: 'right', sort: ({ m }) => lag(m, c) ?? -1, cell: ({ m }) => { const l = lag(m, c); return <span className="num" title={m.applied !== undefined ? `applied index ${m.applied}` : undefined}>{l === undefined ? '–' : l === 0 ? 'none' : l}</span> } },
     { key: 'published', title: 'Published', width: '90px', align: 'right', cell: ({ m }) => m.published ? <span className="num" title={`epoch ${m.published.epoch}, generation ${m.published.generation}`}>{m.published.index}</span> : '' },
@@ -122,9 +129,9 @@ function Members({ c, stats, q, node }: { c: Cluster; stats?: Schemas['Stats']; 
   ], [c, known, q])
   return (
     <Stack gap="sm">
-      <DataTable label="Members" rows={rows} columns={columns} id={(r) => r.m.id} sortBy={{ key: 'node' }} filter={c.members.length > 8 || q ? { value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined, node }, replace: true }), placeholder: 'Node, region, role, address' } : undefined}
+      <DataTable label="Members" rows={rows} columns={columns} id={(r) => r.m.id} sortBy={{ key: c.members.some((m) => m.edge) ? 'state' : 'node' }} filter={c.members.length > 8 || q ? { value: q ?? '', set: (v) => void navigate({ search: { q: v || undefined, node }, replace: true }), placeholder: 'Node, region, role, address' } : undefined}
         open={(r) => void navigate({ search: { q, node: r.m.node }, resetScroll: false })} />
-      {c.members.length < 3 && <Stack gap={4}><Text size="sm" c="dimmed">A cluster needs three nodes to survive the loss of one. To add a node, put this cluster’s address in the new node’s configuration:</Text><Command text={'meridian serve --config node.yaml   # cluster: {join: [' + (c.members[0]?.cluster ?? 'ADDRESS') + ']}'} /></Stack>}
+      {c.members.filter((m) => !m.edge).length < 3 && <Stack gap={4}><Text size="sm" c="dimmed">A cluster needs three nodes to survive the loss of one. To add a node, put this cluster’s address in the new node’s configuration:</Text><Command text={'meridian serve --config node.yaml   # cluster: {join: [' + (c.members.find((m) => !m.edge)?.cluster ?? 'ADDRESS') + ']}'} /></Stack>}
     </Stack>
   )
 }

@@ -1,5 +1,6 @@
 import { CloseButton, Text } from '@mantine/core'
 import { getRouteApi } from '@tanstack/react-router'
+import { useEffect, useRef } from 'react'
 
 import { type Schemas, write } from '../../api/client'
 import { useWrite } from '../../api/queries'
@@ -11,6 +12,7 @@ import { StatusBadge } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { Until } from './Certificates'
 import { rate } from './Cluster'
+import { edgeProblem } from './edges'
 import { StepDown } from './StepDown'
 import { type Cluster, type Member, clockText, lag, memberState, quorum, roleOf } from './members'
 
@@ -21,20 +23,24 @@ export function NodeDetail({ c, name, stats }: { c: Cluster; name: string; stats
   const { q } = route.useSearch()
   const navigate = route.useNavigate()
   const close = <CloseButton aria-label="Close" onClick={() => void navigate({ search: { q }, resetScroll: false })} />
+  const facts = useRef<HTMLDListElement>(null)
+  useEffect(() => { facts.current?.scrollIntoView({ block: 'center' }) }, [name])
   const m = c.members.find((x) => x.node === name)
   if (!m) return <Panel title={name} actions={close}><Text size="sm" c="dimmed">This node is not in the cluster. It may have been removed.</Text></Panel>
   const s = stats?.nodes.find((x) => x.id === m.id)
   const role = roleOf(m, c)
   return (
     <Panel title={<span className="mono">{m.node}</span>} note={role} actions={<><span style={{ display: 'inline-flex', gap: 8, alignItems: 'center' }}><CopyAs json={m} cli="cluster status" curl={{ path: '/cluster' }} /><StepDown cluster={c} member={m} /><Remove c={c} m={m} />{close}</span></>}>
-      <dl className="facts">
-        <div><dt>State</dt><dd><StatusBadge state={memberState(m, c)} word={m.reachable || m.agent ? undefined : m.stopped ? 'stopped' : 'unreachable'} /></dd></div>
+      <dl className="facts" ref={facts}>
+        <div><dt>State</dt><dd><StatusBadge state={memberState(m, c)} word={m.reachable && m.edge ? edgeProblem(m, c) : m.reachable || m.agent ? undefined : m.stopped ? 'stopped' : 'unreachable'} /></dd></div>
         <div><dt>ID</dt><dd className="mono">{m.id}</dd></div>
         <div><dt>Region</dt><dd className="mono">{m.region ?? 'no region'}</dd></div>
         <div><dt>Cluster port</dt><dd className="mono">{m.cluster || 'none'}</dd></div>
         {m.api && <div><dt>API</dt><dd className="mono">{m.api}</dd></div>}
         {m.dns?.length ? <div><dt>DNS</dt><dd className="mono">{m.dns.join(', ')}</dd></div> : null}
         {m.witness && <div><dt>DNS</dt><dd>None: a witness only votes and probes</dd></div>}
+        {m.edge && <div><dt>Vote</dt><dd>None: an edge only serves DNS</dd></div>}
+        {m.edge && m.warnings?.length ? <div><dt>Warnings</dt><dd>{m.warnings.join('; ')}</dd></div> : null}
         {m.stopped && <div><dt>Stopped</dt><dd>{m.stopped}</dd></div>}
         {m.budget ? <div><dt>Max probes per second</dt><dd className="num">{m.budget}</dd></div> : null}
         {m.applied !== undefined && <div><dt>Applied index</dt><dd className="num">{m.applied}{lag(m, c) ? `, ${lag(m, c)} behind` : ''}</dd></div>}
@@ -63,7 +69,7 @@ function Remove({ c, m }: { c: Cluster; m: Member }) {
   const after = votes.voters - (m.voter ? 1 : 0)
   return (
     <ConfirmAction label="Remove" title={`Permanently remove ${m.node} from the cluster?`} does={(why) => ({ curl: { method: 'DELETE', path: `/cluster/members/${m.id}`, reason: why }, cli: `cluster remove ${m.id}${because(why)}` })} needs="admin" type={m.node} refused={refused} run={(reason) => remove.mutateAsync(reason)}>
-      <Text size="sm">{m.voter ? `The cluster goes from ${votes.voters} voting nodes to ${after}. At least ${Math.floor(after / 2) + 1} must then be running for the cluster to accept changes.` : 'This node does not vote in leader elections.'} Meridian no longer uses this node’s health check results{m.dns?.length ? `, and the node stops serving DNS at ${m.dns.join(', ')}. Remove the node from your NS records and at your registrar too` : ''}.</Text>
+      <Text size="sm">{m.voter ? `The cluster goes from ${votes.voters} voting nodes to ${after}. At least ${Math.floor(after / 2) + 1} must then be running for the cluster to accept changes.` : 'This node does not vote in leader elections.'} {m.edge ? 'Drains no longer wait for it' : 'Meridian no longer uses this node’s health check results'}{m.dns?.length ? `, and the node stops serving DNS at ${m.dns.join(', ')}. ${m.edge ? 'Withdraw its anycast routes, and remove it from any NS records' : 'Remove the node from your NS records and at your registrar too'}` : ''}.</Text>
       <Text size="sm">The removed node’s ID cannot be used again. To add the same machine back later, empty its data directory first.</Text>
     </ConfirmAction>
   )

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest'
 
-import { type Cluster, type Member, clockText, clusterState, lag, memberState, quorum, roleOf, toleranceText } from './members'
+import { type Cluster, type Member, clockText, clusterState, lag, memberState, quorum, roleOf, toleranceText, urgency } from './members'
 
 const member = (m: Partial<Member>): Member => ({ id: 'i', node: 'n', cluster: '', feature: 1, voter: true, reachable: true, lastHeard: '1s', applied: 100, ...m })
 const cluster = (members: Member[]): Cluster => ({ node: 'a', id: 'i', role: 'leader', leader: 'a', term: 1, commit: 100, applied: 100, stateAge: '0s', members })
@@ -28,6 +28,13 @@ describe('a cluster', () => {
     const newer = cluster([member({ applied: 120 }), member({})])
     expect(newer.members.map((m) => lag(m, newer))).toEqual([0, 20])
     expect([member({}), member({ applied: 10 }), member({ reachable: false }), member({ agent: true, reachable: false }), member({ agent: true, lastHeard: '1m' })].map((m) => memberState(m, c))).toEqual(['up', 'degraded', 'down', 'up', 'down'])
+  })
+  it('leads with the edges that have a problem', () => {
+    const edge = (node: string, m: Partial<Member> = {}) => member({ node, voter: false, edge: true, ...m })
+    const members = [edge('well'), member({ node: 'a' }), edge('off', { reachable: false, stopped: 'confirmed' }), edge('mute'), edge('lost', { reachable: false })]
+    const c = { ...cluster(members), alarms: [{ code: 'edges-lost', severity: 'warning', text: '', members: ['mute', 'lost'] }] }
+    expect(members.toSorted((a, b) => urgency(a, c) - urgency(b, c)).map((m) => m.node)).toEqual(['lost', 'mute', 'off', 'a', 'well'])
+    expect([roleOf(edge('well'), c), clusterState(c).word]).toEqual(['edge', '3 edges need attention'])
   })
   it('tells clocks apart with what the measuring leaves open', () => {
     const off = (difference: string, uncertainty: string) => clockText(member({ clock: { difference, uncertainty, off: false } }))

@@ -1,13 +1,14 @@
 import type { Schemas } from '../../api/client'
 import type { State } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
+import { edgeProblem } from './edges'
 
 export type Cluster = Schemas['ClusterStatus']
 export type Member = Schemas['MemberStatus']
 
 /** What a member is in the cluster. */
-export function roleOf(m: Member, c: Cluster): 'leader' | 'voter' | 'witness' | 'learner' | 'agent' {
-  return m.agent ? 'agent' : m.node === c.leader ? 'leader' : m.voter ? (m.witness ? 'witness' : 'voter') : 'learner'
+export function roleOf(m: Member, c: Cluster): 'leader' | 'voter' | 'witness' | 'learner' | 'agent' | 'edge' {
+  return m.agent ? 'agent' : m.edge ? 'edge' : m.node === c.leader ? 'leader' : m.voter ? (m.witness ? 'witness' : 'voter') : 'learner'
 }
 
 /** How far a member's state is behind the newest that any has, in the log; undefined where it could not be asked. What is committed may be further: not all of the log is state. */
@@ -19,8 +20,16 @@ export function lag(m: Member, c: Cluster): number | undefined {
 export function memberState(m: Member, c: Cluster): State {
   if (m.agent) return parseDuration(m.lastHeard) < 10_000 ? 'up' : 'down'
   if (!m.reachable) return 'down'
+  if (m.edge && edgeProblem(m, c)) return 'degraded'
   const behind = lag(m, c) ?? 0
   return behind > 50 || (m.published && m.applied !== undefined && m.applied - m.published.index > 50) ? 'degraded' : 'up'
+}
+
+/** Orders members by their need for attention, greatest first. Among equals, edges come last. */
+export function urgency(m: Member, c: Cluster): number {
+  const state = memberState(m, c)
+  const rank = m.stopped ? 2 : state === 'down' ? 0 : state === 'up' ? 3 : 1
+  return rank * 2 + (m.edge ? 1 : 0)
 }
 
 /** How the votes stand: how many there are, how many can be reached, and how many more may be lost. */
@@ -54,6 +63,8 @@ export function clusterState(c: Cluster): { state: State; word: string } {
   if (!c.leader) return { state: 'down', word: 'no leader' }
   if (spare < 0) return { state: 'down', word: 'no quorum' }
   if (up < voters) return { state: 'degraded', word: `${voters - up} voter${voters - up === 1 ? '' : 's'} unreachable` }
-  if (c.critical?.length || c.members.some((m) => memberState(m, c) !== 'up')) return { state: 'degraded', word: 'needs attention' }
+  if (c.critical?.length || c.members.some((m) => !m.edge && memberState(m, c) !== 'up')) return { state: 'degraded', word: 'needs attention' }
+  const edges = c.members.filter((m) => memberState(m, c) !== 'up').length
+  if (edges > 0) return { state: 'degraded', word: edges === 1 ? '1 edge needs attention' : `${edges} edges need attention` }
   return { state: 'up', word: 'up' }
 }

@@ -8,6 +8,7 @@ import { Go } from '../../shared/Go'
 import { Panel } from '../../shared/Panel'
 import { StateIcon, StatusBadge } from '../../shared/Status'
 import { Time, useNow } from '../../shared/Time'
+import { windowNodes } from '../../shared/windowNodes'
 import css from './Drills.module.css'
 import { Result } from './Result'
 import { Track } from './Steps'
@@ -59,6 +60,7 @@ export function ControlWindow({ id }: { id: string }) {
   const c = q.data?.body
   if (!c) return null
   const w = c.window
+  const nodes = windowNodes(w.nodes)
   return (
     <Stack gap={6}>
       <Group justify="space-between" gap="xs">
@@ -66,7 +68,7 @@ export function ControlWindow({ id }: { id: string }) {
         <StatusBadge state={windowState[w.state]} word={w.state} />
       </Group>
       <ul className={css.checks}>
-        {(w.nodes as (Schemas['Publication'] & { maxTTL?: number; closesAt?: string; stopped?: string })[]).map((n) => (
+        {(nodes.listed as (Schemas['Publication'] & { maxTTL?: number; closesAt?: string; stopped?: string })[]).map((n) => (
           <li key={n.id}>
             <StateIcon state={!n.reachable ? 'down' : n.publishedAt ? 'up' : 'degraded'} size={10} />
             <span className="mono">{n.node}</span>
@@ -74,6 +76,7 @@ export function ControlWindow({ id }: { id: string }) {
           </li>
         ))}
       </ul>
+      {nodes.rest && <Text size="xs">{nodes.rest}</Text>}
       {w.stillServed?.length ? <Text size="xs" c="var(--m-down-text)">Still served {w.nodes.some((n) => n.stillServed?.length) ? 'because nothing else is available' : 'by secondaries'}: {w.stillServed.join(', ')}</Text> : null}
     </Stack>
   )

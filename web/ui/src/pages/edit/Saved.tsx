@@ -4,6 +4,7 @@ import { useLocation } from '@tanstack/react-router'
 import type { Schemas } from '../../api/client'
 import { Advice } from '../../shared/Advice'
 import { Go } from '../../shared/Go'
+import { some } from '../../shared/number'
 import { ProviderSteps } from '../zones/ProviderSteps'
 
 declare module '@tanstack/react-router' {
@@ -25,7 +26,7 @@ declare module '@tanstack/react-router' {
 export function Saved() {
   const saved = useLocation({ select: (location) => location.state.saved })
   if (!saved) return null
-  const late = saved.unpublished.join(', ')
+  const late = some(saved.unpublished, 8)
   return (
     <Alert role="status" py="xs" color={late ? 'yellow' : 'teal'}>
       Saved {saved.what} as{' '}

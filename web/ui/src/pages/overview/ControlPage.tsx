@@ -15,16 +15,21 @@ import { EmptyState } from '../../shared/EmptyState'
 import { EndpointLink } from '../../shared/EndpointLink'
 import { Go } from '../../shared/Go'
 import { targetText } from '../../shared/kinds'
+import { some } from '../../shared/number'
 import { Loaded, Page } from '../../shared/Page'
 import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { TailPanel } from '../../shared/Tail'
 import { Time, parseDuration, span } from '../../shared/Time'
 import { VerdictPanel } from '../../shared/Verdict'
+import { windowNodes } from '../../shared/windowNodes'
 import { statusQuery } from './ask'
 import { failureBeside } from './troubles'
 
 const route = getRouteApi('/app/controls/$id')
+
+/** How many statements that a node is off are shown in full. */
+const maxStatements = 3
 
 const nodeColumns: Column<Schemas['NodeWindow']>[] = [
   {
@@ -97,7 +102,11 @@ function NodesInRegion({ target }: { target: string }) {
   return (
     <Text size="xs" c="dimmed" mt="xs">
       This applies to the region’s servers only. Meridian itself still answers DNS queries there, on{' '}
-      {nodes.map((m) => `node ${m.node}`).join(', ')}.
+      {some(
+        nodes.map((m) => `node ${m.node}`),
+        8,
+      )}
+      .
     </Text>
   )
 }
@@ -114,6 +123,8 @@ export default function ControlPage() {
         <Loaded of={controls}>{() => <Ended />}</Loaded>
       </Page>
     )
+  const nodes = windowNodes(c.window.nodes)
+  const stopped = c.window.nodes.filter((n) => n.stopped)
   const covered = c.covers?.endpoints ?? []
   const actions = (
     <>
@@ -150,17 +161,26 @@ export default function ControlPage() {
       ))}
       {c.tail && c.verdict && <VerdictPanel verdict={c.verdict} />}
       {c.tail && <TailPanel tail={c.tail} />}
-      {c.window.nodes
-        .filter((n) => n.stopped)
-        .map((n) => (
-          <Text key={n.node} size="sm">
-            <b>Taken on trust:</b> {n.stopped}.
-          </Text>
-        ))}
+      {stopped.slice(0, maxStatements).map((n) => (
+        <Text key={n.node} size="sm">
+          <b>Taken on trust:</b> {n.stopped}.
+        </Text>
+      ))}
+      {stopped.length > maxStatements && (
+        <Text size="sm">
+          Likewise for{' '}
+          {some(
+            stopped.slice(maxStatements).map((n) => n.node),
+            8,
+          )}
+          .
+        </Text>
+      )}
       <Facts control={c} />
       {c.window.nodes.length > 0 && (
-        <DataTable label="Nodes" rows={c.window.nodes} columns={nodeColumns} id={(n) => n.id} />
+        <DataTable label="Nodes" rows={nodes.listed} columns={nodeColumns} id={(n) => n.id} />
       )}
+      {nodes.rest && <Text size="sm">{nodes.rest}</Text>}
       <DataTable
         label="Servers"
         rows={byServer(covered, servers)}
