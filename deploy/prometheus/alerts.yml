@@ -1,5 +1,7 @@
 # Alerts for Meridian. Each job is one cluster.
 #
+# An edge may be cut off and out of date, so the critical alerts about the cluster and its services leave edges out.
+#
 # The comment above a rule says what the alert means, and its description says what to do. `make docs` builds
 # docs/alerts.md from both. Links that start with /docs lead to the manual, which every node serves.
 groups:
@@ -10,7 +12,7 @@ groups:
       #
       # See [A service is down](/docs/operate/troubleshooting#a-service-is-down).
       - alert: MeridianServiceDown
-        expr: max by (job, service) (meridian_service_state{state="down"}) == 1
+        expr: max by (job, service) (meridian_service_state{state="down"} unless on (job, instance) meridian_node_edge == 1) == 1
         for: 15s
         labels: {severity: critical}
         annotations:
@@ -35,6 +37,7 @@ groups:
             meridian_services{state="down"} > 0
             unless on (job, instance)
             meridian_services{state="down"} == on (job, instance) sum by (job, instance) (meridian_service_state{state="down"})
+            unless on (job, instance) meridian_node_edge == 1
           )
         for: 15s
         labels: {severity: critical}
@@ -51,6 +54,7 @@ groups:
           max by (job, region) (
             meridian_region_endpoints{state="down", region!=""} > 0
             unless on (job, instance, region) meridian_region_endpoints{state=~"up|degraded"} > 0
+            unless on (job, instance) meridian_node_edge == 1
           )
         for: 15s
         labels: {severity: critical}
@@ -73,7 +77,7 @@ groups:
       # So many endpoints are down that Meridian [serves all of them](/docs/traffic/health#keep-a-failing-pool), healthy or not, to
       # avoid overloading the few that are left in the pool.
       - alert: MeridianPoolPanic
-        expr: max by (job, pool) (meridian_pool_panic) == 1
+        expr: max by (job, pool) (meridian_pool_panic unless on (job, instance) meridian_node_edge == 1) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -95,7 +99,7 @@ groups:
 
       # A pool or region that has clients is above its [high watermark](/docs/traffic/capacity#declare-a-capacity).
       - alert: MeridianOverloaded
-        expr: max by (job) (meridian_findings{code="overloaded", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="overloaded", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -105,7 +109,7 @@ groups:
 
       # The servers of a service [fail in turn](/docs/operate/troubleshooting#servers-fail-in-turn), each soon after it gets clients.
       - alert: MeridianCascadingFailure
-        expr: max by (job) (meridian_findings{code="cascading", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="cascading", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -116,7 +120,7 @@ groups:
       # Access logs show that an endpoint [fails most of its requests](/docs/traffic/health#errors-that-probes-cannot-see). It passes its probes, so nothing
       # fails over.
       - alert: MeridianRequestsFailing
-        expr: max by (job) (meridian_findings{code="failing-requests", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="failing-requests", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -126,7 +130,7 @@ groups:
 
       # A scheduled drain [was refused](/docs/operate/troubleshooting#a-scheduled-drain-was-refused) when it was due.
       - alert: MeridianControlRefused
-        expr: max by (job) (meridian_findings{code="control-refused", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="control-refused", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -136,7 +140,7 @@ groups:
 
       # A scheduled drain [gives way](/docs/operate/troubleshooting#a-scheduled-drain-gives-way), because some of its clients have no other working server.
       - alert: MeridianDrainWithoutDestination
-        expr: max by (job) (meridian_findings{code="no-destination", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="no-destination", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -146,7 +150,7 @@ groups:
 
       # A step of a real failover has failed, and the run [waits for an operator](/docs/operate/failover#when-a-run-pauses).
       - alert: MeridianFailoverPaused
-        expr: max by (job) (meridian_findings{code="failover-paused", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="failover-paused", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 5s
         labels: {severity: critical}
         annotations:
@@ -156,7 +160,7 @@ groups:
 
       # Clients are still sent to an unreliable pool.
       - alert: MeridianUnreliablePoolInUse
-        expr: max by (job) (meridian_findings{code="unreliable", severity="critical", planned="false"}) > 0
+        expr: max by (job) (meridian_findings{code="unreliable", severity="critical", planned="false"} unless on (job, instance) meridian_node_edge == 1) > 0
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -258,7 +262,7 @@ groups:
 
       # A pool of database servers has had no primary for a minute. Meridian's own finding `no-primary` turns critical earlier.
       - alert: MeridianDatabaseWithoutPrimary
-        expr: max by (job, pool) (meridian_database_without_primary_seconds) > 60
+        expr: max by (job, pool) (meridian_database_without_primary_seconds unless on (job, instance) meridian_node_edge == 1) > 60
         labels: {severity: critical}
         annotations:
           summary: "Pool {{ $labels.pool }} has no primary"
@@ -267,7 +271,7 @@ groups:
 
       # [Several servers](/docs/traffic/databases#competing-primaries) of a database accept writes.
       - alert: MeridianDatabaseCompetingPrimaries
-        expr: max by (job, pool) (meridian_database_primaries) > 1
+        expr: max by (job, pool) (meridian_database_primaries unless on (job, instance) meridian_node_edge == 1) > 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -281,7 +285,7 @@ groups:
       #
       # See [Restart a node](/docs/operate/nodes#restart-a-node).
       - alert: MeridianNodeDown
-        expr: up{job=~".*meridian.*"} == 0
+        expr: up{job=~".*meridian.*"} == 0 unless on (job, instance) last_over_time(meridian_node_edge[1d]) == 1
         for: 1m
         labels: {severity: warning}
         annotations:
@@ -289,13 +293,40 @@ groups:
           description: "Run `meridian cluster status`. If the node is fine, check the token that Prometheus uses. Otherwise restart the node."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiannodedown
 
-      # Prometheus cannot scrape any node.
+      # Some [edges](/docs/operate/edges) cannot be scraped, have no leader, are behind, or have a fault that would be
+      # critical on a voter. An edge that has not been scraped for a day moves to `MeridianNodeDown`.
+      - alert: MeridianEdgesFailing
+        expr: |
+          count by (job) (
+            group by (job, instance) (
+              up == 0
+              or meridian_node_leaderless_seconds > 10
+              or meridian_node_behind_seconds > 10
+              or meridian_node_published_index < on (job) group_left max by (job) (meridian_node_published_index offset 1m)
+              or meridian_node_journal_failed == 1
+              or meridian_raft_healthy == 0
+              or meridian_node_compile_failed == 1
+              or meridian_node_crash_loop == 1
+              or meridian_node_stalled == 1
+            )
+            and on (job, instance) last_over_time(meridian_node_edge[1d]) == 1
+          )
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "Edges that are down, cut off or behind: {{ $value }}"
+          description: "Run `meridian cluster status`. Drains wait for an edge that is off until you run `meridian cluster confirm-stopped`."
+          runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianedgesfailing
+
+      # Prometheus cannot scrape any node, apart from edges.
       - alert: MeridianClusterUnreachable
-        expr: max by (job) (up{job=~".*meridian.*"}) == 0 or absent(up{job=~".*meridian.*"})
+        expr: |
+          max by (job) (up{job=~".*meridian.*"} unless on (job, instance) last_over_time(meridian_node_edge[1d]) == 1) == 0
+            or absent(up{job=~".*meridian.*"})
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "Prometheus cannot scrape any node"
+          summary: "Prometheus cannot scrape any voter"
           description: "Query the nodes with `dig`. If they answer, check the token and the job name in Prometheus's scrape configuration."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianclusterunreachable
 
@@ -303,7 +334,7 @@ groups:
       #
       # See [When the majority is lost](/docs/operate/emergencies#when-the-majority-is-lost).
       - alert: MeridianNoLeader
-        expr: meridian_node_leaderless_seconds > 10
+        expr: meridian_node_leaderless_seconds > 10 unless on (job, instance) meridian_node_edge == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -314,7 +345,7 @@ groups:
       # A node has a leader, but its answers may lack drains and other changes. It
       # [fails over by itself](/docs/traffic/health#island-mode).
       - alert: MeridianNodeOutOfSync
-        expr: meridian_node_behind_seconds > 10 unless meridian_node_leaderless_seconds > 10
+        expr: meridian_node_behind_seconds > 10 unless meridian_node_leaderless_seconds > 10 unless on (job, instance) meridian_node_edge == 1
         for: 30s
         labels: {severity: critical}
         annotations:
@@ -359,7 +390,9 @@ groups:
       #
       # See [A node lags](/docs/operate/troubleshooting#a-node-lags).
       - alert: MeridianNodeBehind
-        expr: meridian_node_published_index < on (job) group_left max by (job) (meridian_node_published_index offset 1m)
+        expr: |
+          meridian_node_published_index < on (job) group_left max by (job) (meridian_node_published_index offset 1m)
+            unless on (job, instance) meridian_node_edge == 1
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -369,7 +402,7 @@ groups:
 
       # A node cannot write to its [data directory](/docs/reference/formats#the-data-directory).
       - alert: MeridianStorageFailing
-        expr: meridian_node_journal_failed == 1 or meridian_raft_healthy == 0
+        expr: (meridian_node_journal_failed == 1 or meridian_raft_healthy == 0) unless on (job, instance) meridian_node_edge == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -381,7 +414,7 @@ groups:
       #
       # See [A change hits a bug](/docs/operate/troubleshooting#a-change-hits-a-bug).
       - alert: MeridianCompileFailed
-        expr: meridian_node_compile_failed == 1
+        expr: meridian_node_compile_failed == 1 unless on (job, instance) meridian_node_edge == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -457,7 +490,7 @@ groups:
 
       # A node has [crashed repeatedly](/docs/reference/guarantees#crash-loops), and has paused its probes and transfers.
       - alert: MeridianCrashLoop
-        expr: max_over_time(meridian_node_crash_loop[5m]) == 1
+        expr: max_over_time(meridian_node_crash_loop[5m]) == 1 unless on (job, instance) last_over_time(meridian_node_edge[1d]) == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} keeps crashing and has paused its probes"
@@ -466,7 +499,7 @@ groups:
 
       # A node has [stopped probing, or stopped updating its answers](/docs/operate/troubleshooting#a-node-is-slow-or-stuck).
       - alert: MeridianNodeStalled
-        expr: meridian_node_stalled == 1
+        expr: meridian_node_stalled == 1 unless on (job, instance) meridian_node_edge == 1
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has stopped probing or publishing"
@@ -565,7 +598,7 @@ groups:
     rules:
       # The parent zone has a DS record that matches none of the zone's keys.
       - alert: MeridianDSWithoutKey
-        expr: max by (job, zone) (meridian_dnssec_ds_without_key) == 1
+        expr: max by (job, zone) (meridian_dnssec_ds_without_key unless on (job, instance) meridian_node_edge == 1) == 1
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -654,7 +687,7 @@ groups:
       # A secondary zone expires within a day, or has expired.
       - alert: MeridianSecondaryZoneExpiring
         expr: |
-          min by (job, zone) (meridian_secondary_zone_expiry_timestamp_seconds) - time() < 86400
+          min by (job, zone) (meridian_secondary_zone_expiry_timestamp_seconds unless on (job, instance) meridian_node_edge == 1) - time() < 86400
             and max by (job, zone) (meridian_secondary_zone_refresh_failing) == 1
         for: 5m
         labels: {severity: critical}
@@ -665,7 +698,7 @@ groups:
 
       # The DNSSEC signatures in a zone that Meridian copies expire within a day.
       - alert: MeridianSecondarySignaturesExpiring
-        expr: min by (job, zone) (meridian_secondary_zone_signature_expiry_timestamp_seconds > 0) - time() < 86400
+        expr: min by (job, zone) (meridian_secondary_zone_signature_expiry_timestamp_seconds > 0 unless on (job, instance) meridian_node_edge == 1) - time() < 86400
         for: 5m
         labels: {severity: critical}
         annotations:

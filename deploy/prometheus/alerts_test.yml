@@ -482,7 +482,7 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: meridian}
             exp_annotations:
-              summary: "Prometheus cannot scrape any node"
+              summary: "Prometheus cannot scrape any voter"
               description: "Query the nodes with `dig`. If they answer, check the token and the job name in Prometheus's scrape configuration."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianclusterunreachable
       - {alertname: MeridianClusterUnreachable, eval_time: 130m}
@@ -1120,3 +1120,63 @@ tests:
               description: "Read the secondary's log. Check that it receives NOTIFY and may transfer the zone."
               runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansecondarylagging
       - {alertname: MeridianSecondaryLagging, eval_time: 130m}
+
+  - name: MeridianEdgesFailing
+    interval: 1m
+    input_series:
+      - series: up{job="meridian", instance="e1"}
+        values: 1x49 0x49 1x49
+      - series: meridian_node_edge{job="meridian", instance="e1"}
+        values: 1x49 stale _x49 1x49
+      - series: meridian_node_edge{job="meridian", instance="e2"}
+        values: 1x149
+      - series: meridian_node_leaderless_seconds{job="meridian", instance="e2"}
+        values: 0x49 60x49 0x49
+      - series: meridian_node_behind_seconds{job="meridian", instance="e2"}
+        values: 0x49 60x49 0x49
+      - series: meridian_service_state{job="meridian", instance="e2", service="www.example.com", state="down"}
+        values: 0x49 1x49 0x49
+      - series: meridian_node_edge{job="meridian", instance="e3"}
+        values: 1x149
+      - series: meridian_node_behind_seconds{job="meridian", instance="e3"}
+        values: 0x49 60x49 0x49
+      - series: meridian_node_journal_failed{job="meridian", instance="e3"}
+        values: 0x49 1x49 0x49
+    alert_rule_test:
+      - {alertname: MeridianEdgesFailing, eval_time: 45m}
+      - alertname: MeridianEdgesFailing
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: warning, job: meridian}
+            exp_annotations:
+              summary: "Edges that are down, cut off or behind: 3"
+              description: "Run `meridian cluster status`. Drains wait for an edge that is off until you run `meridian cluster confirm-stopped`."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianedgesfailing
+      - {alertname: MeridianNodeDown, eval_time: 95m}
+      - {alertname: MeridianClusterUnreachable, eval_time: 95m}
+      - {alertname: MeridianNoLeader, eval_time: 95m}
+      - {alertname: MeridianNodeOutOfSync, eval_time: 95m}
+      - {alertname: MeridianStorageFailing, eval_time: 95m}
+      - {alertname: MeridianServiceDown, eval_time: 95m}
+      - {alertname: MeridianEdgesFailing, eval_time: 130m}
+
+  - name: Edges do not hide the loss of all voters
+    interval: 1m
+    input_series:
+      - series: up{job="meridian", instance="ns1"}
+        values: 1x49 0x49 1x49
+      - series: meridian_node_edge{job="meridian", instance="ns1"}
+        values: 0x49 stale _x49 0x49
+      - series: up{job="meridian", instance="e1"}
+        values: 1x149
+      - series: meridian_node_edge{job="meridian", instance="e1"}
+        values: 1x149
+    alert_rule_test:
+      - alertname: MeridianClusterUnreachable
+        eval_time: 95m
+        exp_alerts:
+          - exp_labels: {severity: critical, job: meridian}
+            exp_annotations:
+              summary: "Prometheus cannot scrape any voter"
+              description: "Query the nodes with `dig`. If they answer, check the token and the job name in Prometheus's scrape configuration."
+              runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridianclusterunreachable
