@@ -6,8 +6,11 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: [] # such as [{name: registry}]
 
-# Every pod is a voter. Run three or five in total. Read docs/operate/kubernetes.md before you scale down.
+# Every pod is a voter, unless edge is set. Run three or five voters in total. Read docs/operate/kubernetes.md before you scale down.
 replicas: 3
+# The pods join an existing cluster as edges, which serve DNS but have no vote (docs/operate/edges.md).
+# This needs cluster.peers, cluster.expose and tokenSecret. It does not convert pods that have already joined.
+edge: false
 # The Meridian region that these pods probe from.
 region: ""
 logLevel: info
@@ -15,6 +18,7 @@ logLevel: info
 config: {}
 
 # A Secret whose key "token" is the first admin token, which pods also join with. If unset, the chart generates one.
+# For edges, a token with the role node is enough.
 # Set it when you render without access to the cluster, as Argo CD does, or the token changes with every render.
 tokenSecret: ""
 
@@ -38,9 +42,10 @@ cluster:
   port: 7300
   domain: cluster.local
   # To span Kubernetes clusters: HOST:PORT of every node, in the same order everywhere. The first creates the cluster.
+  # For edges: only the voters, through which they join.
   peers: []
   # This release's nodes, one per replica. Each gets its own Service.
-  # Keys: address (one of peers), and optionally type, annotations, loadBalancerIP, loadBalancerClass, ipFamilyPolicy.
+  # Keys: address (one of peers, except for edges), and optionally type, annotations, loadBalancerIP, loadBalancerClass, ipFamilyPolicy.
   expose: []
 
 storage:

@@ -24,6 +24,7 @@ func TestChartRenders(t *testing.T) {
 		{"examples/single", "region=no", "NetworkPolicy/meridian", 1, 1},
 		{"examples/production", "serviceMonitor.labels.release=x", "ServiceMonitor/meridian", 5, 1},
 		{"examples/three-clusters", "cluster.expose[0].address=eu.example.net:7300", "Service/meridian-0", 1, 0},
+		{"examples/edge", "cluster.expose[0].address=sa.example.net:7300", "Service/meridian-0", 1, 0},
 	} {
 		t.Run(c.values, func(t *testing.T) {
 			args := []string{chartDir, "-f", chartDir + "/" + c.values + ".yaml", "--set", c.set}
@@ -47,6 +48,9 @@ func TestChartRenders(t *testing.T) {
 				cfg, err := node.ParseConfig([]byte(text), name)
 				if err != nil {
 					t.Fatal(err)
+				}
+				if cfg.Edge != (c.values == "examples/edge") {
+					t.Errorf("%s has edge: %t", name, cfg.Edge)
 				}
 				if cfg.Cluster.Bootstrap {
 					founders++
@@ -93,6 +97,11 @@ func TestChartRefusesMistakes(t *testing.T) {
 		"cluster.peers={a:1}":           "one address per replica",
 		"cluster.expose[0].address=a:1": "add it to cluster.peers",
 		"replicas=1,cluster.peers={a:1},cluster.expose[0].address=a:1": "needs tokenSecret",
+
+		"edge=true":                     "list its voters",
+		"edge=true,cluster.peers={a:1}": "one address per replica",
+		"edge=true,cluster.peers={a:1},cluster.expose[0].address=a:1":                                             "remove it from cluster.peers",
+		"edge=true,replicas=1,tokenSecret=t,cluster.peers={a:1},cluster.expose[0].address=b:1,recover=meridian-0": "an edge has no vote",
 	} {
 		out, err := helm(t, "template", "meridian", chartDir, kubeVersion, "--set", set).CombinedOutput()
 		if err == nil || !strings.Contains(string(out), want) {

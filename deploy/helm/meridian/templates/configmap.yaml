@@ -2,9 +2,14 @@
 {{- $name := include "meridian.name" . }}
 {{- $cluster := .Values.cluster }}
 {{- $own := list }}
+{{- if and .Values.edge (not $cluster.peers) }}{{ fail "edges join an existing cluster; list its voters in cluster.peers" }}{{ end }}
 {{- if or $cluster.peers $cluster.expose }}
   {{- range $cluster.expose }}
-    {{- if not (has .address $cluster.peers) }}{{ fail (printf "cluster.expose has %s; add it to cluster.peers" .address) }}{{ end }}
+    {{- if $.Values.edge }}
+      {{- if has .address $cluster.peers }}{{ fail (printf "%s is an edge; remove it from cluster.peers, which lists the voters" .address) }}{{ end }}
+    {{- else if not (has .address $cluster.peers) }}
+      {{- fail (printf "cluster.expose has %s; add it to cluster.peers" .address) }}
+    {{- end }}
     {{- $own = append $own .address }}
   {{- end }}
   {{- if ne (len (uniq $own)) (int .Values.replicas) }}{{ fail "cluster.expose needs one address per replica" }}{{ end }}
@@ -32,6 +37,9 @@ data:
 node: {{ .pod }}
 {{- with .Values.region }}
 region: {{ quote . }}
+{{- end }}
+{{- if .Values.edge }}
+edge: true
 {{- end }}
 dataDir: /var/lib/meridian
 dns:

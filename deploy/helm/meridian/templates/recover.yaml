@@ -1,5 +1,6 @@
 {{- with $pod := .Values.recover }}
 {{- $name := include "meridian.name" $ }}
+{{- if $.Values.edge }}{{ fail "an edge has no vote; set recover in a release of voters" }}{{ end }}
 {{- $ordinal := splitList "-" $pod | last | int }}
 {{- if or (ne $pod (printf "%s-%d" $name $ordinal)) (ge $ordinal (int $.Values.replicas)) }}
 {{- fail (printf "recover must name a pod of this release, such as %s-0" $name) }}
