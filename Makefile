@@ -26,7 +26,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 .PHONY: build run ui docs site packages reproducible geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race test-unprivileged test-replay peers
 .PHONY: fuzz sim sim-clients e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
-.PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills soak harm real-clients brownouts oceans roles
+.PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills bench-edges soak harm real-clients brownouts oceans roles
 
 ##@ Build
 
@@ -269,6 +269,9 @@ bench-age: ## the cost of a start and a write on three nodes, over DAYS of deplo
 bench-drills: ## the recovery time of an outage drill beside that of the real outage, for three monitors; takes two minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchOutageDrills -parallel 3 ./cmd/meridian/test/bench
 
+bench-edges: ## traffic, CPU, probes, failovers and drains of three voters with 0, 4 and 12 edges, or the numbers in MERIDIAN_BENCH_EDGES (as root, with iproute2); takes five minutes
+	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchEdges -timeout 60m ./cmd/meridian/test/bench
+
 SOAK ?= 1h
 soak: ## queries, changes and failovers on three nodes for the time in SOAK, after which their resources must have levelled off (needs nsd)
 	MERIDIAN_SOAK=$(SOAK) $(GO) test -count 1 -v -run TestSoak -timeout 0 ./cmd/meridian/test/bench
@@ -282,7 +285,7 @@ real-clients: $(if $(NPM),web/ui/node_modules/.installed) ## how long curl, Go, 
 brownouts: ## how soon three nodes leave a pool that fails a share of its requests; takes nine minutes
 	MERIDIAN_BENCH=1 $(GO) test -count 1 -v -run TestBenchBrownoutTimes -timeout 20m ./cmd/meridian/test/bench
 
-oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
+oceans: ## failover times, drains on a lossy link and an hour at rest, with nodes and an edge 80 to 280 ms apart (as root, with iproute2); fails on a lost drain, a needless election or a false alarm, and takes over an hour
 	MERIDIAN_OCEANS=$${MERIDIAN_OCEANS:-10} $(GO) test -count 1 -v -run TestOceans -timeout 150m ./cmd/meridian/test/faults
 
 roles: ## how long answers take to follow the primary of a PostgreSQL cluster, over 20 switchovers by Patroni
