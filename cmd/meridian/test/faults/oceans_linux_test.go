@@ -3,10 +3,12 @@ package faults
 import (
 	"fmt"
 	"math/rand/v2"
+	"net"
 	"net/http"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -45,13 +47,16 @@ type oceanCluster struct {
 	*faultCluster
 	wan       *harness.WAN
 	endpoints int
+
+	mu     sync.Mutex
+	probes map[string]int // by source address
 }
 
 // newOceanCluster starts the cluster, with ns1 as its leader. settings go into the cluster section of each node's
 // configuration. Each region has five servers in each of its pools.
 func newOceanCluster(t *testing.T, settings string, pools int, monitor string) *oceanCluster {
 	wan := harness.NewWAN(t)
-	o := &oceanCluster{faultCluster: newFaultClusterOn(t, wan), wan: wan, endpoints: 3 * 5 * pools}
+	o := &oceanCluster{faultCluster: newFaultClusterOn(t, wan), wan: wan, endpoints: 3 * 5 * pools, probes: map[string]int{}}
 	for i := range 3 {
 		how := "bootstrap: true"
 		if i > 0 {
@@ -60,7 +65,7 @@ func newOceanCluster(t *testing.T, settings string, pools int, monitor string) *
 
 		o.addMachine(how + settings)
 		o.Nodes[i].NS.MustRun("ip", "route", "add", "local", fmt.Sprintf("45.33.%d.0/28", 11+i), "dev", "lo")
-		acceptAndClose(t, o.Nodes[i].NS, ":80")
+		o.serveProbes(o.Nodes[i].NS)
 		o.Start(i)
 	}
 
@@ -69,6 +74,35 @@ func newOceanCluster(t *testing.T, settings string, pools int, monitor string) *
 	o.configure(oceanConfig(pools, "web", monitor))
 	wan.SetPaths(usualOceans)
 	return o
+}
+
+// serveProbes accepts and counts the probes of a region's servers until the test ends.
+func (o *oceanCluster) serveProbes(ns *harness.Namespace) {
+	l, err := ns.Listen(":80")
+	o.Must(err)
+	o.T.Cleanup(func() { l.Close() })
+
+	go func() {
+		for {
+			conn, err := l.Accept()
+			if err != nil {
+				return
+			}
+
+			o.mu.Lock()
+			o.probes[conn.RemoteAddr().(*net.TCPAddr).IP.String()]++
+			o.mu.Unlock()
+			conn.Close()
+		}
+	}()
+}
+
+// probesFrom returns how many probes the servers have got from node i.
+func (o *oceanCluster) probesFrom(i int) int {
+	host, _, _ := net.SplitHostPort(o.Nodes[i].ClusterAddr)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.probes[host]
 }
 
 // configure applies a configuration, and waits until all nodes have it and serve every region.
