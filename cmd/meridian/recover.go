@@ -89,14 +89,27 @@ func printRecoveryStatus(out io.Writer, cfg *node.Config, r *node.Recovery) stri
 		fmt.Fprintf(out, "Later changes may be missing: %v.\n", err)
 	}
 
-	var lost []string
+	var lost, lostEdges []string
+	edges := 0
 	for _, m := range r.Others() {
-		if m.Answers {
+		switch {
+		case m.Edge && m.Answers:
+			edges++
+		case m.Edge:
+			lostEdges = append(lostEdges, m.Node)
+		case m.Answers:
 			fmt.Fprintf(out, "%s at %s is reachable and will rejoin automatically.\n", m.Node, m.Cluster)
-			continue
+		default:
+			fmt.Fprintf(out, "%s at %s is unreachable.\n", m.Node, m.Cluster)
+			lost = append(lost, m.Node)
 		}
-		fmt.Fprintf(out, "%s at %s is unreachable.\n", m.Node, m.Cluster)
-		lost = append(lost, m.Node)
+	}
+
+	if edges > 0 {
+		fmt.Fprintf(out, "Edges that are reachable and will rejoin automatically: %d.\n", edges)
+	}
+	if len(lostEdges) > 0 {
+		fmt.Fprintf(out, "Edges that are unreachable: %s. No drain waits for them until they have rejoined.\n", strings.Join(lostEdges, ", "))
 	}
 
 	warning := fmt.Sprintf("This is permanent: %s becomes a single-node cluster.", cfg.Node)

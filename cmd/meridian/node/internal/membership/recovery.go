@@ -68,7 +68,7 @@ func NewRecovery(ctx context.Context, cfg nodeconfig.Config, log *slog.Logger) (
 		return nil, apierr.Errorf(apierr.Invalid, "%s is an agent and has no state to recover a cluster from", cfg.Node)
 	}
 	if cfg.Edge {
-		return nil, apierr.Errorf(apierr.Invalid, `%s is an edge, and recovery would make it the only voter. Recover on a voter if one is left; otherwise remove "edge: true" from node.yaml, and try again`, cfg.Node)
+		return nil, apierr.Errorf(apierr.Invalid, `%s is an edge, and recovery would make it the only voter. Recover on a voter, unless none is left or this edge has newer changes. In that case, remove "edge: true" from node.yaml, and try again`, cfg.Node)
 	}
 	if _, err := os.Stat(r.dir.Path(datadir.RecoveredDir)); err == nil {
 		return nil, apierr.Errorf(apierr.Conflict, "the cluster in the data directory %s is already recovered; start the node (meridian serve)", cfg.DataDir)
@@ -212,6 +212,11 @@ func (r *Recovery) checkNeeded() error {
 		}
 		if m.Led { // its majority may consist of nodes unknown here
 			return apierr.Errorf(apierr.Conflict, "the cluster is still running: %s at %s has a leader. Start this node, or replace it", m.Node, m.Cluster)
+		}
+		if m.Last > r.remains.Last && m.Edge {
+			return apierr.Errorf(apierr.Conflict, `edge %s at %s has newer changes than this node, so recovering here would lose them: `+
+				`remove "edge: true" from its node.yaml and recover the cluster there, then start this node to join it. `+
+				`To give those changes up, stop that edge and try again`, m.Node, m.Cluster)
 		}
 		if m.Last > r.remains.Last {
 			return apierr.Errorf(apierr.Conflict, "node %s at %s has newer changes than this node, so recovering here would lose them: recover the cluster there, then start this node to join it", m.Node, m.Cluster)
