@@ -15,7 +15,8 @@ import (
 // A reporter makes the failover report of an incident.
 type reporter struct {
 	*account
-	nodes      []string  // the names of the cluster's nodes
+	nodes      []string // the names of the cluster's nodes, apart from the edges
+	edges      []string
 	unreported []*period // the effects in which services were down, and that no stored report covers
 	later      *account  // the part of the incident after its stored reports; nil if it has none
 }
@@ -205,12 +206,8 @@ func (a *reporter) failoverReport(
 // addNodes adds each nameserver's part in a wave to a failover, with what the other nodes' test queries saw of its
 // answers. A node that did not make all the removals is listed as unconfirmed.
 func (a *reporter) addNodes(s *policy.State, f *drill.Failover, w *wave, d *policy.Departures) {
-	decided := map[int64]bool{}
-	for _, p := range w.removals {
-		decided[p.Decided] = true
-	}
-
-	for _, node := range sortedSet(slices.AppendSeq(slices.Clone(a.nodes), maps.Keys(w.seenBy))) {
+	decided := w.decisions()
+	for _, node := range sortedSet(slices.AppendSeq(slices.Concat(a.nodes, a.edges), maps.Keys(w.seenBy))) {
 		if m, _ := find.Member(s, node, ""); m.Witness {
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/drill"
@@ -60,6 +61,11 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 		nodes = append(nodes, m.Node)
 	}
 
+	var edges []string
+	for _, m := range find.Edges(s, "") {
+		edges = append(edges, m.Node)
+	}
+
 	within := reportWithin
 	for _, p := range st.recorded {
 		within = max(within, reportWithin+int64(p.TTL)*second)
@@ -77,7 +83,7 @@ func (r *Recorder) reports(d *policy.Departures) (due []policy.EvacuationReport,
 			continue
 		}
 
-		a := &reporter{account: r.account(st, in), nodes: nodes}
+		a := &reporter{account: r.account(st, in), nodes: nodes, edges: edges}
 		v, index, awaited := a.report(s, d)
 		// A report this old may have been written and evicted since, and must not be written again.
 		if v != nil && firstDue(v) <= horizon {

@@ -147,6 +147,15 @@ func (st *story) decidedBy(f *failure) int64 {
 	return max(f.Since+gatherGap, st.electedAfter(f.Since)+confirmationWait)
 }
 
+// decisions returns the set of times at which the wave's removals were decided.
+func (w *wave) decisions() map[int64]bool {
+	decided := map[int64]bool{}
+	for _, p := range w.removals {
+		decided[p.Decided] = true
+	}
+	return decided
+}
+
 // departuresIn returns the departures in d that the wave's failures caused.
 func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Departure) {
 	byTarget := map[string]*failure{}
@@ -154,10 +163,15 @@ func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Depa
 		byTarget[f.target] = f
 	}
 
+	decided := w.decisions()
 	for _, dep := range d.Items {
 		f := byTarget[dep.Endpoint]
 		at := cmp.Or(nanos(dep.DecidedAt), nanos(dep.PublishedAt))
-		if f != nil && isFailover(dep.Cause) && at >= earliest(f.First, f.Since) && at <= min(f.To, st.decidedBy(f)) {
+		if f == nil || !isFailover(dep.Cause) {
+			continue
+		}
+
+		if decided[at] || (at >= earliest(f.First, f.Since) && at <= min(f.To, st.decidedBy(f))) {
 			list = append(list, dep)
 		}
 	}
@@ -165,7 +179,7 @@ func (w *wave) departuresIn(st *story, d *policy.Departures) (list []policy.Depa
 }
 
 // addDepartures adds removals for the nodes that recorded no periods of the wave, from their departures. Nodes of
-// release 0.5.0 record no periods.
+// release 0.5.0 record no periods, and those of edges are not copied.
 func (w *wave) addDepartures(departures []policy.Departure) {
 	recorded := maps.Clone(w.seenBy)
 	for _, dep := range departures {
