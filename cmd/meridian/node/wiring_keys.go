@@ -31,7 +31,7 @@ func (n *Node) connectKeys() {
 	}
 	n.trust.Addrs = func() []string {
 		addrs := slices.Clone(n.cfg.Cluster.Join)
-		for _, m := range append(n.members.OtherVoters(), edge.Any(n.State(), n.id.Get())...) {
+		for _, m := range append(n.members.OtherVoters(), edge.Some(n.State(), n.id.Get(), 1)...) {
 			addrs = append(addrs, m.Cluster)
 		}
 		return addrs

@@ -36,6 +36,7 @@ type Link struct {
 	Served  func() uint64          // returns the log index that the edge answers from
 
 	NeedsVotes    func() bool                     // reports whether the edge cannot rely on the cluster's verdicts
+	VoterMoved    func()                          // is called when a voter says that it has moved writers
 	SetCountdowns func(map[string]units.Duration) // receives the leader's TTL countdowns
 	Failed        func(err error, addr string)    // receives each error, which may say that the edge was removed
 
@@ -78,7 +79,7 @@ func (l *Link) checkIn(ctx context.Context) {
 	members, reached := l.Voters(), l.reached()
 	if len(reached) == 0 {
 		l.noteCountdowns(nil)
-		members = append(members, Any(l.State(), l.Peers.Self())...)
+		members = append(members, Some(l.State(), l.Peers.Self(), 1)...)
 	}
 
 	l.checkIns.Poll(ctx, members, checkInTimeout, func(ctx context.Context, m policy.Member) {
@@ -91,19 +92,36 @@ func (l *Link) checkIn(ctx context.Context) {
 		}
 
 		l.noteReply(m.ID)
+		if news.MovesWriters && !m.Edge {
+			l.VoterMoved()
+		}
 		if req.WantsNews {
 			l.noteNews(news)
 		}
 	})
 }
 
-// Any returns at most one random edge other than self. Calling all of them would cost the square of their number.
-func Any(s *policy.State, self string) []policy.Member {
+// Some returns up to n random edges other than self. Calling all of them would cost the square of their number.
+func Some(s *policy.State, self string, n int) []policy.Member {
 	edges := find.Edges(s, self)
-	if len(edges) == 0 {
-		return nil
-	}
-	return edges[rand.IntN(len(edges)):][:1]
+	rand.Shuffle(len(edges), func(i, j int) { edges[i], edges[j] = edges[j], edges[i] })
+	return edges[:min(n, len(edges))]
+}
+
+// WasConfirmed reports whether one of a few other edges knows that this one was confirmed as stopped after its state.
+func (l *Link) WasConfirmed(ctx context.Context) bool {
+	const asked = 5
+
+	s := l.State()
+	replies := rpc.Broadcast[News](ctx, l.direct(), Some(s, l.Peers.Self(), asked), refreshTimeout, Call, CheckIn{}, nil)
+	return slices.ContainsFunc(replies, func(r rpc.Reply[News]) bool { return r.Value.Confirmed > s.Index })
+}
+
+// direct returns a client that also calls silent members. Without a voter's news, every other edge is silent.
+func (l *Link) direct() *rpc.Client {
+	c := *l.Peers
+	c.Silence = func(string) time.Duration { return 0 }
+	return &c
 }
 
 func (l *Link) noteReply(id string) {

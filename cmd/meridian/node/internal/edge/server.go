@@ -20,6 +20,10 @@ type CheckIn struct {
 
 // News holds what a voter knows, and the log does not tell an edge.
 type News struct {
+	Confirmed    uint64 `json:"confirmed,omitempty"`    // the log index of the caller's stop, if an operator has confirmed one
+	MovesWriters bool   `json:"movesWriters,omitempty"` // it follows a promotion that the leader has missed
+
+	// These are set only on request.
 	Silent     []string                  `json:"silent,omitempty"`     // the sorted IDs of the members that it does not hear
 	Countdowns map[string]units.Duration `json:"countdowns,omitempty"` // by check ID; they lower the TTLs in a range
 }
@@ -30,10 +34,11 @@ const maxCountdowns = 256
 
 // A Server receives the edges' check-ins. Its fields must be set before use.
 type Server struct {
-	State      func() *policy.State
-	Reports    *vantage.ReportTable
-	Countdowns func() map[string]units.Duration
-	NoteServed func(id string, index uint64)
+	State        func() *policy.State
+	Reports      *vantage.ReportTable
+	Countdowns   func() map[string]units.Duration
+	MovesWriters func() bool
+	NoteServed   func(id string, index uint64)
 }
 
 // Serve serves [Call].
@@ -42,6 +47,11 @@ func (srv *Server) Serve(from string, in CheckIn) (news News) {
 	if m := s.Members.Ref(from); m != nil && m.Edge {
 		srv.Reports.NoteContact(from)
 		srv.NoteServed(from, in.Served)
+	}
+
+	news.MovesWriters = srv.MovesWriters()
+	if s.IsStoppedEdge(from) {
+		news.Confirmed = s.Stops.Ref(from).Index
 	}
 	if !in.WantsNews {
 		return news

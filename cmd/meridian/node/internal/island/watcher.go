@@ -28,6 +28,8 @@ type Watcher struct {
 	view      *localView
 	last      *inputs // of the last update; nil until the node has a state
 	countdown countdown
+
+	voterMovedAt time.Time // when a voter last told this edge that it has moved writers
 }
 
 // Deps holds the dependencies of a Watcher.
@@ -129,22 +131,6 @@ func (w *Watcher) update() {
 		w.Log.Warn(e.Text)
 		w.Emit(e)
 	}
-}
-
-// Countdowns returns how soon verdicts may change, by check ID. The caller must not modify the result.
-func (w *Watcher) Countdowns() map[string]units.Duration {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	return w.countdown.remaining
-}
-
-// NeedsVotes reports whether the node is behind, or still departs from the cluster's verdicts or primaries.
-func (w *Watcher) NeedsVotes() bool {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-
-	in, v := w.last, w.view
-	return in != nil && (in.lag.For > 0 || v.island.active(in) || v.writers.isolated(in) || len(v.writers.byPool) > 0)
 }
 
 // Poll starts an exchange of messages with each other voter. An edge does so only while it needs their votes.

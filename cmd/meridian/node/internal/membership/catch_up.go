@@ -282,7 +282,7 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 
 	first := a
 	if m.Config.Edge && !m.Reloaded {
-		first.AwaitStored = edgeStart{voters: m.OtherVoters, look: m.lookAt}.await
+		first.AwaitStored = edgeStart{voters: m.OtherVoters, look: m.lookAt, confirmed: m.WasConfirmed}.await
 	}
 
 	starting, started := context.WithCancel(ctx)

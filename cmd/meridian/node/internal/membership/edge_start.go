@@ -26,7 +26,7 @@ func IsEdge(dir *datadir.Dir, stored *policy.State, setting bool) bool {
 }
 
 // An edge that starts cannot know whether it was confirmed as stopped, and has missed drains or an upgrade. So it serves
-// nothing before it has caught up, unless the voters that serve DNS are gone and cannot answer in its place.
+// nothing before it has caught up, unless the voters that serve DNS are gone, and no other edge knows of a confirmation.
 
 // A presence is what an edge finds at a voter's addresses. Higher values make it wait longer.
 type presence int
@@ -39,18 +39,20 @@ const (
 
 // An edgeStart decides when an edge that cannot catch up serves its stored state.
 type edgeStart struct {
-	voters func() []policy.Member
-	look   func(context.Context, policy.Member) presence
+	voters    func() []policy.Member
+	look      func(context.Context, policy.Member) presence
+	confirmed func(context.Context) bool // reports whether another edge knows that this one was confirmed as stopped
 }
 
-// await returns true once all voters are down, or none has been seen to run for serveAnywayAfter. It returns false if ctx
-// is done first.
+// await returns true once all voters are down, or none has been seen to run for serveAnywayAfter, unless the edge was
+// confirmed as stopped. It returns false if ctx is done first.
 func (e edgeStart) await(ctx context.Context) bool {
 	for seen := time.Now(); timing.Sleep(ctx, serveStoredAfter); {
 		switch found := e.survey(ctx); {
 		case found == voterRunning:
 			seen = time.Now()
-		case found == voterDown, time.Since(seen) >= serveAnywayAfter:
+		case found == voterSilent && time.Since(seen) < serveAnywayAfter:
+		case !e.confirmed(ctx):
 			return ctx.Err() == nil
 		}
 	}
