@@ -25,7 +25,7 @@ NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 :
 
 .PHONY: build run ui docs site packages reproducible geo clean help
 .PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race test-unprivileged test-replay peers
-.PHONY: fuzz sim sim-clients e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
+.PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills bench-edges soak harm real-clients brownouts oceans roles
 
 ##@ Build
@@ -200,6 +200,9 @@ sim: ## 1,000 random schedules of faults over five simulated machines, and 1,000
 sim-clients: ## only the 1,000 schedules against what clients get, and 20 of partial failures
 	MERIDIAN_SIM=$${MERIDIAN_SIM:-1000} $(GO) test -vet off -run TestSimulationOfClients -timeout 120m ./cmd/meridian/node
 	MERIDIAN_SIM=100 $(GO) test -vet off -run TestSimulationOfBrownouts -timeout 120m ./cmd/meridian/node
+
+sim-edges: ## ten schedules against what clients get from five voters and 100 edges, a tenth of them dead, slow or cut off
+	MERIDIAN_SIM=$${MERIDIAN_SIM:-100} MERIDIAN_SIM_EDGES=100 $(GO) test -vet off -count 1 -run TestSimulationOfEdges -timeout 120m ./cmd/meridian/node
 
 e2e: PEERS += $(E2E_PEERS)
 e2e: build peers $(if $(NPM),web/ui/node_modules/.installed) ## the end-to-end tests many times, with percentiles, and all stories of the UI; as root, with knot-resolver and nftables, also failover through real resolvers

@@ -17,11 +17,11 @@ import (
 // checkClaims checks what a random node would tell an operator about windows and outages.
 func (j *simJudge) checkClaims() {
 	v := simPick(j.rand, j.servers...)
-	if j.truth.Load().vanished[v.region] || len(j.history)%2 == 0 {
+	if j.truth.Load().vanished[v.region] || v.stopped || len(j.history)%2 == 0 {
 		return
 	}
 	j.checkWindows(v)
-	if v.led && j.stableFor(0) {
+	if j.followsLeader(v) && j.stableFor(0) {
 		j.checkOutages(v)
 	}
 }

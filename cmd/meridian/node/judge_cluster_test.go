@@ -20,6 +20,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/breakglass"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/drills"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/edge"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/hostnames"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/incidents"
@@ -27,6 +28,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/leader"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
@@ -54,6 +56,7 @@ type simVantage struct {
 	name   string
 	region int
 	agent  bool
+	edge   *simEdge // nil unless it is one
 
 	ctx     context.Context // of its process
 	stop    context.CancelFunc
@@ -94,7 +97,10 @@ func (j *simJudge) state() *policy.State {
 }
 
 func (j *simJudge) connected(from, to *simVantage) bool {
-	return !from.stopped && !to.stopped && (from == to || j.truth.Load().connects(from.region, to.region))
+	if from.stopped || to.stopped {
+		return false
+	}
+	return from == to || (j.truth.Load().connects(from.region, to.region) && !from.edge.isCutFrom(to) && !to.edge.isCutFrom(from))
 }
 
 // commit applies a change to the log.
@@ -137,12 +143,12 @@ func (j *simJudge) replicate() {
 
 func (j *simJudge) hasMajority(v *simVantage) bool {
 	votes := 0
-	for _, other := range j.servers {
+	for _, other := range j.voters {
 		if j.connected(v, other) {
 			votes++
 		}
 	}
-	return 2*votes > len(j.servers)
+	return 2*votes > len(j.voters)
 }
 
 // elect replaces a leader that has lost its majority, and tells each node who leads.
@@ -155,8 +161,8 @@ func (j *simJudge) elect() {
 		j.resign()
 	}
 
-	for _, i := range j.rand.Perm(len(j.servers)) {
-		if v := j.servers[i]; j.leader == nil && time.Since(j.vacant) >= simElection && !v.lagging && j.hasMajority(v) {
+	for _, i := range j.rand.Perm(len(j.voters)) {
+		if v := j.voters[i]; j.leader == nil && time.Since(j.vacant) >= simElection && !v.lagging && j.hasMajority(v) {
 			j.logf("%s leads", v.name)
 			j.lead(v)
 		}
@@ -214,7 +220,8 @@ func (j *simJudge) work(tick int) {
 	for _, from := range j.vantages {
 		r := from.vantage.Prober.Report()
 		r.Vantage = from.name
-		for _, to := range j.servers {
+		r.Roles, r.Failures, r.Lookups = true, true, true // for the edges, which get it encoded
+		for _, to := range j.voters {
 			if !j.connected(from, to) {
 				continue
 			}
@@ -240,6 +247,9 @@ func (j *simJudge) work(tick int) {
 	}
 
 	for _, v := range j.servers {
+		if v.edge != nil && !v.stopped {
+			v.vantage.AddReport(v.vantage.OwnReport(feature.Latest))
+		}
 		if !v.stopped {
 			runSteps(v.ctx, v.steps, tick)
 		}
@@ -248,7 +258,7 @@ func (j *simJudge) work(tick int) {
 
 // handleCall stands in for the cluster port, without the encoding.
 func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name string, in, out any) error {
-	to := j.vantages[slices.IndexFunc(j.vantages, func(v *simVantage) bool { return v.name == alarms.HostOf(addr) })]
+	to := j.byName[alarms.HostOf(addr)]
 	if !j.connected(from, to) {
 		return errSimNetwork
 	}
@@ -259,6 +269,12 @@ func (j *simJudge) handleCall(ctx context.Context, from *simVantage, addr, name 
 		reply = to.freshness.Exchange(from.name, in.(freshness.Progress))
 	case island.Call:
 		reply = to.island.Exchange(from.name, in.(island.Message))
+	case edge.Call:
+		reply = to.checkIns.Serve(from.name, in.(edge.CheckIn))
+	case vantage.CallVotes:
+		reply = to.votes.Serve(from.name, in.(vantage.VotesRequest))
+	case stops.Call:
+		reply = to.stops.Contacts(from.name, struct{}{})
 	case incidents.CallSegments:
 		reply = to.incidents.Segments(from.name, in.(incidents.SegmentsRequest))
 	case "window":
@@ -293,12 +309,22 @@ func (simConnection) Close() error { return nil }
 func (j *simJudge) addVantage(name string, region int, agent bool) {
 	v := &simVantage{name: name, region: region, agent: agent}
 	j.vantages = append(j.vantages, v)
+	if !agent {
+		j.voters = append(j.voters, v)
+	}
+	j.addMember(v)
+}
+
+// addMember records a new member, and starts it.
+func (j *simJudge) addMember(v *simVantage) {
 	_, err := j.commit(change.Change{Actor: "test", Body: change.PutMember{Member: policy.Member{
-		ID: name, Node: name, Cluster: name + ":7300", Region: fmt.Sprint("r", region), Agent: agent, Voter: !agent, Feature: feature.Latest,
+		ID: v.name, Node: v.name, Cluster: v.name + ":7300", Region: fmt.Sprint("r", v.region), Feature: feature.Latest,
+		Agent: v.agent, Edge: v.edge != nil, Voter: !v.agent && v.edge == nil,
 	}}})
 	simCheck(err)
 
-	if !agent {
+	j.byName[v.name] = v
+	if !v.agent {
 		j.servers = append(j.servers, v)
 	}
 	j.startProcess(v, nil)
@@ -307,7 +333,8 @@ func (j *simJudge) addVantage(name string, region int, agent bool) {
 // startProcess creates and starts a member's components. stored is the state on its disk, or nil.
 func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	name, log := v.name, slog.New(slog.DiscardHandler)
-	n := newNode(Config{Node: name, DataDir: filepath.Join(j.dir, name), Cluster: Cluster{Grace: units.Duration(j.grace)}}, Options{Log: log})
+	cfg := Config{Node: name, DataDir: filepath.Join(j.dir, name), Edge: v.edge != nil, Cluster: Cluster{Grace: units.Duration(j.grace)}}
+	n := newNode(cfg, Options{Log: log})
 	v.Node, v.started = n, time.Now()
 	v.ctx, v.stop = context.WithCancel(j.ctx)
 	j.openProber(v)
@@ -331,11 +358,17 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 	simCheck(err)
 	n.publisher, n.started = publish.New(name, n.dns, n.events, log), time.Now()
 	n.recorder = &window.Recorder{Tracker: window.NewTracker(time.Now), Prober: window.NewAnswerProber(name, n.State, n.clock)}
+	if v.edge != nil {
+		n.recorder.Tracker = v.edge.recorder.Tracker // stands in for the file of TTL windows
+	}
 	n.publisher.OnSwap(func(l publish.Swap) { n.recorder.Tracker.Record(l) })
 	n.notifier = notify.New(notify.Config{Node: name, State: n.State, Log: log})
 	n.breakGlass = &breakglass.Controller{Now: time.Now}
 	n.connectCluster()
 	n.connectReporting()
+	if j.edgeCount > 0 {
+		j.connectEdges(v)
+	}
 	v.steps = append(n.steps(), n.incidents.Steps()...)
 	n.confirmer.CatchingUp = func() bool { return false } // simLog replaces Raft
 	n.peers.Call = func(ctx context.Context, addr, name string, in, out any) error {
@@ -379,6 +412,11 @@ func (j *simJudge) openProber(v *simVantage) {
 		cfg.Standbys = func(ctx context.Context) bool { return v.vantage.Prober.AnyReplies(ctx, health.Standbys(v.State())) }
 	}
 
+	probe := j.probe(v.region)
+	if v.edge != nil {
+		cfg, probe = probes.ReferencesConfig{}, j.edgeProbe(v)
+	}
+
 	var err error
 	v.vantage.References, err = probes.NewReferences(cfg)
 	simCheck(err)
@@ -391,10 +429,12 @@ func (j *simJudge) openProber(v *simVantage) {
 		v.vantage.References.SetPeers("", nodes)
 	}
 
+	own := v.vantage
 	v.vantage.Prober, err = probes.New(probes.Config{
 		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.References.Abstaining, Unanswered: v.vantage.References.TryStandbys,
-		Guard: probes.Guard{Allow: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::/32")}},
-		Kinds: map[string]probes.Kind{"tcp": j.probe(v.region), "redis": j.probe(v.region)},
+		Guard:    probes.Guard{Allow: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::/32")}},
+		Kinds:    map[string]probes.Kind{"tcp": probe, "redis": probe},
+		OnSample: func(check string, s policy.Sample, _, _ policy.Opinion) { own.Edge.Record(check, s) },
 	})
 	simCheck(err)
 	j.running.Go(func() { _ = v.vantage.Prober.Run(v.ctx) })

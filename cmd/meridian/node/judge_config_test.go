@@ -28,6 +28,7 @@ type simConfig struct {
 	downWhen   []bool
 	nodes      []int // the region of each
 	agents     []int
+	edgeCount  int
 	references bool // probing.reference names targets outside the regions
 	grace      time.Duration
 	monitors   []*simMonitor

@@ -25,7 +25,7 @@ func (j *simJudge) mayAbstain(t *simTruth, v *simVantage, list *vantage.CheckLis
 	if j.references {
 		return t.vanished[v.region]
 	}
-	if slices.ContainsFunc(j.servers, func(other *simVantage) bool { return other != v && j.connected(v, other) }) {
+	if slices.ContainsFunc(j.voters, func(other *simVantage) bool { return other != v && j.connected(v, other) }) {
 		return false
 	}
 
@@ -279,6 +279,8 @@ func (j *simJudge) checkNodes() {
 		switch {
 		case answers == nil:
 			continue
+		case v.edge != nil && !j.followsLeader(v):
+			kind, d = "reach on an edge that is behind", new(j.edgeExpectation(v))
 		case v.led && j.stableFor(0) && hasLeader == nil:
 			hasLeader = new(j.expectation())
 			d = hasLeader
@@ -294,13 +296,13 @@ func (j *simJudge) checkNodes() {
 			for region := range j.regions {
 				for family, reply := range (*answers)[s][region] {
 					j.checkReply(kind, v.name, d, svc, region, family, reply)
-					if reply.failed && !(svc.writers && j.refuses && !(v.led && j.stableFor(island.LeaderReturnGrace))) {
+					if reply.failed && !(svc.writers && j.refuses && !(j.followsLeader(v) && j.stableFor(island.LeaderReturnGrace))) {
 						j.fault("refusal", "%s answers SERVFAIL for %s", v.name, svc.name)
 					}
 				}
 			}
 
-			if svc.writers && j.stableFor(max(j.grace, island.LeaderReturnGrace)) {
+			if svc.writers && j.stableFor(max(j.grace, island.LeaderReturnGrace)) && (v.edge == nil || j.edgeIsSettled(v)) {
 				j.checkWriters(v, svc, (*answers)[s][0][0])
 			}
 		}
@@ -314,7 +316,7 @@ func (j *simJudge) checkWriters(v *simVantage, svc *simService, reply simReply) 
 	island.AddWriterAlarms(&alarms, v.State(), local.Writers)
 
 	switch right := reply.endpoints == 1<<t.primary.index; {
-	case j.named(t, v.region) && !right:
+	case j.named(t, v.region) && !right && (v.edge == nil || v.led):
 		j.fault("writers", "%s does not give writers %s, which it sees the manager name", v.name, t.primary)
 	case v.led:
 	case j.refuses && !right && !reply.failed:
@@ -329,7 +331,10 @@ func (j *simJudge) checkResolvers() {
 	var d simExpectation
 	t := j.truth.Load()
 	answering := slices.DeleteFunc(slices.Clone(j.servers), func(v *simVantage) bool { return t.vanished[v.region] })
-	if len(answering) > 0 && j.stableFor(j.ttl) && !slices.ContainsFunc(answering, func(v *simVantage) bool { return !v.led }) {
+	unsettled := func(v *simVantage) bool {
+		return !j.followsLeader(v) || (v.edge != nil && time.Since(v.edge.since) <= j.ttl+island.LeaderReturnGrace)
+	}
+	if len(answering) > 0 && j.stableFor(j.ttl) && !slices.ContainsFunc(answering, unsettled) {
 		d = j.expectation()
 	}
 

@@ -77,6 +77,8 @@ type simJudge struct {
 	dir     string
 	running sync.WaitGroup
 
+	eachTick func() // may be nil
+
 	truth            atomic.Pointer[simTruth]
 	changed, rewired time.Time // when anything last changed, and when the network did
 	controls         uint64    // the sum of the controls at the last tick
@@ -84,10 +86,12 @@ type simJudge struct {
 	losses           []health.Loss
 	drains           map[string]uint64 // by the operator: control ID to index
 
-	vantages, servers []*simVantage // all members, and the nodes
-	responder         answer.Responder
-	resolvers         []*simResolver // one in each region, and a public one
-	upstreams         []simUpstream
+	byName          map[string]*simVantage
+	vantages        []*simVantage // the voters and the agents
+	voters, servers []*simVantage // servers adds the edges
+	responder       answer.Responder
+	resolvers       []*simResolver // one in each region, and a public one
+	upstreams       []simUpstream
 
 	history []simMoment
 	held    [simMaxEndpoints]time.Time // until when a resolver may hold each endpoint
@@ -172,6 +176,7 @@ func (j *simJudge) start() {
 	}
 
 	j.truth.Store(truth)
+	j.byName = map[string]*simVantage{}
 	j.changed, j.responder.UDPSize = time.Now(), 1232
 	for _, e := range j.endpoints {
 		j.byID[e.String()] = e
@@ -203,6 +208,10 @@ func (j *simJudge) start() {
 		j.addVantage(fmt.Sprint("agent", i+1), region, true)
 	}
 
+	for i := range j.edgeCount {
+		j.addEdge(fmt.Sprint("edge", i+1), i%j.regions)
+	}
+
 	j.losses = health.Losses(j.state())
 	for region := range j.regions + 1 {
 		j.resolvers = append(j.resolvers, &simResolver{address: simClient(region), subnets: region == j.regions, aliasFirst: j.rand.IntN(2) == 0, rand: j.rand})
@@ -211,7 +220,7 @@ func (j *simJudge) start() {
 	for _, v := range j.servers {
 		v.applied = 1
 		j.upstreams = append(j.upstreams, func(q simQuestion, from netip.Addr) *dns.Msg {
-			if j.truth.Load().vanished[v.region] {
+			if j.truth.Load().vanished[v.region] || v.stopped {
 				return nil
 			}
 			return j.ask(v, q, from, j.rand.Uint64())
@@ -239,6 +248,9 @@ func (j *simJudge) tick() {
 	synctest.Wait()
 	if j.database != nil && !j.byHand {
 		j.manage()
+	}
+	if j.eachTick != nil {
+		j.eachTick()
 	}
 
 	j.work(len(j.history))
