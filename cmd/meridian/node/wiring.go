@@ -82,7 +82,7 @@ func (n *Node) connectCluster() {
 		OnCommit: n.recordCommit, OnRestore: n.recorder.Tracker.NoteRestore, OnRemoved: n.vantage.UpdateProbes,
 		Lead: n.lead, Memory: n.opts.Memory, Admit: n.admission.Admit, Trust: n.trust,
 		Answers: n.dnsReach.Answers, Reloaded: n.opts.Before != nil,
-		WasConfirmed: func(ctx context.Context) bool { return n.link.WasConfirmed(ctx) },
+		AskAround: func(ctx context.Context) { n.link.AskAround(ctx) },
 	})
 
 	n.connectIsland()

@@ -24,7 +24,7 @@ func (n *Node) connectEdges() {
 	n.link = &edge.Link{
 		State: n.State, Peers: n.peers, Reports: n.vantage.Reports, Voters: n.members.OtherVoters, Leader: n.leaders.LeaderID,
 		Served: n.stops.Served, NeedsVotes: n.island.NeedsVotes, SetCountdowns: n.publisher.SetCountdowns,
-		VoterMoved: n.island.NoteVoterMoved, Failed: n.members.CheckRemoved,
+		VoterMoved: n.island.NoteVoterMoved, Withhold: n.stranded.SetConfirmed, Failed: n.members.CheckRemoved,
 	}
 	n.vantage.CutOff = func() bool { return n.freshness.Lag().For >= n.island.Grace && n.link.Alone() }
 }

@@ -38,6 +38,7 @@ type Link struct {
 	NeedsVotes    func() bool                     // reports whether the edge cannot rely on the cluster's verdicts
 	VoterMoved    func()                          // is called when a voter says that it has moved writers
 	SetCountdowns func(map[string]units.Duration) // receives the leader's TTL countdowns
+	Withhold      func(bool)                      // stops or resumes answering
 	Failed        func(err error, addr string)    // receives each error, which may say that the edge was removed
 
 	checkIns, votes rpc.Poller
@@ -48,11 +49,16 @@ type Link struct {
 	mu         sync.Mutex
 	replied    map[string]time.Time // by voter
 	countdowns map[string]units.Duration
+	confirmed  uint64 // the highest News.Confirmed
 }
 
 // Steps returns the edge's periodic calls.
 func (l *Link) Steps() []timing.Step {
-	return []timing.Step{{Interval: interval, Do: l.checkIn}, {Interval: interval, Do: l.pollVotes}}
+	return []timing.Step{
+		{Interval: interval, Do: l.checkIn},
+		{Interval: interval, Do: l.pollVotes},
+		{Interval: resumeInterval, Do: func(context.Context) { l.noteConfirmed(0) }},
+	}
 }
 
 // reached returns the voters that have just replied. The leader comes first.
@@ -92,6 +98,7 @@ func (l *Link) checkIn(ctx context.Context) {
 		}
 
 		l.noteReply(m.ID)
+		l.noteConfirmed(news.Confirmed)
 		if news.MovesWriters && !m.Edge {
 			l.VoterMoved()
 		}
@@ -106,22 +113,6 @@ func Some(s *policy.State, self string, n int) []policy.Member {
 	edges := find.Edges(s, self)
 	rand.Shuffle(len(edges), func(i, j int) { edges[i], edges[j] = edges[j], edges[i] })
 	return edges[:min(n, len(edges))]
-}
-
-// WasConfirmed reports whether one of a few other edges knows that this one was confirmed as stopped after its state.
-func (l *Link) WasConfirmed(ctx context.Context) bool {
-	const asked = 5
-
-	s := l.State()
-	replies := rpc.Broadcast[News](ctx, l.direct(), Some(s, l.Peers.Self(), asked), refreshTimeout, Call, CheckIn{}, nil)
-	return slices.ContainsFunc(replies, func(r rpc.Reply[News]) bool { return r.Value.Confirmed > s.Index })
-}
-
-// direct returns a client that also calls silent members. Without a voter's news, every other edge is silent.
-func (l *Link) direct() *rpc.Client {
-	c := *l.Peers
-	c.Silence = func(string) time.Duration { return 0 }
-	return &c
 }
 
 func (l *Link) noteReply(id string) {

@@ -20,7 +20,7 @@ type CheckIn struct {
 
 // News holds what a voter knows, and the log does not tell an edge.
 type News struct {
-	Confirmed    uint64 `json:"confirmed,omitempty"`    // the log index of the caller's stop, if an operator has confirmed one
+	Confirmed    uint64 `json:"confirmed,omitempty"`    // its log index, if there the caller is confirmed as stopped
 	MovesWriters bool   `json:"movesWriters,omitempty"` // it follows a promotion that the leader has missed
 
 	// These are set only on request.
@@ -51,7 +51,7 @@ func (srv *Server) Serve(from string, in CheckIn) (news News) {
 
 	news.MovesWriters = srv.MovesWriters()
 	if s.IsStoppedEdge(from) {
-		news.Confirmed = s.Stops.Ref(from).Index
+		news.Confirmed = s.Index
 	}
 	if !in.WantsNews {
 		return news

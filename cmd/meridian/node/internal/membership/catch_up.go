@@ -46,12 +46,15 @@ type CatchUp struct {
 	// AwaitStored, if set, replaces the usual limits. It returns true once the stored state may be served, or false when
 	// ctx is done.
 	AwaitStored func(ctx context.Context) bool
+	// NeedsLeader ignores the peers that have no leader, which may be as far behind as this node.
+	NeedsLeader bool
 }
 
 // Progress is another node's position in the log.
 type Progress struct {
 	At       policy.Position
 	AheadFor time.Duration // how long it has been ahead of the asking node; 0 if it is not
+	Led      bool          // it has a leader; earlier releases do not say
 }
 
 // catchUpAttempt is the state of one call of CatchUp.Run.
@@ -198,7 +201,7 @@ func (c *CatchUp) furthestPeer(ctx context.Context, empty bool) (newest Progress
 
 	for range addrs {
 		t := <-answers
-		if t.err != nil {
+		if t.err != nil || (c.NeedsLeader && !t.Led) {
 			continue
 		}
 
@@ -282,7 +285,8 @@ func (m *Manager) RunCatchUp(ctx context.Context) error {
 
 	first := a
 	if m.Config.Edge && !m.Reloaded {
-		first.AwaitStored = edgeStart{voters: m.OtherVoters, look: m.lookAt, confirmed: m.WasConfirmed}.await
+		first.AwaitStored = edgeStart{voters: m.OtherVoters, look: m.lookAt, askAround: m.AskAround}.await
+		first.NeedsLeader = true
 	}
 
 	starting, started := context.WithCancel(ctx)
@@ -356,6 +360,7 @@ func (m *Manager) fetchProgress(ctx context.Context, addr string) (p Progress, e
 
 	local := m.State().Position()
 	p.At = policy.Position{Epoch: reply.Published.Epoch, Index: reply.Applied}
+	p.Led = reply.Leader != ""
 	if p.At.Epoch == 0 { // it has not published yet, so it reports no epoch
 		p.At.Epoch = local.Epoch
 	}

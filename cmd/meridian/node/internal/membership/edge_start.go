@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
@@ -26,63 +27,75 @@ func IsEdge(dir *datadir.Dir, stored *policy.State, setting bool) bool {
 }
 
 // An edge that starts cannot know whether it was confirmed as stopped, and has missed drains or an upgrade. So it serves
-// nothing before it has caught up, unless the voters that serve DNS are gone, and no other edge knows of a confirmation.
+// nothing before it has caught up with a voter that has a leader, unless it finds no such voter.
 
 // A presence is what an edge finds at a voter's addresses. Higher values make it wait longer.
 type presence int
 
 const (
 	voterDown    presence = iota // its machine refuses connections
-	voterSilent                  // nothing comes back, which may be the fault of the edge's link
-	voterRunning                 // it replies on its cluster port or to a DNS query
+	voterSilent                  // it has no leader, or nothing comes back, which may be the fault of the site's link
+	voterRunning                 // it has a leader, or replies only to DNS queries
 )
 
 // An edgeStart decides when an edge that cannot catch up serves its stored state.
 type edgeStart struct {
 	voters    func() []policy.Member
 	look      func(context.Context, policy.Member) presence
-	confirmed func(context.Context) bool // reports whether another edge knows that this one was confirmed as stopped
+	askAround func(context.Context)
 }
 
-// await returns true once all voters are down, or none has been seen to run for serveAnywayAfter, unless the edge was
-// confirmed as stopped. It returns false if ctx is done first.
+// await returns true once all voters are down, or none has been seen to run for serveAnywayAfter. It returns false if ctx
+// is done first.
 func (e edgeStart) await(ctx context.Context) bool {
 	for seen := time.Now(); timing.Sleep(ctx, serveStoredAfter); {
 		switch found := e.survey(ctx); {
 		case found == voterRunning:
 			seen = time.Now()
-		case found == voterSilent && time.Since(seen) < serveAnywayAfter:
-		case !e.confirmed(ctx):
+		case found == voterDown, time.Since(seen) >= serveAnywayAfter:
+			e.askAround(ctx)
 			return ctx.Err() == nil
 		}
 	}
 	return false
 }
 
-// survey returns the highest presence among the voters that serve DNS.
+// survey returns the highest presence among the voters.
 func (e edgeStart) survey(ctx context.Context) (highest presence) {
-	results := make(chan presence)
-	asked := 0
-	for _, m := range e.voters() {
-		if m.ServesDNS() {
-			asked++
-			go func() { results <- e.look(ctx, m) }()
-		}
+	voters, results := e.voters(), make(chan presence)
+	for _, m := range voters {
+		go func() { results <- e.look(ctx, m) }()
 	}
 
-	for range asked {
+	for range voters {
 		highest = max(highest, <-results)
 	}
 	return highest
 }
 
-// lookAt returns the presence of a voter.
-func (m *Manager) lookAt(ctx context.Context, voter policy.Member) presence {
-	call, cancel := context.WithTimeout(ctx, holderTimeout)
+var errLeaderless = errors.New("that node has no leader")
+
+// checkLed returns an error unless the node at addr replies, and has a leader.
+func (m *Manager) checkLed(ctx context.Context, addr string) error {
+	ctx, cancel := context.WithTimeout(ctx, holderTimeout)
 	defer cancel()
 
-	switch _, err := m.processAt(call, voter.Cluster); {
-	case err == nil, m.Answers(ctx, voter):
+	var reply rpc.StatusReply
+	if err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply); err != nil {
+		return err
+	}
+	if reply.Leader == "" {
+		return errLeaderless
+	}
+	return nil
+}
+
+// lookAt returns the presence of a voter.
+func (m *Manager) lookAt(ctx context.Context, voter policy.Member) presence {
+	switch err := m.checkLed(ctx, voter.Cluster); {
+	case err == errLeaderless:
+		return voterSilent
+	case err == nil, voter.ServesDNS() && m.Answers(ctx, voter):
 		return voterRunning
 	case errors.Is(err, syscall.ECONNREFUSED):
 		return voterDown

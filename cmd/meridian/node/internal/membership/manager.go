@@ -86,8 +86,8 @@ type Deps struct {
 	CheckStopped func(ctx context.Context, m policy.Member, joining ...policy.Member) error
 	// Answers reports whether another node answers a DNS query.
 	Answers func(context.Context, policy.Member) bool
-	// WasConfirmed reports whether another edge knows that this one was confirmed as stopped. Only edges call it.
-	WasConfirmed func(context.Context) bool
+	// AskAround lets an edge learn whether it was confirmed as stopped, in which case it withholds its answers.
+	AskAround func(context.Context)
 
 	OnState   func(*policy.State)                     // receives the store's visible state whenever that may have changed
 	OnCommit  func(*policy.State)                     // receives the state after every commit

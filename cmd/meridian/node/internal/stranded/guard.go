@@ -57,6 +57,7 @@ type Guard struct {
 	leader      string              // the label of the leader that other nodes follow
 	withholding bool
 	waking      bool
+	confirmed   bool
 }
 
 // A sighting is what this node last learned about another.
@@ -130,7 +131,7 @@ func (g *Guard) survey(s *policy.State, committed uint64) (found survey) {
 		}
 
 		found.leader = max(found.leader, v.Leader)
-		// An edge that has missed only verdicts follows the votes, and so needs nobody to answer in its place.
+		// An edge that has missed no operator's change follows the votes, and needs nobody to answer in its place.
 		if m.Voter && v.Applied > committed && (!self.Edge || v.Revision > s.Revision) {
 			ahead++
 		}
@@ -210,7 +211,7 @@ func (g *Guard) conclude(leader string, withhold bool) {
 	}
 
 	g.withholding = withhold
-	g.Withhold(g.withholding || g.waking)
+	g.Withhold(g.withholding || g.waking || g.confirmed)
 	if withhold {
 		g.Log.Warn("this node withholds its DNS answers, because it receives none of the changes that other nodes serve; check that its cluster port accepts connections")
 	} else {
@@ -224,7 +225,16 @@ func (g *Guard) SetWaking(waking bool) {
 	defer g.mu.Unlock()
 
 	g.waking = waking
-	g.Withhold(g.withholding || g.waking)
+	g.Withhold(g.withholding || g.waking || g.confirmed)
+}
+
+// SetConfirmed withholds the answers of an edge that was confirmed as stopped, or ends that reason to withhold them.
+func (g *Guard) SetConfirmed(confirmed bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.confirmed = confirmed
+	g.Withhold(g.withholding || g.waking || g.confirmed)
 }
 
 // Withholding reports whether the node gives no answers because it misses changes.

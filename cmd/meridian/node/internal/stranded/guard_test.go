@@ -143,3 +143,21 @@ func TestWithholdsAfterGrace(t *testing.T) {
 		}
 	})
 }
+
+func TestEdgeWithholdsOnlyForAMissedChange(t *testing.T) {
+	for _, missed := range []uint64{0, 1} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSituation(t)
+			self, _ := s.state.Members.Get("ns1")
+			self.Voter, self.Edge = false, true
+			s.state.Members.Set("ns1", self)
+			for _, other := range s.others {
+				other.Revision = s.state.Revision + missed
+			}
+
+			if muted := s.run(t, 3*graceSteps); muted != (missed > 0) {
+				t.Errorf("an edge that has missed verdicts and %d changes withholds its answers: %v", missed, muted)
+			}
+		})
+	}
+}
