@@ -367,3 +367,26 @@ func TestBypassIsAWarningAboutAService(t *testing.T) {
 		t.Errorf("got %+v, want a warning about a service, and its resolution", got)
 	}
 }
+
+func TestLostEdgesAreOneWarning(t *testing.T) {
+	n := newTestCluster(t, 1, webhookTo(newFakeReceiver(t))).addNotifier()
+	lost := func(edges ...string) Problems {
+		return Problems{Alarms: []policy.Alarm{{Code: edgesLost, Severity: policy.SeverityWarning, Text: strings.Join(edges, ", "), Members: edges}}}
+	}
+
+	for _, step := range []struct {
+		second  int64
+		found   Problems
+		notices int
+	}{
+		{1, lost("e1", "e2"), 0}, {31, lost("e1", "e2"), 1},
+		{40, lost("e1", "e2", "e3"), 1}, {50, lost("e1", "e2"), 1}, // a restart
+		{60, lost("e1", "e2", "e4"), 1}, {90, lost("e1", "e2", "e4"), 2},
+	} {
+		n.ObserveProblems(step.found, time.Unix(step.second, 0))
+		got := noticesOf(n, "alarm/"+edgesLost)
+		if len(got) != step.notices || slices.ContainsFunc(got, func(v notification.Notice) bool { return v.Severity != notification.Warning }) {
+			t.Fatalf("at %d s, want %d warnings, got %+v", step.second, step.notices, got)
+		}
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -55,7 +56,7 @@ func addLostEdges(c *policy.ClusterStatus, silent map[string]bool, edges int) {
 		case !m.Edge:
 		case !m.Reachable:
 			unreachable = append(unreachable, m.Node)
-			unconfirmed = unconfirmed || m.Stopped == ""
+			unconfirmed = unconfirmed || (m.Stopped == "" && time.Duration(m.LastHeard) > rpc.SilentAfter)
 		case silent[m.Node]:
 			deaf = append(deaf, m.Node)
 		}

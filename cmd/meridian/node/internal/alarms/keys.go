@@ -3,7 +3,6 @@ package alarms
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -24,14 +23,14 @@ func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
 	r := s.Cluster.Rekey
 	if !r.Running() {
 		if len(pending) > 0 {
-			a.RaiseWarning("rekey-missed", "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", strings.Join(pending, ", "), pending[0])
+			a.RaiseWarning("rekey-missed", "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", listSome(pending), pending[0])
 		}
 		return
 	}
 
 	step := fmt.Sprintf("is in the step %q", r.Step)
 	if len(pending) > 0 {
-		step += ", waiting for " + strings.Join(pending, ", ")
+		step += ", waiting for " + listSome(pending)
 	}
 
 	if time.Duration(clock-r.StartedAt) > slowRekey {

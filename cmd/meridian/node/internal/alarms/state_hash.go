@@ -14,6 +14,7 @@ import (
 type MemberHash struct {
 	node  string
 	voter bool
+	edge  bool
 	index uint64
 	hash  string // empty if the member did not report one
 	build string
@@ -23,9 +24,9 @@ type MemberHash struct {
 // state.
 func MemberHashOf(m policy.Member, results rpc.StatusReply) MemberHash {
 	if h := results.Sum; h != nil {
-		return MemberHash{m.Node, m.Voter, h.At.Index, h.Hash, h.Build}
+		return MemberHash{m.Node, m.Voter, m.Edge, h.At.Index, h.Hash, h.Build}
 	}
-	return MemberHash{m.Node, m.Voter, results.Applied, results.Hash, ""}
+	return MemberHash{m.Node, m.Voter, m.Edge, results.Applied, results.Hash, ""}
 }
 
 // AddHashMismatches raises an alarm if nodes have different state hashes at the same index, and names those in the
@@ -58,6 +59,7 @@ func AddHashMismatches(all []MemberHash, a *policy.Alarms) {
 func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a *policy.Alarms) {
 	var groups, diverged []string
 	hasMajority, builds := false, map[string]bool{}
+	raise := a.RaiseWarning // unless more than edges are wrong
 	for _, group := range byHash {
 		var nodes []string
 		votes := 0
@@ -74,6 +76,9 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 			hasMajority = true
 		} else {
 			diverged = append(diverged, nodes...)
+			if slices.ContainsFunc(group, func(s MemberHash) bool { return !s.edge }) {
+				raise = a.RaiseCritical
+			}
 		}
 	}
 
@@ -84,7 +89,7 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 	case len(builds) > 1:
 		a.RaiseWarning("state-diverged", "%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
 	case hasMajority:
-		a.RaiseCritical("state-diverged", "%s", text+"wrong: "+strings.Join(diverged, ", ")+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+		raise("state-diverged", "%s", text+"wrong: "+listSome(diverged)+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
 	default:
 		a.RaiseCritical("state-diverged", "%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
 	}

@@ -9,7 +9,10 @@ import (
 
 // The alarm names the diverged nodes, and never those in the majority.
 func TestHashMismatchAlarms(t *testing.T) {
-	view := func(node, hash string, index uint64) MemberHash { return MemberHash{node, true, index, hash, "x"} }
+	view := func(node, hash string, index uint64) MemberHash {
+		return MemberHash{node: node, voter: true, index: index, hash: hash, build: "x"}
+	}
+	edge := MemberHash{node: "e1", edge: true, index: 42, hash: "b", build: "x"}
 	gone := view("ns9", "", 0)
 	agent := MemberHash{node: "a1"}
 	older := view("ns3", "b", 42)
@@ -21,6 +24,7 @@ func TestHashMismatchAlarms(t *testing.T) {
 		critical bool
 	}{
 		"two against one":      {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 42), view("ns3", "a", 42), agent, agent, agent}, "ns1, ns3 versus ns2; wrong: ns2.", true},
+		"an edge is wrong":     {[]MemberHash{view("ns1", "a", 42), edge}, "wrong: e1.", false},
 		"one against one":      {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 42)}, "no state has a majority", true},
 		"one is away":          {[]MemberHash{view("ns1", "a", 42), view("ns2", "b", 42), gone}, "no state has a majority", true},
 		"two of five":          {[]MemberHash{view("ns1", "a", 42), view("ns2", "a", 42), view("ns3", "b", 42), gone, gone}, "no state has a majority", true},

@@ -85,12 +85,15 @@ func (c *Checker) Answers(ctx context.Context, m policy.Member) bool {
 // Excuse records that the node with an ID withholds its answers. It must say so again within a few seconds.
 func (c *Checker) Excuse(id string) { c.excused.Store(id, time.Now()) }
 
+// IsExcused reports whether the node with an ID has just said that it withholds its answers.
+func (c *Checker) IsExcused(id string) bool {
+	at, ok := c.excused.Load(id)
+	return ok && time.Since(at.(time.Time)) < checkInterval
+}
+
 // shouldAnswer reports whether a node serves DNS, and is not silent on purpose.
 func (c *Checker) shouldAnswer(s *policy.State, m policy.Member) bool {
-	if at, ok := c.excused.Load(m.ID); ok && time.Since(at.(time.Time)) < checkInterval {
-		return false
-	}
-	return dnsaddr.Of(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now())
+	return !c.IsExcused(m.ID) && dnsaddr.Of(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now())
 }
 
 // checkAll queries each node that should be answering. One that sends no reports has an alarm of its own.

@@ -193,10 +193,11 @@ func leaderOfOthers(s *policy.State, self string, replies []rpc.Reply[rpc.Status
 	return ""
 }
 
-// withholding returns the labels of the nodes that give no DNS answers on purpose.
-func withholding(replies []rpc.Reply[rpc.StatusReply]) (labels []string) {
+// withholding returns the labels of the nodes that give no DNS answers on purpose. Such a node may be able to call
+// this one, but not to be called.
+func (svc *Service) withholding(replies []rpc.Reply[rpc.StatusReply]) (labels []string) {
 	for _, r := range replies {
-		if r.Value.Withholding {
+		if r.Value.Withholding || svc.DNSReach.IsExcused(r.ID) {
 			labels = append(labels, r.Node)
 		}
 	}
@@ -241,7 +242,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	alarms.AddHashMismatches(hashes, &c.Amiss)
 	var dns policy.Alarms
 	svc.DNSReach.AddAlarms(found.replies, &dns)
-	alarms.AddNameserverAlarms(c, dns.Coded, withholding(found.replies), time.Now())
+	alarms.AddNameserverAlarms(c, dns.Coded, svc.withholding(found.replies), time.Now())
 	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
 	alarms.AddRekey(s, svc.Clock.Now(), &c.Amiss)
