@@ -37,7 +37,7 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 	}
 
 	s, err := raftstore.ReplayLog(dir.Path(RaftDir), j.Initial, reached, log)
-	j.Complete = err == nil || len(find.Voters(s, "")) == 1
+	j.Complete = err == nil || isOnlyVoter(dir, s)
 	switch {
 	case err == nil:
 		log.Warn("the journal is damaged; recovering from Raft's files", "index", s.Index)
@@ -56,6 +56,13 @@ func OpenJournal(dir *Dir, log *slog.Logger) (j *Journal, err error) {
 	return j, nil
 }
 
+// isOnlyVoter reports whether s has one voter, and the node with a data directory is not one of its edges.
+func isOnlyVoter(dir *Dir, s *policy.State) bool {
+	id, _ := dir.Read(ServerIDFile) // a node without an ID has no record
+	self, _ := s.Members.Get(string(id))
+	return len(find.Voters(s, "")) == 1 && !self.Edge
+}
+
 // recoverEmptied handles a journal whose newest file is missing or empty. Raft's files show whether there were later
 // entries, but not whether those were committed, unless this is the only node.
 func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
@@ -64,7 +71,7 @@ func (j *Journal) recoverEmptied(dir *Dir, log *slog.Logger) {
 		return
 	}
 
-	j.Complete = len(find.Voters(s, "")) == 1
+	j.Complete = isOnlyVoter(dir, s)
 	if j.Complete {
 		log.Warn("the newest journal file was missing or empty; recovering from Raft's files", "index", s.Index)
 		j.Initial = s
