@@ -21,9 +21,10 @@ func (s *Store) isEdge(id string) bool {
 }
 
 // idlePause returns the time between the leader's messages to a server while there is no news, or 0 for Raft's own pace.
+// It does not grow with this node's timeouts, because the edge may have shorter ones.
 func (s *Store) idlePause(id raft.ServerID) time.Duration {
 	if s.isEdge(string(id)) {
-		return s.cfg.HeartbeatTimeout
+		return min(s.cfg.HeartbeatTimeout, time.Second)
 	}
 	return 0
 }

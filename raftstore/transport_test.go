@@ -78,6 +78,7 @@ func newFakeFollower(t *testing.T, accepts bool) (*memoryStreamLayer, *transport
 	leader := &transport{
 		NetworkTransport: raft.NewNetworkTransportWithConfig(config(leaderStreamLayer{newMemoryStreamLayer(), w})),
 		ended:            make(chan struct{}), replicatesTo: func(raft.ServerID) bool { return true }, heartbeats: map[raft.ServerID]*signal{},
+		idlePause: func(raft.ServerID) time.Duration { return 0 },
 	}
 	t.Cleanup(func() { _ = errors.Join(leader.Close(), follower.Close()) })
 	return w, leader
