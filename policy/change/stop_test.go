@@ -51,3 +51,24 @@ func TestLifeOfAStop(t *testing.T) {
 	cl.accept(DeleteMember{"m1"})
 	mustEqual(t, "stops after the removal", cl.s.Stops.Len(), 0)
 }
+
+func TestConfirmedEdgeHoldsBackNoUpgrade(t *testing.T) {
+	for _, edge := range []bool{true, false} {
+		cl := startCluster(t).withLevel(feature.Latest - 1)
+		self, _ := cl.s.Members.Get("m1")
+		self.Feature = feature.Latest
+		cl.s.Members.Set("m1", self)
+		cl.s.Members.Set("old", policy.Member{ID: "old", Node: "old", Edge: edge, Feature: feature.Latest - 1})
+		cl.reject(apierr.Conflict, "upgrade it", RaiseFeature{Level: feature.Latest})
+
+		cl.s.Stops.Set("old", policy.Stop{Node: "old", Confirmed: new(policy.StopConfirmation)})
+		level, _ := cl.s.SupportedFeatureLevel()
+		mustEqual(t, "the cluster supports the level", level == feature.Latest, edge)
+
+		if edge {
+			cl.accept(RaiseFeature{Level: feature.Latest})
+		} else {
+			cl.reject(apierr.Conflict, "upgrade it", RaiseFeature{Level: feature.Latest})
+		}
+	}
+}

@@ -169,3 +169,24 @@ func TestBroadcastToSelfWithoutLocalAnswer(t *testing.T) {
 		t.Errorf("reply = %+v, want an error", r)
 	}
 }
+
+func TestWritesDoNotWaitForSlowEdges(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := &Client{
+			Self: func() string { return "m1" }, Silence: func(string) time.Duration { return 0 },
+			Call: func(context.Context, string, string, any, any) error {
+				time.Sleep(2 * WriteWait) // in virtual time
+				return nil
+			},
+		}
+
+		members := []policy.Member{{ID: "voter"}, {ID: "edge", Edge: true}}
+		got := Broadcast[int](t.Context(), c.WaitingForEdges(WriteWait), members, ConfirmTimeout, "settle", nil, nil)
+		if got[0].Err != nil || got[1].Err != ErrSlow {
+			t.Errorf("errors = %v and %v, want none for the voter and ErrSlow for the edge", got[0].Err, got[1].Err)
+		}
+		if got := Broadcast[int](t.Context(), c, members, ConfirmTimeout, "settle", nil, nil); got[1].Err != nil {
+			t.Errorf("an ordinary broadcast gives up on the edge: %v", got[1].Err)
+		}
+	})
+}
