@@ -7,8 +7,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
+	"syscall"
 	"testing"
 	"time"
 
@@ -166,6 +168,19 @@ func (l *edgeLab) resetHealth() {
 	l.Must(l.CallAPI(0, http.MethodPut, "/config", "application/yaml", []byte(doc), nil))
 	l.awaitZone(l.Nodes)
 	awaitSlowly(l.T, 2*time.Minute, "every endpoint is up", func() error { return l.CheckEndpointsUp(labServers) })
+}
+
+// lowerPriority leaves the given nodes only the CPU time that no others want.
+func (l *edgeLab) lowerPriority(nodes []*harness.Process) {
+	for _, p := range nodes {
+		threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.Cmd.Process.Pid))
+		l.Must(err)
+
+		for _, thread := range threads {
+			id, _ := strconv.Atoi(thread.Name())
+			_ = syscall.Setpriority(syscall.PRIO_PROCESS, id, 19) // the thread may have ended
+		}
+	}
 }
 
 // term returns the first node's Raft term.

@@ -53,19 +53,9 @@ func TestBenchEdges(t *testing.T) {
 				return
 			}
 
-			l.resetHealth()
-			live, lost := l.Nodes[:len(l.Nodes)-(edges+2)/3], l.Nodes[len(l.Nodes)-(edges+2)/3:]
-			l.Must(lost[0].Cmd.Process.Signal(syscall.SIGSTOP))
-			for _, p := range lost[1:] {
-				p.Kill()
-			}
-			times += l.measureChanges(runs, live).row(fmt.Sprintf("%d, of which %d killed and 1 paused", edges, len(lost)-1), baseTimes)
-
-			l.Must(lost[0].Cmd.Process.Signal(syscall.SIGCONT))
-			for k := range lost[1:] {
-				l.Start(len(live) + 1 + k)
-			}
-			l.resetHealth()
+			lost := (edges + 2) / 3
+			times += l.measureWithLost(runs, lost).row(fmt.Sprintf("%d, of which %d killed and 1 paused", edges, lost-1), baseTimes)
+			times += l.measureOneEdge(runs).row(fmt.Sprintf("%d, timed at the voters and one edge", edges), baseTimes)
 			l.measureCutOff()
 		})
 	}
@@ -175,8 +165,37 @@ func (l *edgeLab) measureChanges(runs int, nodes []*harness.Process) (c changeTi
 	return c
 }
 
+// measureWithLost times changes at the live nodes, after pausing one edge and killing others. It brings them back.
+func (l *edgeLab) measureWithLost(runs, lost int) changeTimes {
+	l.resetHealth()
+
+	live := len(l.Nodes) - lost
+	paused := l.Nodes[live].Cmd.Process
+	l.Must(paused.Signal(syscall.SIGSTOP))
+	for _, p := range l.Nodes[live+1:] {
+		p.Kill()
+	}
+
+	took := l.measureChanges(runs, l.Nodes[:live])
+
+	l.Must(paused.Signal(syscall.SIGCONT))
+	for i := live + 1; i < len(l.Nodes); i++ {
+		l.Start(i)
+	}
+	return took
+}
+
+// measureOneEdge times changes at the voters and the first edge, which get the CPU before the other edges. That is closer
+// to nodes on separate machines. The write still waits for all edges.
+func (l *edgeLab) measureOneEdge(runs int) changeTimes {
+	l.resetHealth()
+	l.lowerPriority(l.Nodes[labVoters+1:])
+	return l.measureChanges(runs, l.Nodes[:labVoters+1])
+}
+
 // measureCutOff kills the voters, and logs the probes that the edges then send, and the time of a failover.
 func (l *edgeLab) measureCutOff() {
+	l.resetHealth()
 	for _, p := range l.Nodes[:labVoters] {
 		p.Kill()
 	}
