@@ -63,13 +63,14 @@ func TestBenchEdges(t *testing.T) {
 	t.Logf("\n%s\n\n%s", costs, times)
 }
 
-// edgeCounts returns the numbers of edges to measure, beginning with 0.
+// edgeCounts returns the numbers of edges to measure, beginning with 0. All connections to a node of an edgeLab come from
+// one address, and some 60 edges reach the cluster port's limit for that.
 func edgeCounts(t *testing.T) []int {
 	counts := []int{0}
 	for text := range strings.SplitSeq(cmp.Or(os.Getenv("MERIDIAN_BENCH_EDGES"), "4,12"), ",") {
 		n, err := strconv.Atoi(text)
-		if err != nil || n < 1 || n > 250 {
-			t.Fatalf("MERIDIAN_BENCH_EDGES has %q, want numbers from 1 to 250", text)
+		if err != nil || n < 1 || n > 50 {
+			t.Fatalf("MERIDIAN_BENCH_EDGES has %q, want numbers from 1 to 50", text)
 		}
 		counts = append(counts, n)
 	}
