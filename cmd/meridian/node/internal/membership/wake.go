@@ -22,6 +22,8 @@ type WakeGuard struct {
 	FetchApplied func(ctx context.Context, addr string) (uint64, error) // returns the index of another node's state
 	Published    func() uint64                                          // returns the index that this node serves
 	Withhold     func(bool)                                             // stops or resumes answering
+	// AssumeBehind withholds the answers until the first reply too. An edge may have been confirmed as stopped meanwhile.
+	AssumeBehind bool
 }
 
 // Run watches for pauses until ctx is done.
@@ -53,7 +55,7 @@ func (g *WakeGuard) wake(ctx context.Context) {
 
 	var newest uint64
 	for waiting := len(addrs); ctx.Err() == nil; {
-		behind := g.Published() < newest
+		behind := g.Published() < newest || (g.AssumeBehind && newest == 0)
 		g.Withhold(behind)
 		if !behind && waiting == 0 {
 			return
@@ -84,7 +86,7 @@ func (g *WakeGuard) ask(ctx context.Context, addr string, replies chan<- uint64)
 // NewWakeGuard returns the node's guard. published and withhold are as in [WakeGuard].
 func (m *Manager) NewWakeGuard(published func() uint64, withhold func(bool)) *WakeGuard {
 	return &WakeGuard{
-		PeerAddrs: m.peerAddrs, Published: published, Withhold: withhold,
+		PeerAddrs: m.peerAddrs, Published: published, Withhold: withhold, AssumeBehind: m.Config.Edge,
 		FetchApplied: func(ctx context.Context, addr string) (uint64, error) {
 			var reply rpc.StatusReply
 			err := m.Peers.Call(ctx, addr, "status", struct{}{}, &reply)

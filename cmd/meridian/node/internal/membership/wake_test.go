@@ -14,8 +14,10 @@ func TestWakingNodeWithholdsOnlyWhileBehind(t *testing.T) {
 		peer     uint64        // 0 if it does not answer
 		caughtUp time.Duration // when this node moves from index 10 to 20
 		want     time.Duration // without answers
+		edge     bool
 	}{
 		"nothing happened":    {peer: 10, caughtUp: time.Hour},
+		"it is an edge":       {peer: 10, caughtUp: time.Hour, edge: true, want: roundTrip},
 		"nobody answers":      {caughtUp: time.Hour},
 		"it catches up":       {peer: 20, caughtUp: 2 * time.Second, want: 2*time.Second - roundTrip},
 		"it cannot catch up":  {peer: 20, caughtUp: time.Hour, want: maxWithhold - roundTrip},
@@ -27,7 +29,8 @@ func TestWakingNodeWithholdsOnlyWhileBehind(t *testing.T) {
 				var since time.Time
 				var withheld time.Duration
 				g := WakeGuard{
-					PeerAddrs: func() []string { return []string{"dead", "peer"} },
+					AssumeBehind: c.edge,
+					PeerAddrs:    func() []string { return []string{"dead", "peer"} },
 					FetchApplied: func(_ context.Context, addr string) (uint64, error) {
 						if addr == "dead" || c.peer == 0 {
 							return 0, errors.New("no answer")
