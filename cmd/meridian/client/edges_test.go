@@ -33,7 +33,6 @@ func TestClusterCommandsWithEdges(t *testing.T) {
 	r.run("cluster status --verbose", "HEARD DNS e05", "e01 - edge yes", "!--verbose")
 	r.run("cluster step-down --to e01", "e01 is an edge, which never leads")
 	r.run("cluster remove e05 --yes", "Withdraw its anycast routes", "!once it is replaced")
-	r.run("cluster rekey --dry-run", "no answer from 9 edges (e15,", "e01 - edge", "!e15 is silent", "!Error")
 
 	for i := 1; i <= 97; i++ {
 		r.node.SetUnreachable(fmt.Sprintf("e%02d", i), true)

@@ -123,6 +123,9 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 			p.Manual = "/docs/operate/emergencies#shut-out-a-stolen-node"
 		case alarm.Severity == policy.SeverityNote:
 			continue
+		case alarm.Code == "few-nameservers":
+			p.rank, p.Tone = rankCritical, toneDown
+			p.Manual = manualEdges
 		case alarm.Severity == policy.SeverityCritical:
 			p.rank, p.Tone = rankCritical, toneDown
 		case alarm.Code == "edges-lost":
@@ -143,20 +146,23 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	return list
 }
 
+// edgeSilentAfter is how long an edge must be silent before it can be confirmed as stopped.
+const edgeSilentAfter = 3 * time.Second
+
 // adviseOnLostEdges gives the line about lost edges its next step.
 func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
 	p.Next = "To see the edges that have a problem"
 	p.Command = "meridian cluster status"
-	p.Manual = "/docs/operate/edges"
+	p.Manual = manualEdges
 
 	var silent []string
 	for _, m := range c.Members {
-		if m.Edge && !m.Reachable && m.Stopped == "" {
+		if m.Edge && !m.Reachable && m.Stopped == "" && time.Duration(m.LastHeard) > edgeSilentAfter {
 			silent = append(silent, m.Node)
 		}
 	}
 
-	if len(silent) > 0 {
+	if len(silent) > 0 && c.Leader != "" { // without a leader, this node may be the one that is cut off
 		slices.Sort(silent)
 		p.Next = "Drains wait for a silent edge. Once you have checked that " + verb(len(silent), "it is", "they are") + " off"
 		p.Command = "meridian cluster confirm-stopped " + strings.Join(silent, " ")

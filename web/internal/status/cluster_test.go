@@ -3,10 +3,12 @@ package status
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestBackupAdvice(t *testing.T) {
@@ -47,15 +49,15 @@ func TestLostEdgesAreOneWarning(t *testing.T) {
 	c := policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: []policy.MemberStatus{
 		{Member: policy.Member{Node: "ns1", Voter: true}, Reachable: true},
 		{Member: policy.Member{Node: "e1", Edge: true}, Reachable: true},
-		{Member: policy.Member{Node: "e2", Edge: true}},
-		{Member: policy.Member{Node: "e3", Edge: true}},
+		{Member: policy.Member{Node: "e2", Edge: true}, LastHeard: units.Duration(time.Minute)},
+		{Member: policy.Member{Node: "e3", Edge: true}}, // it is heard, and so cannot be confirmed as stopped
 		{Member: policy.Member{Node: "e4", Edge: true}, Stopped: "confirmed"},
 	}}
 	c.Raise(policy.Alarm{Code: "edges-lost", Severity: policy.SeverityWarning, Text: "3 edges are lost"})
 
 	got := clusterProblems(c, Sources{State: policy.NewState(), Snapshot: &snapshot.Snapshot{}})
-	if len(got) != 1 || got[0].rank != rankWarning || got[0].Command != "meridian cluster confirm-stopped e2 e3" {
-		t.Errorf("got %+v, want one warning with the command for e2 and e3", got)
+	if len(got) != 1 || got[0].rank != rankWarning || got[0].Command != "meridian cluster confirm-stopped e2" {
+		t.Errorf("got %+v, want one warning with the command for e2", got)
 	}
 	if s := clusterSummary(c); s.Tone != toneDegraded || !strings.Contains(s.Summary, " and 1 of 4 edges reachable") {
 		t.Errorf("got %+v, want the edges counted apart", s)

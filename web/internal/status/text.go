@@ -28,6 +28,7 @@ const (
 	manualReceivers   = "/docs/operate/notifications"
 	manualDelivery    = "/docs/operate/notifications#delivery"
 	manualReference   = "/docs/traffic/health#reference-targets"
+	manualEdges       = "/docs/operate/edges#alarms-about-edges"
 	manualOther       = "/docs/operate/troubleshooting"
 )
 

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
@@ -14,6 +15,9 @@ import (
 
 // maxEdgeRows limits the edges in cluster status, because one problem can affect them all.
 const maxEdgeRows = 20
+
+// silentAfter is how long a node must be silent before it can be confirmed as stopped.
+const silentAfter = 3 * time.Second
 
 // A condition orders members by their need for attention, greatest first.
 type condition int
@@ -92,7 +96,7 @@ func printEdgeSummary(w io.Writer, s api.ClusterStatus, listed []api.MemberStatu
 		if c != sound {
 			troubled++
 		}
-		if c == silent {
+		if heard, _ := time.ParseDuration(m.LastHeard); c == silent && heard > silentAfter {
 			silentEdges = append(silentEdges, m.Node)
 		}
 	}

@@ -48,37 +48,44 @@ func AddNameserverAlarms(c *policy.ClusterStatus, dns []policy.Alarm, withholdin
 }
 
 // addLostEdges warns of the edges that cannot be reached, or whose DNS is silent.
-func addLostEdges(c *policy.ClusterStatus, silent map[string]bool, edges int) {
-	var unreachable, deaf []string
-	unconfirmed := false
+func addLostEdges(c *policy.ClusterStatus, silentDNS map[string]bool, edges int) {
+	var silent, unconfirmed, heard, mute []string
 	for _, m := range c.Members {
 		switch {
 		case !m.Edge:
-		case !m.Reachable:
-			unreachable = append(unreachable, m.Node)
-			unconfirmed = unconfirmed || (m.Stopped == "" && time.Duration(m.LastHeard) > rpc.SilentAfter)
-		case silent[m.Node]:
-			deaf = append(deaf, m.Node)
+		case m.Reachable && silentDNS[m.Node]:
+			mute = append(mute, m.Node)
+		case m.Reachable:
+		case m.Stopped != "":
+			silent = append(silent, m.Node)
+		case time.Duration(m.LastHeard) > rpc.SilentAfter:
+			silent = append(silent, m.Node)
+			unconfirmed = append(unconfirmed, m.Node)
+		default:
+			heard = append(heard, m.Node)
 		}
 	}
 
-	slices.Sort(unreachable)
-	slices.Sort(deaf)
-	lost := slices.Concat(unreachable, deaf)
+	lost := slices.Concat(silent, heard, mute)
 	if len(lost) == 0 {
 		return
 	}
 
 	text := fmt.Sprintf("lost %d of %d edges", len(lost), edges)
-	if len(unreachable) > 0 {
-		text += fmt.Sprintf("; %s cannot be reached from %s", listSome(unreachable), c.Node)
+	add := func(format string, labels []string) {
+		if len(labels) > 0 {
+			text += fmt.Sprintf(format, listSome(slices.Sorted(slices.Values(labels))))
+		}
 	}
-	if len(deaf) > 0 {
-		text += fmt.Sprintf("; DNS queries to %s get no answer", listSome(deaf))
-	}
-	if unconfirmed {
+
+	add("; %s cannot be reached", silent)
+	add("; %s can be heard but not called, so check the link and the firewall of the cluster port", heard)
+	add("; DNS queries to %s get no answer", mute)
+	if len(unconfirmed) > 0 && c.Leader != "" {
 		text += ". Drains wait for an unreachable edge until you run meridian cluster confirm-stopped"
 	}
+
+	slices.Sort(lost)
 	c.Raise(policy.Alarm{Code: "edges-lost", Severity: policy.SeverityWarning, Text: text, Members: lost})
 }
 

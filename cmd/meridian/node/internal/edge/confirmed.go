@@ -18,11 +18,9 @@ const (
 // AskAround checks in with the voters and a few edges, and waits for their replies. An edge calls it before it serves a
 // stored state.
 func (l *Link) AskAround(ctx context.Context) {
-	peers := *l.Peers
-	peers.Silence = func(string) time.Duration { return 0 } // without a voter's news, every other edge seems silent
-
+	peers := l.Peers.CallingAll() // without a voter's news, every other edge seems silent
 	members := append(l.Voters(), Some(l.State(), l.Peers.Self(), edgesAsked)...)
-	for _, r := range rpc.Broadcast[News](ctx, &peers, members, refreshTimeout, Call, CheckIn{}, nil) {
+	for _, r := range rpc.Broadcast[News](ctx, peers, members, refreshTimeout, Call, CheckIn{}, nil) {
 		l.noteConfirmed(r.Value.Confirmed)
 	}
 }

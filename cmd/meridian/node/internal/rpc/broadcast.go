@@ -38,6 +38,13 @@ func (c *Client) WaitingForEdges(timeout time.Duration) *Client {
 	return &brief
 }
 
+// CallingAll returns a client whose broadcasts also call the members that are silent.
+func (c *Client) CallingAll() *Client {
+	all := *c
+	all.Silence = func(string) time.Duration { return 0 }
+	return &all
+}
+
 // SilentAfter is how long a member may send no report before broadcasts stop waiting for it. Reports come at least once
 // a second.
 const SilentAfter = 3 * time.Second

@@ -115,7 +115,12 @@ func (svc *Service) ask(ctx context.Context, s *policy.State, expiring bool) sur
 		return reply, nil
 	}
 
-	replies := rpc.Broadcast(ctx, svc.Peers.WaitingForEdges(edgeStatusTimeout), find.Members(s), statusTimeout, callStatus, req, own)
+	peers := svc.Peers.WaitingForEdges(edgeStatusTimeout)
+	if svc.Config.Edge && svc.Leaders.Leaderless() > 0 { // no voter may be telling it which edges run
+		peers = peers.CallingAll()
+	}
+
+	replies := rpc.Broadcast(ctx, peers, find.Members(s), statusTimeout, callStatus, req, own)
 	return survey{ages: ages, replies: replies, secondaries: secondaries}
 }
 

@@ -113,7 +113,9 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	svc.Members.AddDeletionAlarm(&a)
 	svc.Members.AddRefusalAlarm(&a)
 	svc.Losses.AddAlarms(&a)
-	alarms.AddRemovedCallers(svc.State(), svc.Clock.Now(), svc.Port.RemovedCallers(), &a)
+	if !svc.Config.Edge { // a removed edge calls the others in turn, and the voters report it
+		alarms.AddRemovedCallers(svc.State(), svc.Clock.Now(), svc.Port.RemovedCallers(), &a)
+	}
 
 	stalls := svc.Stalls()
 	stalls.Add(&a)
