@@ -230,6 +230,9 @@ func servedBefore(c *gin.Context) *snapshot.Snapshot {
 // newWriteResult builds a write's response from its outcome and each node's progress, and sets the ETag and X-Index
 // headers.
 func (s *server) newWriteResult(c *gin.Context, out policy.Outcome, nodes []policy.Publication) api.WriteResult {
+	state := s.cfg.Node.State()
+	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n policy.Publication) bool { return !n.Reachable && state.IsStoppedEdge(n.ID) })
+
 	r := api.WriteResult{
 		Revision: out.Revision, Index: out.Index, Replayed: out.Replayed,
 		Warnings: append([]string{}, out.Warnings...), WarningCodes: warningCodes(out), Nodes: s.renderPublications(nodes), Unpublished: []string{},

@@ -186,7 +186,7 @@ func (q *digQuery) targets(ctx context.Context, g *cli.GlobalFlags) ([]digAnswer
 		if m.Node == status.Node && !slices.Contains(m.Dns, target.Server) && !slices.ContainsFunc(conn.Addresses(), isRemoteAPI) {
 			target.fallback = dnsaddr.Local(member)
 		}
-		if target.Server != "" {
+		if target.Server != "" && !(m.Edge && m.Stopped != "") {
 			list = append(list, target)
 		}
 	}
