@@ -18,8 +18,8 @@ import (
 // holdFor is how long an alarm must last to fire, and be gone to resolve.
 const holdFor = 30 * time.Second
 
-// silentHold is how long the alarm about a silent nameserver must last to fire. It has been silent for as long as a lost
-// member by then, and this only lets its peers ask once more.
+// silentHold is how long an alarm about silent nameservers must last to fire. They have been silent for as long as a lost
+// member by then, and this only lets their peers ask once more.
 const silentHold = 8 * time.Second
 
 // maxQuoted limits the alarms whose texts one notice has.
@@ -64,7 +64,7 @@ func (w *watched) hold() time.Duration {
 	if w.Key == "alarm/changes-lost" && !w.Firing { // it is never transient, and drained servers have clients meanwhile
 		return 0
 	}
-	if w.Key == "alarm/dns-silent" && !w.Firing {
+	if (w.Key == "alarm/dns-silent" || w.Key == "alarm/few-nameservers") && !w.Firing {
 		return silentHold
 	}
 	if k, ok := findingKind(w.Notice); ok {
