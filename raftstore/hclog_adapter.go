@@ -25,6 +25,9 @@ type raftLogger struct {
 
 const logRepeatInterval = 30 * time.Second
 
+// nonvoterTimeout is Raft's warning on a nonvoter that has lost its leader. It reads as if the node had been removed.
+const nonvoterTimeout = "not part of stable configuration, aborting election"
+
 // logThrottle records when each of Raft's warnings was last logged.
 type logThrottle struct {
 	mu   sync.Mutex
@@ -68,7 +71,7 @@ func slogLevel(l hclog.Level) slog.Level {
 
 // Log and the methods below implement hclog.Logger.
 func (l *raftLogger) Log(level hclog.Level, msg string, args ...any) {
-	if l.stop.isExpected(msg, args) {
+	if l.stop.isExpected(msg, args) || msg == nonvoterTimeout {
 		level = hclog.Debug
 	}
 	at := l.throttle.level(slogLevel(level), msg)
