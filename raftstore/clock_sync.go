@@ -6,6 +6,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 )
@@ -27,7 +28,8 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	keeper := s.holder.timekeeper
 	var others []ClockReport
 	if !keeper.Report(s.holder.clocks()).InStep {
-		others = s.queryClocks(lt.ctx, s.Status().Servers)
+		servers := slices.DeleteFunc(slices.Clone(s.Status().Servers), func(v Server) bool { return s.isEdge(v.ID) })
+		others = s.queryClocks(lt.ctx, servers)
 	}
 
 	lt.revision, lt.readyAt = s.State().Revision, time.Now()
@@ -37,7 +39,7 @@ func (s *Store) startTermClock(lt *leaderTerm) {
 	}
 }
 
-// queryClocks requests the clock estimates of the other servers, except edges. It waits for all of them no longer than for
+// queryClocks requests the clock estimates of the other servers concurrently. It waits for all of them no longer than for
 // a heartbeat. It waits longer for the first, because without any, a wrong wall clock here would end drains early.
 func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport {
 	heartbeat := time.Now().Add(s.cfg.HeartbeatTimeout)
@@ -46,7 +48,7 @@ func (s *Store) queryClocks(ctx context.Context, servers []Server) []ClockReport
 
 	var others []string
 	for _, server := range servers {
-		if server.ID != s.cfg.ServerID && !s.isEdge(server.ID) {
+		if server.ID != s.cfg.ServerID {
 			others = append(others, server.Addr)
 		}
 	}
