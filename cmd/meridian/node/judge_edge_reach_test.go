@@ -133,7 +133,8 @@ func (j *simJudge) cutAllEdges() {
 	}
 }
 
-// checkProbeRate checks that the edges together have probed no server more often than the voters would in that time.
+// checkProbeRate checks that, after one probe from each, the edges together have probed no server more often than the
+// voters would in that time.
 func (j *simJudge) checkProbeRate(d time.Duration) {
 	list := j.leader.vantage.Checks(j.state())
 	for _, e := range j.endpoints[1:] { // the first one fails, which each edge confirms
@@ -143,12 +144,12 @@ func (j *simJudge) checkProbeRate(d time.Duration) {
 		}
 		for _, c := range list.Checks {
 			if c.Endpoint == e.String() {
-				most += int64(len(j.voters)) * int64(d/time.Duration(c.Monitor.Interval))
+				most += int64(j.edgeCount) + int64(len(j.voters))*int64(d/time.Duration(c.Monitor.Interval))
 			}
 		}
 
 		if got > most {
-			j.fault("probes of all edges", "the edges probed %s %d times in %v, and the voters %d times", e, got, d, most)
+			j.fault("probes of all edges", "the edges probed %s %d times in %v, want at most %d", e, got, d, most)
 		}
 	}
 }

@@ -106,6 +106,11 @@ func (j *simJudge) rotateEdges() {
 		if !v.edge.until.IsZero() {
 			troubled++
 		}
+
+		if v.lagging && v.applied == len(j.states) && j.leader != nil {
+			v.edge.since = time.Now()
+			j.operate(change.ExpireControls{}) // stands for the entry that takes so long
+		}
 	}
 
 	for troubled < (j.edgeCount+9)/10 {
