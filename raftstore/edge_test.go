@@ -16,7 +16,10 @@ func TestNonvoterDoesNotConfirmTheLeader(t *testing.T) {
 
 		c.stores = stores
 		promoteAll(t, stores[:2])
-		leader := stores[0]
+		leader, nonvoter := stores[0], stores[2]
+		eventually(t, "a nonvoter", func() bool { return leader.AddNonvoter(t.Context(), nonvoter.cfg.ServerID, nonvoter.cfg.LocalAddr) == nil })
+		eventually(t, "the nonvoter's leader", func() bool { return nonvoter.Status().Leader != "" })
+
 		if err := leader.verifyLead(t.Context(), leader.running.Load()); err != nil {
 			t.Fatalf("with both voters: %v", err)
 		}
