@@ -17,7 +17,9 @@ func TestNonvoterDoesNotConfirmTheLeader(t *testing.T) {
 		c.stores = stores
 		promoteAll(t, stores[:2])
 		leader, nonvoter := stores[0], stores[2]
-		eventually(t, "a nonvoter", func() bool { return leader.AddNonvoter(t.Context(), nonvoter.cfg.ServerID, nonvoter.cfg.LocalAddr) == nil })
+		eventually(t, "a nonvoter", func() bool {
+			return leader.AddNonvoter(t.Context(), nonvoter.cfg.ServerID, nonvoter.cfg.LocalAddr) == nil
+		})
 		eventually(t, "the nonvoter's leader", func() bool { return nonvoter.Status().Leader != "" })
 
 		if err := leader.verifyLead(t.Context(), leader.running.Load()); err != nil {
