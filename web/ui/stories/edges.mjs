@@ -57,11 +57,11 @@ export default {
       const target = `region/${cluster.members[0].region}`
       const { body } = await s.put('POST', '/controls', { action: 'drain', target, reason: 'edges' })
 
-      await s.go(page, `/controls/${body.control.id}`, /Drain/)
+      await s.go(page, `/controls/${body.id}`, /Drain/)
       await s.sees(firstRow('Nodes').filter({ hasText: 'edge12' }))
       await s.sees(page.getByText('Applied on 87 of 97 edges.'))
       await s.look(page, 'a drain with a hundred nodes')
-      await s.put('DELETE', `/controls/${body.control.id}`)
+      await s.put('DELETE', `/controls/${body.id}`)
     })
     await page.unrouteAll({ behavior: 'ignoreErrors' })
   },
