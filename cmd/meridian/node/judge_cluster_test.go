@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
 	"net"
 	"net/netip"
 	"path/filepath"
@@ -217,6 +216,8 @@ func runSteps(ctx context.Context, steps []timing.Step, tick int) {
 // work does one tick's worth of the periodic tasks of every member.
 func (j *simJudge) work(tick int) {
 	j.elect()
+	synctest.Wait()
+
 	for _, from := range j.vantages {
 		r := from.vantage.Prober.Report()
 		r.Vantage = from.name
@@ -239,10 +240,12 @@ func (j *simJudge) work(tick int) {
 				}
 			}
 		}
+		synctest.Wait() // for the probes that the report has started
 	}
 
 	if j.leader != nil {
 		j.duties.DecideVerdicts(j.leading)
+		synctest.Wait()
 		runSteps(j.leading, j.steps, tick)
 	}
 
@@ -380,18 +383,12 @@ func (j *simJudge) startProcess(v *simVantage, stored *policy.State) {
 
 // openProber starts a vantage's prober and reference checks against the simulated world.
 func (j *simJudge) openProber(v *simVantage) {
-	random := func() func() float64 {
-		var mu sync.Mutex
-		r := rand.New(rand.NewPCG(j.rand.Uint64(), 0))
-		return func() float64 {
-			mu.Lock()
-			defer mu.Unlock()
-			return r.Float64()
-		}
+	random := func(purpose string) func() float64 {
+		return func() float64 { return j.chance.now(purpose, v.name).Float64() }
 	}
 
 	cfg := probes.ReferencesConfig{
-		Rand: random(), Answers: func() (int, int) { return v.vantage.Prober.ReplyCounts() },
+		Rand: random("references"), Answers: func() (int, int) { return v.vantage.Prober.ReplyCounts() },
 		Dial: func(ctx context.Context, _, address string) (net.Conn, error) {
 			to := v.region // reference targets can be reached from any region that exists
 			if n, ok := strings.CutPrefix(address, "ns"); ok {
@@ -412,10 +409,11 @@ func (j *simJudge) openProber(v *simVantage) {
 		cfg.Standbys = func(ctx context.Context) bool { return v.vantage.Prober.AnyReplies(ctx, health.Standbys(v.State())) }
 	}
 
-	probe := j.probe(v.region)
+	probe := j.probe(v)
 	if v.edge != nil {
 		cfg, probe = probes.ReferencesConfig{}, j.edgeProbe(v)
 	}
+	probe = j.withLatency(v, probe)
 
 	var err error
 	v.vantage.References, err = probes.NewReferences(cfg)
@@ -431,7 +429,7 @@ func (j *simJudge) openProber(v *simVantage) {
 
 	own := v.vantage
 	v.vantage.Prober, err = probes.New(probes.Config{
-		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random(), Abstaining: v.vantage.References.Abstaining, Unanswered: v.vantage.References.TryStandbys,
+		Vantage: v.name, Boot: 1 + j.rand.Uint64N(1<<32), Rand: random("probes"), Abstaining: v.vantage.References.Abstaining, Unanswered: v.vantage.References.TryStandbys,
 		Guard:    probes.Guard{Allow: []netip.Prefix{netip.MustParsePrefix("192.0.2.0/24"), netip.MustParsePrefix("2001:db8::/32")}},
 		Kinds:    map[string]probes.Kind{"tcp": probe, "redis": probe},
 		OnSample: func(check string, s policy.Sample, _, _ policy.Opinion) { own.Edge.Record(check, s) },
@@ -439,4 +437,5 @@ func (j *simJudge) openProber(v *simVantage) {
 	simCheck(err)
 	j.running.Go(func() { _ = v.vantage.Prober.Run(v.ctx) })
 	j.running.Go(func() { _ = v.vantage.References.Run(v.ctx) })
+	synctest.Wait()
 }

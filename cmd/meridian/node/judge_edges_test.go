@@ -72,7 +72,7 @@ func (j *simJudge) connectEdges(v *simVantage) {
 
 // edgeProbe returns an edge's probe, which it counts, and which a firewall may block.
 func (j *simJudge) edgeProbe(v *simVantage) probes.Kind {
-	probe := j.probe(v.region)
+	probe := j.probe(v)
 	return func(ctx context.Context, target probes.Target) policy.Sample {
 		e := j.byID[target.Check.Endpoint]
 		v.edge.probes[e.index].Add(1)

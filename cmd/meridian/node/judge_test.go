@@ -73,7 +73,8 @@ type simJudge struct {
 	simLog
 	t       *testing.T
 	ctx     context.Context
-	rand    *rand.Rand
+	rand    *rand.Rand // for the test's own goroutine, and only for draws that every run makes
+	chance  *simChance // for all other draws
 	dir     string
 	running sync.WaitGroup
 
@@ -132,7 +133,7 @@ func (r simReply) has(e *simEndpoint) bool { return r.endpoints&(1<<e.index) != 
 func withJudge(t *testing.T, seed uint64, draw func(*rand.Rand) *simConfig, schedule func(*simJudge)) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	ctx, cancel := context.WithCancel(t.Context())
-	j := &simJudge{simConfig: draw(r), t: t, ctx: ctx, rand: r, dir: simDir(t), byID: map[string]*simEndpoint{}, drains: map[string]uint64{}, faults: map[string]bool{}}
+	j := &simJudge{simConfig: draw(r), t: t, ctx: ctx, rand: r, chance: &simChance{seed: seed}, dir: simDir(t), byID: map[string]*simEndpoint{}, drains: map[string]uint64{}, faults: map[string]bool{}}
 	defer func() {
 		cancel()
 		j.running.Wait()
@@ -214,16 +215,17 @@ func (j *simJudge) start() {
 
 	j.losses = health.Losses(j.state())
 	for region := range j.regions + 1 {
-		j.resolvers = append(j.resolvers, &simResolver{address: simClient(region), subnets: region == j.regions, aliasFirst: j.rand.IntN(2) == 0, rand: j.rand})
+		j.resolvers = append(j.resolvers, &simResolver{address: simClient(region), subnets: region == j.regions, aliasFirst: j.rand.IntN(2) == 0, rand: j.chance.stream("resolver", region)})
 	}
 
 	for _, v := range j.servers {
 		v.applied = 1
+		r := j.chance.stream("answers", v.name)
 		j.upstreams = append(j.upstreams, func(q simQuestion, from netip.Addr) *dns.Msg {
 			if j.truth.Load().vanished[v.region] || v.stopped {
 				return nil
 			}
-			return j.ask(v, q, from, j.rand.Uint64())
+			return j.ask(v, q, from, r.Uint64())
 		})
 	}
 }
@@ -313,11 +315,12 @@ func (j *simJudge) withheld(v *simVantage) (list []uint32) {
 // sample queries a node for every service, region and family.
 func (j *simJudge) sample(v *simVantage) *simAnswers {
 	answers := make(simAnswers, len(j.services))
+	r := j.chance.now("samples", v.name)
 	for i, svc := range j.services {
 		for region := range j.regions {
 			for family, typ := range simTypes {
 				reply := &answers[i][region][family]
-				for _, random := range []uint64{0, math.MaxUint64, j.rand.Uint64()} {
+				for _, random := range []uint64{0, math.MaxUint64, r.Uint64()} {
 					m := j.ask(v, simQuestion{name: svc.name + ".", typ: typ}, simClient(region), random)
 					reply.failed = m.Rcode != dns.RcodeSuccess
 					if len(m.Answer) == 0 {

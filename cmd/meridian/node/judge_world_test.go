@@ -3,8 +3,8 @@ package node
 import (
 	"context"
 	"fmt"
-	"math/rand/v2"
 	"net/netip"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -88,8 +88,18 @@ func (j *simJudge) named(t *simTruth, from int) bool {
 	return j.managed && t.passes(from, t.primary) && !t.isolated(t.primary.region, j.regions)
 }
 
+// withLatency delays each result of a probe by a moment. Otherwise it would coincide with one of the prober's timers, and
+// goroutine order would decide which comes first.
+func (j *simJudge) withLatency(v *simVantage, probe probes.Kind) probes.Kind {
+	return func(ctx context.Context, target probes.Target) policy.Sample {
+		defer time.Sleep(1 + simDuration(j.chance.now("latency", v.name, target.Check.ID), time.Millisecond))
+		return probe(ctx, target)
+	}
+}
+
 // probe is the only kind of probe in the simulation.
-func (j *simJudge) probe(from int) probes.Kind {
+func (j *simJudge) probe(v *simVantage) probes.Kind {
+	from := v.region
 	return func(ctx context.Context, target probes.Target) policy.Sample {
 		t, e := j.truth.Load(), j.byID[target.Check.Endpoint]
 		address := target.Check.Address
@@ -101,12 +111,12 @@ func (j *simJudge) probe(from int) probes.Kind {
 		case address.IsValid() && t.dead.has(address):
 			return policy.Sample{Cause: monitor.CauseRefused}
 		case address.IsValid() && t.hidden.has(address),
-			!t.replies(from, e), from != e.region && j.happens(max(t.lossy[from], t.lossy[e.region])):
+			!t.replies(from, e), from != e.region && j.chance.happens(max(t.lossy[from], t.lossy[e.region]), "loss", v.name, target.Check.ID):
 			<-ctx.Done()
 			return policy.Sample{Cause: monitor.CauseTimeout}
 		case !t.works(e):
 			return policy.Sample{Cause: monitor.CauseRefused}
-		case j.happens(t.failing[e.index]):
+		case j.chance.happens(t.failing[e.index], "failure", v.name, target.Check.ID):
 			return policy.Sample{Cause: monitor.CauseContent}
 		case e.pool != j.database:
 			return policy.Sample{OK: true}
@@ -119,10 +129,6 @@ func (j *simJudge) probe(from int) probes.Kind {
 		return policy.Sample{OK: true, Standing: policy.ReplicationStatus{Role: monitor.RoleReplica}}
 	}
 }
-
-// happens reports whether an event with the given chance happens. Probes call it concurrently, so a seed does not fix
-// which of them fail.
-func (j *simJudge) happens(chance float64) bool { return chance > 0 && rand.Float64() < chance }
 
 // alter changes the world.
 func (j *simJudge) alter(edit func(*simTruth), format string, args ...any) {
@@ -257,6 +263,7 @@ func (j *simJudge) drill(region int) { j.operate(change.StartDrill{Plan: fmt.Spr
 
 func (j *simJudge) operate(b change.Body) (out policy.Outcome, ok bool) {
 	out, err := j.propose(j.leader, change.Change{Actor: "test", Reason: "test", Body: b})
+	synctest.Wait()
 	j.logf("an operator makes %s %+v: %v", change.KindOf(b), b, err)
 	return out, err == nil
 }

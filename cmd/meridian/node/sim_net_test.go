@@ -21,11 +21,16 @@ type simNet struct {
 	cut     map[[2]string]bool  // links that are cut, by source and destination address
 	changed chan struct{}       // closed when links are cut or restored
 	addrs   []string
-	latency func() time.Duration // returns the delay of one packet
+	latency func(*rand.Rand) time.Duration // draws the delay of one packet
+	chance  *simChance
+	draws   map[[2]string]*rand.Rand // by link
 }
 
-func newSimNet() *simNet {
-	return &simNet{ports: map[string]*simPort{}, cut: map[[2]string]bool{}, changed: make(chan struct{}), latency: latency}
+func newSimNet(seed uint64) *simNet {
+	return &simNet{
+		ports: map[string]*simPort{}, cut: map[[2]string]bool{}, changed: make(chan struct{}),
+		latency: latency, chance: &simChance{seed: seed}, draws: map[[2]string]*rand.Rand{},
+	}
 }
 
 // setLinks cuts the links for which broken returns true, and restores all others.
@@ -55,16 +60,28 @@ func (n *simNet) at(addr string) *simPort {
 }
 
 // latency returns a random delay for one packet, occasionally that of a retransmission.
-func latency() time.Duration {
-	if rand.N(200) == 0 {
+func latency(r *rand.Rand) time.Duration {
+	if r.IntN(200) == 0 {
 		return 200 * time.Millisecond
 	}
-	return time.Millisecond/4 + rand.N(4*time.Millisecond)
+	return time.Millisecond/4 + simDuration(r, 4*time.Millisecond)
+}
+
+// delay returns the delay of the next packet on a link.
+func (n *simNet) delay(from, to string) time.Duration {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+
+	link := [2]string{from, to}
+	if n.draws[link] == nil {
+		n.draws[link] = n.chance.stream(from, to)
+	}
+	return n.latency(n.draws[link])
 }
 
 // travel waits for as long as a packet takes, which is until ctx is done if the link stays cut.
 func (n *simNet) travel(ctx context.Context, from, to string) error {
-	late := time.After(n.latency())
+	late := time.After(n.delay(from, to))
 	for {
 		cut, news := n.isCut(from, to)
 		if !cut {
@@ -287,8 +304,8 @@ func (p *simPipe) poke() {
 }
 
 func (p *simPipe) send(data []byte) {
+	due := time.Now().Add(p.net.delay(p.from, p.to))
 	p.mu.Lock()
-	due := time.Now().Add(p.net.latency())
 	if n := len(p.packets); n > 0 && due.Before(p.packets[n-1].due) {
 		due = p.packets[n-1].due
 	}

@@ -16,12 +16,12 @@ import (
 // newSimOceans starts three nodes that are all 300 ms apart, with 3% loss. A lost packet is sent again after a round
 // trip and 200 ms, and after twice as long each further time.
 func newSimOceans(t *testing.T) *simWorld {
-	w := newSimWorld(t, slog.New(slog.DiscardHandler))
+	w := newSimWorld(t, uint64(simSetting("MERIDIAN_SIM_SEED", 1)), slog.New(slog.DiscardHandler))
 	t.Cleanup(w.close)
 	w.machines = w.machines[:3]
-	w.net.latency = func() time.Duration {
-		took := 150*time.Millisecond + rand.N(5*time.Millisecond)
-		for wait := 500 * time.Millisecond; rand.Float64() < 0.03; wait *= 2 {
+	w.net.latency = func(r *rand.Rand) time.Duration {
+		took := 150*time.Millisecond + simDuration(r, 5*time.Millisecond)
+		for wait := 500 * time.Millisecond; r.Float64() < 0.03; wait *= 2 {
 			took += wait
 		}
 		return took
@@ -62,7 +62,7 @@ func TestSimulationOceansLeaderVanishes(t *testing.T) {
 		var took []time.Duration
 		extra, failed := 0, 0
 		for run := range runs {
-			time.Sleep(5*time.Second + rand.N(time.Second))
+			time.Sleep(5*time.Second + simDuration(w.net.chance.stream("run", run), time.Second))
 			before := w.machines[0].store().Status()
 			survivor := w.machines[slices.IndexFunc(w.machines, func(m *simMachine) bool { return m.name != before.LeaderAddr })].store()
 			w.net.setLinks(func(from, to string) bool { return from == before.LeaderAddr || to == before.LeaderAddr })

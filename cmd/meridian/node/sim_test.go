@@ -20,8 +20,9 @@ import (
 // listed at simLedger. The Raft store, journal and catch-up logic are the product's. Disks are directories in memory,
 // and the network and all clocks are simulated.
 //
-// The seed determines which fault hits which machine, and when. The nodes' reactions vary a little, because synctest
-// does not control goroutine order, select or Raft's random timers. A failing seed may need several runs to fail again.
+// The seed determines which fault hits which machine, when, and the delay of the nth packet on each link. The nodes'
+// reactions vary, because synctest does not control goroutine order, select or Raft's random timers. So does the content
+// of a disk, in which a bit is flipped. A failing seed may need several runs to fail again.
 //
 //	MERIDIAN_SIM       how many schedules; 50 if it is not set, 10 with the race detector, and 5 in the quick suite
 //	MERIDIAN_SIM_SEED  the first seed; 1 if it is not set
@@ -62,7 +63,7 @@ func simulate(t *testing.T, seed uint64) {
 	if dir != "" {
 		log = slog.NewTextHandler(kept, &slog.HandlerOptions{Level: slog.LevelDebug})
 	}
-	w := newSimWorld(t, slog.New(log))
+	w := newSimWorld(t, seed, slog.New(log))
 	r := rand.New(rand.NewPCG(seed, 0))
 	w.compacts = r.IntN(2) == 0
 	var steps []string
@@ -84,7 +85,7 @@ func simulate(t *testing.T, seed uint64) {
 	defer cancel()
 
 	w.machines[0].start(true)
-	w.write(ctx, r, "first")
+	w.write(ctx, w.net.chance.stream("first"), "first") // how much it draws depends on Raft
 	for _, m := range w.machines[1:] {
 		m.start(false)
 	}

@@ -30,8 +30,8 @@ type simWorld struct {
 	violations atomic.Int64
 }
 
-func newSimWorld(t *testing.T, log *slog.Logger) *simWorld {
-	w := &simWorld{t: t, dir: simDir(t), net: newSimNet()}
+func newSimWorld(t *testing.T, seed uint64, log *slog.Logger) *simWorld {
+	w := &simWorld{t: t, dir: simDir(t), net: newSimNet(seed)}
 	w.ledger = newSimLedger(w)
 	for i := range 5 {
 		name := fmt.Sprintf("ns%d", i+1)
