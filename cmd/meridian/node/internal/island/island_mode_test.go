@@ -77,10 +77,15 @@ func (n *testNode) run(seconds int, lag time.Duration, votes string) {
 	}
 
 	for range seconds {
-		n.in.now = n.in.now.Add(time.Second)
-		n.in.clock += int64(time.Second)
-		n.view.step(&n.in)
+		n.step()
 	}
+}
+
+// step lets a second pass.
+func (n *testNode) step() {
+	n.in.now = n.in.now.Add(time.Second)
+	n.in.clock += int64(time.Second)
+	n.view.step(&n.in)
 }
 
 // expect checks which endpoints the node serves, such as "ab".
@@ -251,6 +256,44 @@ func TestLeaderAdoptsFailure(t *testing.T) {
 		}
 		survivor.expect(name, c.want)
 		leader.expect(name, c.want)
+	}
+}
+
+// Stand-ins stop as soon as a check's own vantage is back, which may be long before its probes have passed often enough.
+func TestStandInsStillDisputeFailure(t *testing.T) {
+	for name, c := range map[string]struct {
+		standIns   string // their votes once m1 is back
+		recovering bool   // the latest probe of m1 has passed
+		seconds    int
+		want       string
+	}{
+		"before it has probed again": {standIns: "?UU ?UU", seconds: 2, want: "abc"},
+		"while it recovers":          {standIns: "?UU ?UU", seconds: 120, recovering: true, want: "abc"},
+		"its probes go on failing":   {standIns: "?UU ?UU", seconds: 120, want: "bc"},
+		"they find it down too":      {standIns: "DUU DUU", seconds: 2, want: "bc"},
+	} {
+		s := stateWith("UUU", nil)
+		returned, other := newTestNode(t, "m1", s), newTestNode(t, "m2", s)
+		returned.run(60, grace, "DUU")
+		other.run(60, 0, "???-old UUU UUU")
+
+		for _, n := range []*testNode{returned, other} {
+			n.run(0, 0, "DUU "+c.standIns)
+			if c.recovering {
+				n.in.reports[0].Opinions[0].Against = 1
+			}
+		}
+
+		for range c.seconds {
+			returned.exchange(other)
+			returned.step()
+			other.step()
+		}
+
+		other.expect(name, c.want)
+		if adopted := other.view.island.adoptable(&other.in); c.want == "abc" && len(adopted) > 0 {
+			t.Errorf("%s: a leader would adopt %v", name, adopted)
+		}
 	}
 }
 

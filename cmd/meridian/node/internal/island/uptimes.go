@@ -1,19 +1,28 @@
 package island
 
 import (
+	"cmp"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // uptimes remembers for each check since when some vantage has had it up without a break. That tells an endpoint that
 // failed from one that an island only could not reach.
 type uptimes struct {
 	list    *vantage.CheckList
-	since   []int64 // by position in list; 0 if no vantage has it up
+	checks  []uptime // by position in list
 	updated time.Time
 
 	storedClock int64 // of the state on disk when the process started
+}
+
+// An uptime is the unbroken time for which one check has been up.
+type uptime struct {
+	since   int64  // 0 if no vantage has it up
+	last    int64  // when a vantage last had it up
+	witness string // a vantage whose probes passed then, or ""
 }
 
 // update reads the reports, once a second.
@@ -24,30 +33,42 @@ func (u *uptimes) update(in *inputs) {
 	}
 
 	if u.list != in.list {
-		since := make([]int64, len(in.list.Checks))
-		for old, t := range u.since {
+		checks := make([]uptime, len(in.list.Checks))
+		for old, t := range u.checks {
 			if at, ok := in.list.PositionOfKey(u.list.Checks[old].Key); ok {
-				since[at] = t
+				checks[at] = t
 			}
 		}
-		u.list, u.since = in.list, since
+		u.list, u.checks = in.list, checks
 	}
 
 	paused := gap > 2*freshFor
 	u.updated = in.now
-	for at := range u.since {
-		switch {
-		case !in.votesOn(at).up:
-			u.since[at] = 0
-		case u.since[at] == 0 || paused:
-			u.since[at] = in.clock
+	for at := range u.checks {
+		t, votes := &u.checks[at], in.votesOn(at)
+		if paused || (!votes.up && !t.awaitsVantages(in, at, votes.best())) {
+			*t = uptime{}
+		}
+		if votes.up {
+			*t = uptime{since: cmp.Or(t.since, in.clock), last: in.clock, witness: votes.witness}
 		}
 	}
 }
 
-// sawUp reports whether a vantage saw the check at a position up between two times, and one still does.
+// awaitsVantages reports whether the witness has merely stopped probing, and the others may yet agree with it. A stand-in
+// stops as soon as the check's own vantages are back, while their opinions still stem from the broken link.
+func (t *uptime) awaitsVantages(in *inputs, at int, best policy.Opinion) bool {
+	if t.witness == "" || !in.hasNoOpinion(t.witness, at) {
+		return false
+	}
+
+	recovering := best.Status == policy.Down && best.Against > 0
+	return recovering || time.Duration(in.clock-t.last) <= probeCycle(&in.list.Checks[at])
+}
+
+// sawUp reports whether a vantage saw the check at a position up between two times, and it has not failed since.
 func (u *uptimes) sawUp(at int, from, to int64) bool {
-	since := u.since[at]
+	since := u.checks[at].since
 	if since == 0 {
 		return false
 	}

@@ -1,6 +1,7 @@
 package island
 
 import (
+	"slices"
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
@@ -31,6 +32,7 @@ type votes struct {
 	own, others policy.Opinion // others is one from the majority of the other vantages
 	up          bool           // some vantage has it up
 	passing     bool           // and that vantage's last probe passed
+	witness     string         // the lowest ID among the vantages that are passing
 }
 
 // votesOn returns the fresh opinions of the check at a position.
@@ -45,7 +47,10 @@ func (in *inputs) votesOn(at int) (v votes) {
 
 		o := &r.Opinions[at]
 		v.up = v.up || o.Status == policy.Up
-		v.passing = v.passing || (o.Status == policy.Up && o.Against == 0)
+		if o.Status == policy.Up && o.Against == 0 && (!v.passing || r.Vantage < v.witness) {
+			v.passing, v.witness = true, r.Vantage
+		}
+
 		switch {
 		case r.Abstaining:
 		case r.Vantage != in.self:
@@ -67,6 +72,17 @@ func (in *inputs) votesOn(at int) (v votes) {
 		v.own = policy.Opinion{} // a stand-in may have no route to the endpoint
 	}
 	return v
+}
+
+// hasNoOpinion reports whether a vantage is heard and votes, but not on the check at a position.
+func (in *inputs) hasNoOpinion(id string, at int) bool {
+	i := slices.IndexFunc(in.reports, func(r health.VantageReport) bool { return r.Vantage == id })
+	if i < 0 {
+		return false
+	}
+
+	r := &in.reports[i]
+	return r.Age <= health.DefaultFreshFor && !r.Abstaining && at < len(r.Opinions) && r.Opinions[at].Status == policy.Unknown
 }
 
 // awaitsFirstProbe reports whether this node probes the check at a position, and has no sample yet.
