@@ -45,6 +45,7 @@ type grouping struct {
 	targets   map[string]link      // by target, its latest failure
 	services  map[string]link      // by service, its latest effect
 	causes    map[string]link      // by service, the latest failure that concerned it
+	pools     map[string]link      // by pool, the unreliable server that affected clients last
 	labelled  map[string]*incident // by the IDs that release 0.5.0 gave them
 
 	wave     span      // from the first to the last start of the latest failures that began together
@@ -57,6 +58,7 @@ func group(periods []*period) []*incident {
 		targets:  map[string]link{},
 		services: map[string]link{},
 		causes:   map[string]link{},
+		pools:    map[string]link{},
 		labelled: map[string]*incident{},
 	}
 
@@ -151,7 +153,7 @@ func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 }
 
 // relapsed returns the incident of which a failure is a relapse, or nil. It is a relapse if it soon affects clients and
-// all its services have only just recovered, or else if all its targets have only just recovered.
+// all its services have only just recovered, or else if all its targets or their unreliable pools have.
 func (g *grouping) relapsed(p *period) (in *incident) {
 	recent := g.ofServices(p, relapseWindow)
 	if recent != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
@@ -163,6 +165,12 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 		// then count as causes. So the services' recent incident suffices.
 		if recent != nil && policy.IsAddressCheck(target) {
 			in = recent
+			continue
+		}
+
+		// Clients leave an unreliable pool as a whole, so not all of its servers need have failed before.
+		if l := g.pools[poolOf(target)]; l.to != nil && p.From-l.neededUntil() <= unreliableWindow {
+			in = l.to
 			continue
 		}
 
@@ -182,6 +190,9 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 	}
 	return in
 }
+
+// neededUntil returns when a failure last affected clients, or 0 if it never did.
+func (p *period) neededUntil() int64 { return min(p.Needed.To, p.To) }
 
 // lastFailure returns the link of a target's latest failure. For an address, a failure of its whole endpoint counts
 // too.
@@ -235,11 +246,21 @@ func (g *grouping) addFailure(p *period, rest []*period) {
 		if l := g.targets[target]; l.to != in || l.To <= p.To {
 			g.targets[target] = link{in, p}
 		}
+		if p.Code == assess.Unreliable && p.Needed.From != 0 {
+			g.noteUnreliable(poolOf(target), link{in, p})
+		}
 	}
 	for _, service := range p.Services {
 		if l := g.causes[service]; l.to == nil || l.Since <= p.Since || p.From-l.From > maxStep {
 			g.causes[service] = link{in, p}
 		}
+	}
+}
+
+// noteUnreliable remembers a failure of a pool's server, unless another affected clients later.
+func (g *grouping) noteUnreliable(pool string, l link) {
+	if last := g.pools[pool]; last.to == nil || last.neededUntil() <= l.neededUntil() {
+		g.pools[pool] = l
 	}
 }
 
