@@ -101,6 +101,7 @@ const (
 	Donors       = 17 // verdicts mark the members of a Galera cluster that are not synced, and writers avoid them
 	Repairs      = 17 // an audit entry lists the endpoints that were down when its change altered their probes
 	Relapses     = 17 // verdicts record relapses, and clients are spread over destinations that fail in turn
+	AliasDrains  = 17 // a drain that gives way counts in the choice between a service's hostnames and its addresses
 	Memory       = 17 // nodes announce their memory
 	Lookups      = 17 // health reports say at which addresses a hostname fails
 

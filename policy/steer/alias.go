@@ -88,8 +88,8 @@ func (t *Tree) decidingFamily() policy.AnswerKind {
 }
 
 // mustUseAliases reports whether all clients move to the aliases because one family has no working address left. Far
-// fewer clients depend on IPv6, so its loss moves them only to aliases that are known to be up and are not a last
-// resort.
+// fewer clients depend on IPv6, so its loss moves them only to aliases that are known to be up, and are neither drained
+// nor a last resort.
 func (t *Tree) mustUseAliases(class Class) bool {
 	if t.addresses != [2]bool{true, true} {
 		return false
@@ -100,12 +100,15 @@ func (t *Tree) mustUseAliases(class Class) bool {
 		return false
 	}
 
+	// A drain gives way only if no alias is in ordinary service.
+	legacy := t.Pools[0].legacyAliases
+	ordinary := aliases.Tier < LastResort && (legacy || !aliases.GaveWay)
 	failed := func(k policy.AnswerKind) bool {
 		r := t.evaluate(k, onlyAddresses, class, false, nil)
-		return r.Tier != Nothing && !r.works()
+		return (r.Tier != Nothing && !r.works()) || (r.GaveWay && ordinary && !legacy)
 	}
 	unknown := slices.ContainsFunc(aliases.Picks, func(p Pick) bool { return p.Pool.Members[p.Member].Status == policy.Unknown })
-	return failed(policy.IPv4) || (aliases.Tier < LastResort && !unknown && failed(policy.IPv6))
+	return failed(policy.IPv4) || (ordinary && !unknown && failed(policy.IPv6))
 }
 
 // works reports whether the result has endpoints, none of which is drained or failing and served only for lack of

@@ -7,6 +7,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/feature"
 )
 
 func TestAliasesBesideAddresses(t *testing.T) {
@@ -39,6 +40,31 @@ func TestAliasesBesideAddresses(t *testing.T) {
 		}
 		if got := tree.SplitPath() != ""; got != (c.svc == split) {
 			t.Errorf("%s: Divides is %q", name, tree.SplitPath())
+		}
+	}
+}
+
+func TestDrainGivesWayBesideAliases(t *testing.T) {
+	standby := &policy.Service{Steer: failover(pool("web"), pool("cdn"))}
+	resort := &policy.Service{Steer: pool("web").Steering, LastResort: &policy.LastResort{Steering: pool("cdn").Steering}}
+	for name, c := range map[string]struct {
+		ipv6, cdn, drained string
+		svc                *policy.Service
+		want, legacy       string // the answer to an A query
+	}{
+		"a hostname works":        {"up", "up", "endpoint/web/a", standby, "cdn/a", "web/a"},
+		"the hostname is down":    {"up", "down", "endpoint/web/a", standby, "web/a", "web/a"},
+		"it is a last resort":     {"up", "up", "endpoint/web/a", resort, "web/a", "web/a"},
+		"it is drained, not IPv4": {"down", "up", "pool/cdn", standby, "web/a", "cdn/a"},
+	} {
+		for level, want := range map[int]string{feature.AliasDrains: c.want, feature.AliasDrains - 1: c.legacy} {
+			w := newWorld().pool("web", "us", 0, "a up", "b "+c.ipv6+" 6").pool("cdn", "eu", 0, "a cname "+c.cdn)
+			w.s.Feature = level
+			w.s.Controls.Set("c1", policy.Control{ID: "c1", Target: c.drained, Action: policy.Drain, GiveWay: true})
+
+			if got := shares(w.treeOf(t, c.svc).Evaluate(policy.IPv4, Class{}, true, nil)); !approxEqual(got, parseShares(t, want)) {
+				t.Errorf("%s, at level %d: got %q, want %q", name, level, formatShares(got), want)
+			}
 		}
 	}
 }

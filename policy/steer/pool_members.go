@@ -146,6 +146,7 @@ type Pool struct {
 	legacyRamps          bool // the state is below feature.PoolRamps
 	legacyIPv6           bool // the state is below feature.DeadIPv6
 	legacyHints          bool // the state is below feature.LiveHints
+	legacyAliases        bool // the state is below feature.AliasDrains
 	Members              []Member
 	Answers              []Answers     // each member's records, in the same order
 	Place                geo.Candidate // weighted centroid of its members' regions
@@ -233,6 +234,7 @@ func (p *Pool) resolve(s *policy.State, spec *policy.Pool, answers []Answers, in
 	p.legacyRamps = s.Feature < feature.PoolRamps
 	p.legacyIPv6 = s.Feature < feature.DeadIPv6
 	p.legacyHints = s.Feature < feature.LiveHints
+	p.legacyAliases = s.Feature < feature.AliasDrains
 
 	var center centroid
 	forces := s.ActiveControls(inputs.Service)
@@ -390,7 +392,7 @@ func (p *Pool) Equal(q *Pool) bool {
 	return p.Name == q.Name && p.Min == q.Min && p.Threshold == q.Threshold && p.Place == q.Place &&
 		p.Unconfirmed == q.Unconfirmed && p.Refuses == q.Refuses && p.onlyPrimary == q.onlyPrimary &&
 		p.legacyRates == q.legacyRates && p.legacyMoves == q.legacyMoves && p.legacyRamps == q.legacyRamps &&
-		p.legacyIPv6 == q.legacyIPv6 && p.legacyHints == q.legacyHints &&
+		p.legacyIPv6 == q.legacyIPv6 && p.legacyHints == q.legacyHints && p.legacyAliases == q.legacyAliases &&
 		*p.Pressure == *q.Pressure && slices.EqualFunc(p.Members, q.Members, sameMember) &&
 		slices.EqualFunc(p.Answers, q.Answers, Answers.equal)
 }
