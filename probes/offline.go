@@ -128,6 +128,13 @@ func (r *References) SetPeers(region string, nodes []policy.Member) {
 	}
 }
 
+// HasTargets reports whether there is a configured target or another member to connect to.
+func (r *References) HasTargets() bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return len(r.targets) > 0
+}
+
 // AddNotes adds a note to a for each configured target that stays unreachable.
 func (r *References) AddNotes(a *policy.Alarms) {
 	r.mu.Lock()

@@ -2,7 +2,10 @@ package node
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"slices"
+	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -10,6 +13,43 @@ import (
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
+
+// A lone node abstains if all its probes time out, unless it has reference targets. A drill must not promise more.
+func TestOutageDrillOnLoneNode(t *testing.T) {
+	const document = `
+regions: [{name: r0, place: {iata: IAD}}, {name: r1, place: {iata: FRA}}, {name: r2, place: {iata: SIN}}]
+monitors: [{name: m, tcp: {port: 80}, interval: 2s, timeout: 900ms, vantages: {others: 2}}]
+pools:
+  - {name: p0, monitor: m, region: r0, endpoints: [{name: a, address: 192.0.2.1}]}
+  - {name: p1, monitor: m, region: r1, endpoints: [{name: a, address: 192.0.2.2}]}
+services: [{name: www.example.com, ttl: 3, steer: {failover: [{pool: p1}, {pool: p0}]}}]
+`
+
+	for _, references := range []bool{true, false} {
+		draw := func(*rand.Rand) *simConfig {
+			return &simConfig{
+				document: document, regions: 3, nodes: []int{0}, agents: []int{2, 2}, references: references, grace: 3 * time.Second,
+				services:  []*simService{{name: "www.example.com"}},
+				endpoints: []*simEndpoint{{name: "a", pool: &simPool{name: "p0"}}, {index: 1, region: 1, name: "a", pool: &simPool{name: "p1"}}},
+			}
+		}
+
+		synctest.Test(t, func(t *testing.T) {
+			withJudge(t, 1, draw, func(j *simJudge) {
+				j.ticks(12)
+				out, ok := j.operate(change.StartOutage{Targets: []string{"pool/p1"}, RTO: units.Duration(time.Hour), Hold: units.Duration(simTick)})
+				if !ok {
+					t.Fatal("the drill was refused")
+				}
+
+				report := j.awaitReport(out.Made, j.tick)
+				if met := drill.TargetResult(&report) == drill.TargetMet; met != references {
+					t.Errorf("with references: %v, the drill has met its target: %v (%s)", references, met, report.Problem)
+				}
+			})
+		})
+	}
+}
 
 // outageDrills rehearses the outage of regions and pools, before and during other faults. If an undisturbed drill meets
 // its target, the outage then really happens.

@@ -130,9 +130,21 @@ func (t *ReportTable) TimeToChange(s *policy.State, list *CheckList) map[string]
 // noChecks is the list of simulated checks of a node that takes no part in an outage.
 var noChecks = new(CheckList)
 
+// wouldAbstain reports whether nothing would reply to this node if an outage were real. It could not tell that from a
+// fault of its own network, so it must not vote in the drill either.
+func (v *Vantage) wouldAbstain(o *Outage) bool {
+	if v.References.HasTargets() || len(v.Standbys()) > 0 {
+		return false
+	}
+	if len(o.Lost) > 0 {
+		return false // it may stand in, and so probe servers that work
+	}
+	return len(o.ChecksOf(v.ID())) == len(o.real.ChecksOf(v.ID()))
+}
+
 // updateOutage gives the prober its part in a simulated outage, which may be nil. present is as for workload.update.
 func (v *Vantage) updateOutage(o *Outage, present []health.VantageReport) {
-	if o == nil || o.Lost[v.ID()] != "" {
+	if o == nil || o.Lost[v.ID()] != "" || v.wouldAbstain(o) {
 		v.simulated.update(noChecks, "", nil, v.Prober.SimulateOutage)
 		return
 	}
