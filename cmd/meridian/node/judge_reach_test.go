@@ -92,6 +92,15 @@ type simExpectation struct {
 	good, bad [simMaxEndpoints]bool
 	drained   [simMaxEndpoints]bool
 	firm      [simMaxEndpoints]bool // drained, and not only by drains that give way
+	doubted   [simMaxEndpoints]bool // the node has just returned, and has yet to learn that only its link had failed
+}
+
+// undoubted returns d without the good endpoints that the node doubts.
+func (d simExpectation) undoubted() *simExpectation {
+	for i, doubted := range &d.doubted {
+		d.good[i] = d.good[i] && !doubted
+	}
+	return &d
 }
 
 // noteDrains marks the endpoints that a drain in full force covers. It reads the controls, and not what the product makes
@@ -131,7 +140,7 @@ func (j *simJudge) expectation() (d simExpectation) {
 	for _, e := range j.endpoints {
 		if monitored := len(e.pool.monitors) > 0; !monitored || j.seenByQuorum(t, e, reporting, list) {
 			d.good[e.index] = t.works(e) && j.usable(s, e, true)
-			d.bad[e.index] = monitored && !t.works(e) && !e.pool.panics
+			d.bad[e.index] = monitored && !t.works(e) && !e.pool.panics && !j.inSpread(s, e)
 		}
 	}
 	return d
@@ -166,8 +175,27 @@ func (j *simJudge) verdictExpectation(v *simVantage) (d simExpectation) {
 		d.good[e.index] = h.Status == policy.Up && j.usable(s, e, true) && !slices.ContainsFunc(j.vantages, func(v *simVantage) bool { return !t.passes(v.region, e) })
 		d.good[e.index] = d.good[e.index] && j.workedSince(e, time.Now().Add(-j.probing-time.Duration(health.DefaultFreshFor)-simTick))
 		d.bad[e.index] = h.Status == policy.Down && !e.pool.panics && !t.works(e) && j.failedSince(e, time.Now().Add(-j.probing-2*simTick))
+		d.bad[e.index] = d.bad[e.index] && !j.inSpread(s, e)
+	}
+
+	if time.Since(j.rewired) <= j.probing+2*simTick {
+		for check := range v.publisher.LocalInputs().Down {
+			d.doubted[j.byID[find.EndpointOfCheck(check)].index] = true
+		}
 	}
 	return d
+}
+
+// simBacklog is how long a server in a spread may take to recover, beyond a TTL and its probes.
+const simBacklog = 30 * time.Second
+
+// inSpread reports whether an endpoint may keep its share although it is dead, because it has failed in turn with others.
+// That exception to the guarantee lasts only as long as an overloaded server would take to recover.
+func (j *simJudge) inSpread(s *policy.State, e *simEndpoint) bool {
+	return slices.ContainsFunc(e.pool.monitors, func(m *simMonitor) bool {
+		v, _ := s.Verdicts.Get(e.pool.name + "/" + e.name + "@" + m.name)
+		return v.Relapse.IsSpread() && time.Since(time.Unix(0, v.Relapse.Spread)) <= j.ttl+simBacklog+j.probing+2*simTick
+	})
 }
 
 // throughout reports whether holds was true at every tick since a time.
@@ -229,8 +257,11 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 		return
 	}
 
+	// A node that knows of nothing that works rightly follows lastResort: nodata, and lets drains give way.
+	knows := !d.doubted[good.index] || j.goodEndpointFor(d.undoubted(), svc, region, family) != nil
+
 	var got string
-	if reply.empty && !(family == 1 && mayStayOnIPv4(d, svc, good)) {
+	if reply.empty && knows && !(family == 1 && mayStayOnIPv4(d, svc, good)) {
 		got = "no address"
 	}
 	for _, e := range j.endpoints {
@@ -238,7 +269,7 @@ func (j *simJudge) checkReply(kind, from string, d *simExpectation, svc *simServ
 		case !reply.has(e):
 		case d.bad[e.index]:
 			got = "the failed " + e.String()
-		case d.firm[e.index], d.drained[e.index] && good.pool != svc.resort: // a drain gives way before the last resort serves
+		case d.firm[e.index], d.drained[e.index] && knows && good.pool != svc.resort: // a drain gives way before the last resort serves
 			got = "the drained " + e.String()
 		}
 	}
@@ -336,6 +367,13 @@ func (j *simJudge) checkResolvers() {
 	}
 	if len(answering) > 0 && j.stableFor(j.ttl) && !slices.ContainsFunc(answering, unsettled) {
 		d = j.expectation()
+	}
+
+	for _, e := range j.endpoints {
+		if j.inSpread(j.state(), e) {
+			j.spread[e.index] = time.Now()
+		}
+		d.bad[e.index] = d.bad[e.index] && time.Since(j.spread[e.index]) > j.ttl+simTick
 	}
 
 	for region := range j.regions {

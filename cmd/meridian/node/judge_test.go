@@ -97,6 +97,7 @@ type simJudge struct {
 	history []simMoment
 	held    [simMaxEndpoints]time.Time // until when a resolver may hold each endpoint
 	offered [simMaxEndpoints]time.Time // when a node last had each endpoint in any answer
+	spread  [simMaxEndpoints]time.Time // when each endpoint was last in a spread
 	story   []string
 	faults  map[string]bool
 }
