@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/policy/auditlog"
 )
 
 // rawRequest calls node i's API with extra headers, and returns the response and its body, whatever the status.
@@ -108,30 +109,32 @@ func sendWrite(c *harness.Cluster, i int, w *idempotentWrite) error {
 	return nil
 }
 
-// auditedKinds returns the kinds of the accepted changes in node i's audit log after an index, by idempotency key.
-func auditedKinds(c *harness.Cluster, i int, after uint64) map[string][]string {
+// acceptedChanges returns the entries of node i's audit log that are not refusals.
+func acceptedChanges(c *harness.Cluster, i int) (entries []auditlog.Entry) {
 	c.T.Helper()
 	res, b, err := rawRequest(c, i, http.MethodGet, "/audit?refused=false", "", map[string]string{"Accept": "application/x-ndjson"})
 	if err != nil || res.StatusCode != http.StatusOK {
 		c.T.Fatalf("GET /audit: error %v, want status 200: %s", err, b)
 	}
 
-	found := map[string][]string{}
 	for line := range bytes.Lines(b) {
-		var l struct {
-			Entry struct {
-				Index         uint64
-				Request, Kind string
-			}
-		}
+		var record struct{ Entry auditlog.Entry }
+		c.Must(json.Unmarshal(line, &record))
+		entries = append(entries, record.Entry)
+	}
+	return entries
+}
 
-		c.Must(json.Unmarshal(line, &l))
-		if l.Entry.Index > after {
-			key, _, _ := strings.Cut(l.Entry.Request, "#")
-			found[key] = append(found[key], l.Entry.Kind)
+// auditedKinds returns the kinds of the accepted changes in node i's audit log after an index, by idempotency key.
+func auditedKinds(c *harness.Cluster, i int, after uint64) map[string][]string {
+	c.T.Helper()
+	found := map[string][]string{}
+	for _, e := range acceptedChanges(c, i) {
+		if e.Index > after {
+			key, _, _ := strings.Cut(e.Request, "#")
+			found[key] = append(found[key], e.Kind)
 		}
 	}
-
 	return found
 }
 

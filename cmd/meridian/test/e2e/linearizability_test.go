@@ -26,35 +26,28 @@ type operation struct {
 	isRead  bool
 }
 
-// operationResult is what a client knows about the result of an operation.
+// operationResult is the result of an operation.
 type operationResult struct {
-	revision uint64 // of the object afterwards; 0 if no client has seen it
+	revision uint64 // of the object afterwards
 	stale    bool
-	unknown  bool
+	unknown  bool // the client got no result
 }
 
 // objectModel is the sequential specification of an object. Its state is the revision that last changed it.
-var objectModel = porcupine.NondeterministicModel{
-	Init: func() []any { return []any{uint64(0)} },
-	Step: func(state, input, output any) []any {
+var objectModel = porcupine.Model{
+	Init: func() any { return uint64(0) },
+	Step: func(state, input, output any) (bool, any) {
 		now := state.(uint64)
 		in := input.(operation)
 		out := output.(operationResult)
-		fits := (in.ifMatch == 0 || in.ifMatch == now) && (out.revision == 0 || out.revision > now)
-		switch {
-		case in.isRead && out.revision != now, out.stale && in.ifMatch == now:
-			return nil
-		case in.isRead, out.stale:
-			return []any{now}
-		case out.unknown && out.revision == 0 && fits:
-			return []any{now, out.revision}
-		case out.unknown && out.revision == 0:
-			return []any{now}
-		case fits:
-			return []any{out.revision}
-		}
 
-		return nil
+		switch {
+		case in.isRead:
+			return out.revision == now, now
+		case out.stale:
+			return in.ifMatch != now, now
+		}
+		return (in.ifMatch == 0 || in.ifMatch == now) && out.revision > now, out.revision
 	},
 	Partition: func(history []porcupine.Operation) (parts [][]porcupine.Operation) {
 		by := map[string][]porcupine.Operation{}
@@ -76,17 +69,39 @@ type operationLog struct {
 
 	mu         sync.Mutex
 	operations []porcupine.Operation
-	revisions  map[string]uint64 // by written value: the revision at which it was read
-	index      []uint64          // by node: the highest X-Index so far
+	nodes      []nodeReads
 }
 
-// read returns an object's revision on node i, and checks that the node's index has not decreased.
+// nodeReads is what has been read from one node.
+type nodeReads struct {
+	index     uint64 // the highest X-Index so far
+	kills     int
+	restarted bool // nothing has been read since the last kill
+}
+
+// kill ends node i's process.
+func (h *operationLog) kill(i int) {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+
+	h.c.Nodes[i].Kill()
+	h.nodes[i].kills++
+	h.nodes[i].restarted = true
+}
+
+// read returns an object's revision on node i, and checks that the node's index has not decreased. A killed node may
+// not have saved its last changes, so the first read from its new process passes the index, as a client would.
 func (h *operationLog) read(i int, object string) (revision uint64, err error) {
 	h.mu.Lock()
-	least := h.index[i]
+	before := h.nodes[i]
 	h.mu.Unlock()
 
-	res, body, err := rawRequest(h.c, i, http.MethodGet, "/regions/"+object, "", nil)
+	path := "/regions/" + object
+	if before.restarted && before.index > 0 {
+		path += fmt.Sprintf("?wait=5m&index=%d", before.index-1)
+	}
+
+	res, body, err := rawRequest(h.c, i, http.MethodGet, path, "", nil)
 	if err != nil || res.StatusCode != http.StatusOK {
 		return 0, errors.Join(err, fmt.Errorf("%s", body))
 	}
@@ -95,30 +110,25 @@ func (h *operationLog) read(i int, object string) (revision uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
-	if index < least {
-		h.c.T.Errorf("%s gave X-Index %d, and then %d", h.c.Nodes[i].Name, least, index)
-	}
-
-	var region struct{ AZs []string }
-	if err := json.Unmarshal(body, &region); err != nil {
-		return 0, err
-	}
-
-	revision, err = strconv.ParseUint(strings.Trim(res.Header.Get("ETag"), `"`), 10, 64)
 
 	h.mu.Lock()
 	defer h.mu.Unlock()
 
-	h.index[i] = max(h.index[i], index)
-	for _, mark := range region.AZs {
-		h.revisions[mark] = revision
+	node := &h.nodes[i]
+	node.index = max(node.index, index)
+	if node.kills == before.kills { // otherwise either process may have answered
+		node.restarted = false
+		if index < before.index {
+			h.c.T.Errorf("%s gave X-Index %d, and then %d", h.c.Nodes[i].Name, before.index, index)
+		}
 	}
-	return revision, err
+
+	return strconv.ParseUint(strings.Trim(res.Header.Get("ETag"), `"`), 10, 64)
 }
 
 // write sends a write to node i, and records its result.
 func (h *operationLog) write(client, i int, in operation) {
-	headers := map[string]string{}
+	headers := map[string]string{"X-Reason": in.value}
 	if in.ifMatch != 0 {
 		headers["If-Match"] = fmt.Sprintf("%q", strconv.FormatUint(in.ifMatch, 10))
 	}
@@ -147,17 +157,38 @@ func (h *operationLog) write(client, i int, in operation) {
 	h.operations = append(h.operations, porcupine.Operation{ClientId: client, Input: in, Output: out, Call: int64(call), Return: int64(done)})
 }
 
+// resolveUnknown gives each write without a result the revision that the audit log has for it, and drops those that it
+// lacks. Trying both outcomes for each would take the checker exponential time.
+func (h *operationLog) resolveUnknown() {
+	revisions := map[string]uint64{}
+	for _, e := range acceptedChanges(h.c, 0) {
+		revisions[e.Reason] = e.Revision
+	}
+
+	var resolved []porcupine.Operation
+	for _, o := range h.operations {
+		if o.Output.(operationResult).unknown {
+			revision, applied := revisions[o.Input.(operation).value]
+			if !applied {
+				continue
+			}
+			o.Output = operationResult{revision: revision, unknown: true}
+		}
+		resolved = append(resolved, o)
+	}
+
+	h.c.T.Logf("%d operations, and %d writes without a result that never took effect", len(resolved), len(h.operations)-len(resolved))
+	h.operations = resolved
+}
+
 // Writes, conditional or not, are linearizable while nodes are killed and restarted, and no node's reads go back in
 // time.
 func TestE2ELinearizable(t *testing.T) {
 	t.Parallel()
 	c := harness.NewCluster(t)
-	for i := range c.Nodes {
-		c.Start(i)
-	}
+	startWithAudit(c)
 
-	harness.Eventually(t, 60*time.Second, "three voters", func() error { return c.CheckVoters(3) })
-	h := &operationLog{c: c, began: time.Now(), revisions: map[string]uint64{}, index: make([]uint64, len(c.Nodes))}
+	h := &operationLog{c: c, began: time.Now(), nodes: make([]nodeReads, len(c.Nodes))}
 	objects := []string{"one", "two"}
 	for _, o := range objects {
 		h.write(0, 0, operation{object: o, value: "first-" + o})
@@ -199,7 +230,7 @@ func TestE2ELinearizable(t *testing.T) {
 	for range 4 {
 		i := rand.IntN(len(c.Nodes))
 		time.Sleep(rand.N(time.Second)) // a random moment
-		c.Nodes[i].Kill()
+		h.kill(i)
 		time.Sleep(rand.N(time.Second))
 		c.Start(i)
 
@@ -225,18 +256,8 @@ func TestE2ELinearizable(t *testing.T) {
 		}
 	}
 
-	known := map[string]int{}
-	for i, o := range h.operations {
-		out := o.Output.(operationResult)
-		if out.unknown {
-			out.revision = h.revisions[o.Input.(operation).value]
-			h.operations[i].Output = out
-		}
-		known[fmt.Sprintf("stale: %v, unknown: %v", out.stale, out.unknown)]++
-	}
-
-	t.Logf("%d puts: %v", len(h.operations), known)
-	if got := porcupine.CheckOperationsTimeout(objectModel.ToModel(), h.operations, time.Minute); got != porcupine.Ok {
+	h.resolveUnknown()
+	if got := porcupine.CheckOperationsTimeout(objectModel, h.operations, time.Minute); got != porcupine.Ok {
 		for _, o := range h.operations {
 			t.Logf("%12v to %12v, client %d: %s", time.Duration(o.Call), time.Duration(o.Return), o.ClientId, objectModel.DescribeOperation(o.Input, o.Output))
 		}
