@@ -54,6 +54,8 @@ type MemberStatus struct {
 	Certificate *NodeCertificate `json:"certificate,omitempty"`
 	Withheld    []string         `json:"withheld,omitempty"` // the targets that it alone keeps out of its answers
 
+	// Silent is set if the member is unreachable, and has not been heard for long enough to be confirmed as stopped.
+	Silent bool `json:"silent,omitempty"`
 	// Stopped says who has stated that an unreachable node is off, and when.
 	Stopped string `json:"stopped,omitempty"`
 	// Backups is nil unless the member has said that it schedules backups.

@@ -9231,6 +9231,7 @@ components:
         agent: {type: boolean, description: 'The member only runs probes. It has no DNS, API or Raft role.'}
         witness: {type: boolean, description: 'The node votes and probes, but serves no DNS.'}
         edge: {type: boolean, description: 'The node serves DNS, but has no vote in Raft or on health.'}
+        silent: {type: boolean, description: 'The member is unreachable, and has not been heard for long enough to be confirmed as stopped.'}
         stopped: {type: string, description: 'Who has confirmed that the unreachable node is off, and when.'}
         budget: {type: integer, description: The maximum probes per second assigned to the member.}
         memory: {type: integer, format: int64, description: 'The bytes of memory that the node may use. Absent for an agent, if it is unknown, and below feature level 17.'}

@@ -5512,6 +5512,9 @@ type MemberStatus struct {
 	// Region The region that the member probes from.
 	Region string `json:"region,omitempty,omitzero"`
 
+	// Silent The member is unreachable, and has not been heard for long enough to be confirmed as stopped.
+	Silent bool `json:"silent,omitempty,omitzero"`
+
 	// Stopped Who has confirmed that the unreachable node is off, and when.
 	Stopped string `json:"stopped,omitempty,omitzero"`
 

@@ -352,7 +352,7 @@ func (n *Node) Cluster(context.Context) policy.ClusterStatus {
 	}
 
 	for _, m := range s.Members.All {
-		st := policy.MemberStatus{Member: m, LastHeard: units.Duration(9 * time.Second)}
+		st := policy.MemberStatus{Member: m, LastHeard: units.Duration(9 * time.Second), Silent: n.unreachable[m.Node]}
 		st.DNSAddress = cmp.Or(m.DNSAddress, cmp.Or(m.DNS...))
 		if !n.unreachable[m.Node] {
 			st.Reachable = true

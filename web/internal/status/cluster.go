@@ -146,9 +146,6 @@ func clusterProblems(c policy.ClusterStatus, from Sources) []problem {
 	return list
 }
 
-// edgeSilentAfter is how long an edge must be silent before it can be confirmed as stopped.
-const edgeSilentAfter = 3 * time.Second
-
 // adviseOnLostEdges gives the line about lost edges its next step.
 func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
 	p.Next = "To see the edges that have a problem"
@@ -157,7 +154,7 @@ func adviseOnLostEdges(p *problem, c policy.ClusterStatus) {
 
 	var silent []string
 	for _, m := range c.Members {
-		if m.Edge && !m.Reachable && m.Stopped == "" && time.Duration(m.LastHeard) > edgeSilentAfter {
+		if m.Edge && m.Silent && m.Stopped == "" {
 			silent = append(silent, m.Node)
 		}
 	}

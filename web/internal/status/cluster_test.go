@@ -3,12 +3,10 @@ package status
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
-	"github.com/meridian-gtm/meridian/policy/units"
 )
 
 func TestBackupAdvice(t *testing.T) {
@@ -49,9 +47,9 @@ func TestLostEdgesAreOneWarning(t *testing.T) {
 	c := policy.ClusterStatus{Node: "ns1", Leader: "ns1", Members: []policy.MemberStatus{
 		{Member: policy.Member{Node: "ns1", Voter: true}, Reachable: true},
 		{Member: policy.Member{Node: "e1", Edge: true}, Reachable: true},
-		{Member: policy.Member{Node: "e2", Edge: true}, LastHeard: units.Duration(time.Minute)},
+		{Member: policy.Member{Node: "e2", Edge: true}, Silent: true},
 		{Member: policy.Member{Node: "e3", Edge: true}}, // it is heard, and so cannot be confirmed as stopped
-		{Member: policy.Member{Node: "e4", Edge: true}, Stopped: "confirmed"},
+		{Member: policy.Member{Node: "e4", Edge: true}, Silent: true, Stopped: "confirmed"},
 	}}
 	c.Raise(policy.Alarm{Code: "edges-lost", Severity: policy.SeverityWarning, Text: "3 edges are lost"})
 

@@ -73,6 +73,9 @@ func TestE2EEdges(t *testing.T) {
 
 	stopped.Kill()
 	await("cluster status", "lost 1 of 2 edges; "+stopped.Name)
+	await("cluster status", "drains wait for 1 silent edge")
+	await("status", "meridian cluster confirm-stopped "+stopped.Name)
+
 	drain := "drain --reason test --wait --timeout 1s region/" + drained.Name
 	await(drain, "run meridian cluster confirm-stopped "+stopped.Name)
 	await("cluster confirm-stopped --yes "+stopped.Name, "Confirmed as stopped")

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"slices"
-	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
@@ -16,14 +15,11 @@ import (
 // maxEdgeRows limits the edges in cluster status, because one problem can affect them all.
 const maxEdgeRows = 20
 
-// silentAfter is how long a node must be silent before it can be confirmed as stopped.
-const silentAfter = 3 * time.Second
-
 // A condition orders members by their need for attention, greatest first.
 type condition int
 
 const (
-	silent condition = iota
+	unreachable condition = iota
 	alarmed
 	stopped
 	sound
@@ -38,7 +34,7 @@ func conditionOf(s api.ClusterStatus, m api.MemberStatus) condition {
 	case m.Stopped != "":
 		return stopped
 	case !m.Reachable:
-		return silent
+		return unreachable
 	case len(m.Warnings) > 0 || slices.ContainsFunc(s.Alarms, names):
 		return alarmed
 	}
@@ -96,7 +92,7 @@ func printEdgeSummary(w io.Writer, s api.ClusterStatus, listed []api.MemberStatu
 		if c != sound {
 			troubled++
 		}
-		if heard, _ := time.ParseDuration(m.LastHeard); c == silent && heard > silentAfter {
+		if c == unreachable && m.Silent {
 			silentEdges = append(silentEdges, m.Node)
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -58,7 +57,7 @@ func addLostEdges(c *policy.ClusterStatus, silentDNS map[string]bool, edges int)
 		case m.Reachable:
 		case m.Stopped != "":
 			silent = append(silent, m.Node)
-		case time.Duration(m.LastHeard) > rpc.SilentAfter:
+		case m.Silent:
 			silent = append(silent, m.Node)
 			unconfirmed = append(unconfirmed, m.Node)
 		default:

@@ -18,6 +18,7 @@ func clusterWithEdges(voters, edges, lost int) policy.ClusterStatus {
 		m := policy.MemberStatus{Member: policy.Member{Node: fmt.Sprint("n", i), Voter: i < voters, Edge: i >= voters}}
 		if m.Edge && i < voters+lost {
 			m.LastHeard = units.Duration(time.Minute)
+			m.Silent = true
 		} else {
 			m.Reachable, m.Published.Index = true, 1
 		}

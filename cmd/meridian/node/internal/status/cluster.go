@@ -144,6 +144,7 @@ func (svc *Service) addMembers(c *policy.ClusterStatus, found survey) {
 			st.LastHeard = age
 		}
 
+		st.Silent = !st.Reachable && time.Duration(st.LastHeard) > rpc.SilentAfter
 		if stop, _ := svc.State().Stops.Get(r.ID); stop.Confirmed != nil && !st.Reachable {
 			st.Stopped = stops.ConfirmationText(svc.State(), &stop)
 		}
