@@ -181,6 +181,9 @@ func (p *Port) acceptLoop(ctx context.Context, listener *chanListener) error {
 		delay = 0
 		c := p.track(raw)
 		if c == nil {
+			if ctx.Err() == nil {
+				p.logLimit(raw.RemoteAddr())
+			}
 			_ = raw.Close()
 			continue
 		}

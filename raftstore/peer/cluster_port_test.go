@@ -9,6 +9,8 @@ import (
 	"io"
 	"log/slog"
 	"net"
+	"os"
+	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -356,13 +358,20 @@ func TestSilentConnectionsDoNotBlock(t *testing.T) {
 }
 
 func TestConnectionsPerAddressAreBounded(t *testing.T) {
-	server := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n1"))
+	logged := filepath.Join(t.TempDir(), "log")
+	file := must(os.Create(logged))
+	defer file.Close()
+
+	server := startPort(t, newTestIdentity(t, must(NewAuthority("c1")), "n1"), func(cfg *Config) {
+		cfg.Logger = slog.New(slog.NewTextHandler(file, nil))
+	})
+
 	var conns []net.Conn
-	for range maxPerAddress + 1 {
+	for range maxPerAddress + 2 {
 		conns = append(conns, must(net.Dial("tcp", server.Addr().String())))
 	}
 
-	// One of them is closed at once; the others wait for a handshake.
+	// Two of them are closed at once; the others wait for a handshake.
 	closed := make(chan struct{}, len(conns))
 	for _, c := range conns {
 		go func() {
@@ -374,6 +383,11 @@ func TestConnectionsPerAddressAreBounded(t *testing.T) {
 	}
 
 	<-closed
+	<-closed
+	if log := string(must(os.ReadFile(logged))); strings.Count(log, "too many are open") != 1 {
+		t.Errorf("the log has %q, want one warning about the limit", log)
+	}
+
 	for _, c := range conns {
 		_ = c.Close()
 	}

@@ -37,6 +37,14 @@ func (p *Port) track(raw net.Conn) *trackedConn {
 	return c
 }
 
+// logLimit warns, at most once a minute, that a connection was over a limit.
+func (p *Port) logLimit(from net.Addr) {
+	if p.shouldLogRejection("limit", time.Now()) {
+		p.log.Warn("the cluster port refuses connections, because too many are open; if many nodes share one address, give them several",
+			"from", from, "limit-per-address", maxPerAddress, "limit", maxConnections)
+	}
+}
+
 // closeAt schedules the connection to close when the peer's certificate expires.
 func (c *trackedConn) closeAt(t time.Time) {
 	c.port.mu.Lock()
