@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"fmt"
-	"log/slog"
 	"testing"
 
 	"go.uber.org/goleak"
@@ -29,7 +28,7 @@ func startNode(t *testing.T, cfg Config) (*Node, func()) {
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
-	n, err := New(cfg, Options{Token: nodetest.Token, Log: slog.New(slog.DiscardHandler)})
+	n, err := New(cfg, Options{Token: nodetest.Token, Log: nodetest.FailureLog(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +41,7 @@ func restartNode(t *testing.T, cfg Config) (*Node, func()) {
 	if err := cfg.Complete(); err != nil {
 		t.Fatal(err)
 	}
-	n, err := New(cfg, Options{Log: slog.New(slog.DiscardHandler)})
+	n, err := New(cfg, Options{Log: nodetest.FailureLog(t)})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +55,7 @@ func runUntilError(t *testing.T, cfg Config, token string) error {
 		t.Fatal(err)
 	}
 
-	n, err := New(cfg, Options{Token: token, Log: slog.New(slog.DiscardHandler)})
+	n, err := New(cfg, Options{Token: token, Log: nodetest.FailureLog(t)})
 	if err != nil {
 		t.Fatal(err)
 	}

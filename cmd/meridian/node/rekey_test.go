@@ -64,7 +64,7 @@ func putSecret(t *testing.T, nodes []*Node, name string) {
 
 func startAgent(t *testing.T, cfg Config, token string) (stop func()) {
 	t.Helper()
-	a, err := NewAgent(cfg, Options{Token: token, Log: nodetest.DiscardLog()})
+	a, err := NewAgent(cfg, Options{Token: token, Log: nodetest.FailureLog(t)})
 	nodetest.Must(t, err)
 	return nodetest.RunInBackground(t, a)
 }

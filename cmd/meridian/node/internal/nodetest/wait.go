@@ -2,8 +2,6 @@ package nodetest
 
 import (
 	"context"
-	"io"
-	"log/slog"
 	"sync"
 	"testing"
 	"time"
@@ -36,9 +34,6 @@ func Must(t *testing.T, err error) {
 		t.Fatal(err)
 	}
 }
-
-// DiscardLog returns a logger that discards its output.
-func DiscardLog() *slog.Logger { return slog.New(slog.NewTextHandler(io.Discard, nil)) }
 
 // RunInBackground runs r until stop is called or the test ends.
 func RunInBackground(t *testing.T, r interface{ Run(context.Context) error }) (stop func()) {
