@@ -63,6 +63,9 @@ func TestReplaceEveryMachine(t *testing.T) {
 
 		steps := strings.NewReplacer("ns1", old.name, "us-east", regions[i], "192.0.2.54", addr).Replace(section)
 		in.followReplacement(steps, nodes[(i+1)%3], nodes[i])
+
+		// Before the next machine, the section asks to wait for the resolvers, and for the history of incidents.
+		nodes[i].follow("dig +short " + old.name + ".gtm.example.com # shows: " + addr)
 		nodes[i].follow("meridian incidents # shows: " + incident)
 	}
 
