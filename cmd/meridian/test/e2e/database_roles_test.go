@@ -26,21 +26,15 @@ func TestE2ERoles(t *testing.T) {
 	startForDatabases(t, c)
 
 	// Each kind of database declares its own monitors, pools and services beside the others.
+	kinds := map[string]func(*testing.T){
+		"mariadb": func(t *testing.T) { testMariaDBRoles(t, c) },
+		"redis":   func(t *testing.T) { testRedisRoles(t, c) },
+	}
 	if harness.E2ERuns() > 1 { // TestE2EHandover also covers Patroni
-		t.Run("patroni", func(t *testing.T) {
-			t.Parallel()
-			testPatroniRoles(t, c)
-		})
+		kinds["patroni"] = func(t *testing.T) { testPatroniRoles(t, c) }
 	}
 
-	t.Run("mariadb", func(t *testing.T) {
-		t.Parallel()
-		testMariaDBRoles(t, c)
-	})
-	t.Run("redis", func(t *testing.T) {
-		t.Parallel()
-		testRedisRoles(t, c)
-	})
+	runTogether(t, kinds)
 }
 
 // startForDatabases starts the nodes, and loads the demo zone and the databases' password.

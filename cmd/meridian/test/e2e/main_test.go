@@ -2,6 +2,7 @@ package e2e
 
 import (
 	"runtime"
+	"sync"
 	"testing"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
@@ -12,4 +13,14 @@ func TestMain(m *testing.M) {
 	// healthy servers time out.
 	runtime.GOMAXPROCS(max(8, runtime.GOMAXPROCS(0)))
 	harness.Main(m)
+}
+
+// runTogether runs the subtests of one cluster at the same time. With t.Parallel they would queue behind all other tests,
+// while the cluster's nodes use the CPU.
+func runTogether(t *testing.T, tests map[string]func(*testing.T)) {
+	var running sync.WaitGroup
+	for name, test := range tests {
+		running.Go(func() { t.Run(name, test) })
+	}
+	running.Wait()
 }

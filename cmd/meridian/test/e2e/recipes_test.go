@@ -88,14 +88,14 @@ func TestE2ERecipes(t *testing.T) {
 		}
 	}
 
+	failures := map[string]func(*testing.T){}
 	for _, d := range served {
 		if d.testFailures != nil {
-			t.Run(d.page, func(t *testing.T) {
-				t.Parallel()
-				d.testFailures(t)
-			})
+			failures[d.page] = d.testFailures
 		}
 	}
+
+	runTogether(t, failures)
 }
 
 // putSecret stores a secret in the cluster.

@@ -14,9 +14,9 @@ func TestSidecarMakesADrainSafe(t *testing.T) {
 	shared := startSidecarLab(t)
 	token := shared.createToken("web", "region/*")
 
+	kinds := map[string]func(*testing.T){}
 	for kind := range webConfigs {
-		t.Run(kind, func(t *testing.T) {
-			t.Parallel()
+		kinds[kind] = func(t *testing.T) {
 			l := shared.forTest(t)
 			m := l.startMachine(kind)
 			l.addService(kind, "endpoints: [{name: a, address: "+m.host+"}]")
@@ -41,8 +41,10 @@ func TestSidecarMakesADrainSafe(t *testing.T) {
 				t.Errorf("reset: %v\n%s", err, out)
 			}
 			m.awaitKeepAlive(true)
-		})
+		}
 	}
+
+	runTogether(t, kinds)
 }
 
 // TestSidecarsOfAFleet scales a fleet out and in under load. In between it kills a sidecar, revokes the token and replaces
