@@ -24,7 +24,7 @@ LAZY_GC = -toolexec 'env GOGC=off GOMEMLIMIT=1GiB'
 NPM := $(shell node -e 'process.exit(parseInt(process.versions.node) >= 20 ? 0 : 1)' 2>/dev/null && command -v npm 2>/dev/null)
 
 .PHONY: build run ui docs site packages reproducible geo clean help
-.PHONY: test check check-go check-ui test-all test-long test-black-box test-race compile-black-box compile-race test-unprivileged test-replay peers
+.PHONY: test check check-go check-ui test-all test-long test-black-box test-race test-slow compile-black-box compile-race test-unprivileged test-replay peers
 .PHONY: fuzz sim sim-clients sim-edges e2e rekey-test faults recipes certificates anycast traffic current dnssec kubernetes ui-stories terraform packages-test
 .PHONY: bench bench-everything bench-burst bench-memory bench-age bench-drills bench-edges soak harm real-clients brownouts oceans roles
 
@@ -120,44 +120,59 @@ check-go: ## only the checks of the Go code
 check-ui: $(if $(NPM),web/ui/node_modules/.installed) ## only the checks of the UI (needs npm)
 	$(if $(NPM),cd web/ui && npm run --silent types && npm run --silent check && npm run --silent build -- --check,@echo 'No npm: the UI is not checked.')
 
-test-all: peers ## every test: the quick suite, and the next three targets
-	@$(MAKE) --no-print-directory -k test test-long test-black-box test-race
+test-all: peers ## every test: the quick suite, and the next four targets
+	@$(MAKE) --no-print-directory -k test test-long test-black-box test-race test-slow
 
 # These only compute. The race detector would find nothing in them, and make them ten times slower.
 PURE = ./policy/... ./web/internal/suggest ./cmd/terraform-provider-meridian
-PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference test/answers test/compat tfconfig)
-# These are the exceptions, which start goroutines: whole packages, and single tests of change and snapshot.
-CONCURRENT = $(addprefix ./policy/,budget capacity cowtree geo)
-CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./policy/snapshot
-# The quick suite runs the other pure packages whole.
-SHORTENED = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(PURE:/...=))))
+PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference test/answers test/compat test/house tfconfig)
+# These are the exceptions, which start goroutines: a whole package, and single tests of others.
+CONCURRENT = ./policy/budget
+CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./policy/cowtree ./policy/snapshot
 
-# These only compute too, but are in packages that run under the race detector, where they try few cases or none.
-SIMULATIONS = -run 'TestSimulation$$|TestPromises$$|TestPromisesToATeam$$|TestGradualMoves$$|TestPagesFollowRandomProblems$$|DoesNoHarm$$'
-SIMULATIONS += ./cmd/meridian/node ./cmd/meridian/node/notify ./cmd/meridian/test/requests
+# shortened returns those of some packages whose tests the quick suite does not run whole.
+shortened = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(1:/...=))))
 
-# This target and the next two run their second command even if the first fails.
+# The simulations only compute too, but are in a package that runs under the race detector.
+SIMULATIONS = -run TestSimulation
+
+# This target and the next three run their later commands even if one fails.
 test-long: ## what the quick suite shortens among the tests that only compute
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SHORTENED) ./cmd/terraform-provider-meridian; first=$$?; \
-	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SIMULATIONS) && exit $$first
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(call shortened,$(PURE)) ./cmd/terraform-provider-meridian; first=$$?; \
+	$(GO) test $(LAZY_GC) -vet off -timeout 60m $(SIMULATIONS) ./cmd/meridian/node && exit $$first
 
 # These tests start the built program, so the race detector would only watch the tests themselves.
-BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow clients house kubernetes)
+BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging faults ttlwindow clients kubernetes)
 # Its burst of requests takes every core, and would make the others' nodes time out.
 BURST = ./cmd/meridian/test/bench
+
+# Each of these black-box tests takes minutes, or compiles or computes so much that other tests' nodes time out.
+SLOW_TESTS = -run 'TestE2EPanic|TestE2EChangeForSmallestNode|TestE2ECrashLoopOfChecks|TestSidecarsOfAFleet|TestRandomEdits|TestReferenceExamples|TestProductionPageFrom|TestReplaceEveryMachine|TestPrometheusWatches'
 
 # Two packages at once make two tests for each core. A test's nodes use the CPU while they wait too, so with more
 # tests the run gets no shorter, and probes and elections time out.
 test-black-box: peers compile-black-box ## the tests that start the built program
-	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m $(BLACK_BOX); first=$$?; \
+	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m $(SLOW_TESTS:-run=-skip) $(BLACK_BOX); first=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
 
-IN_PROCESS = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE)),$(WITH_TESTS)) $(CONCURRENT)
+# These mostly compute, and take minutes each under the race detector. It sees the goroutines of most of them in the real
+# nodes of ./cmd/meridian/node, so only test-slow runs their own tests with it.
+SLOW_TO_RACE = ./web ./dnsserver/answer $(addprefix ./cmd/meridian/,client migrate node/notify test/requests test/scenarios)
+SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents window) $(CONFORMANCE)
+CONFORMANCE = ./cmd/meridian/test/conformance
 
-test-race: peers ## the tests that run Meridian's goroutines in their own process, with the race detector
+RACED = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE) $(SLOW_TO_RACE)),$(WITH_TESTS)) $(CONCURRENT)
+
+test-race: peers ## the tests that run Meridian's goroutines in their own process, most with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(LONGEST) $(IN_PROCESS); first=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS) && exit $$first
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SIMULATIONS:-run=-skip) $(filter-out $(SLOW_TO_RACE),$(LONGEST)) $(RACED); first=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS); second=$$?; \
+	$(GO) test $(TEST_FLAGS) -timeout 60m $(call shortened,$(SLOW_TO_RACE)) $(CONFORMANCE) && exit $$((first || second))
+
+test-slow: peers compile-black-box ## what those leave out: the longest black-box tests, and the race detector on the tests that mostly compute
+	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m $(SLOW_TESTS) $(BLACK_BOX); first=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE) ./policy/capacity ./policy/geo; second=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SIMULATIONS) ./cmd/meridian/node && exit $$((first || second))
 
 # These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
 # on compile-black-box, because a compiler beside them would starve their nodes.
@@ -165,7 +180,7 @@ compile-black-box:
 	$(GO) list $(LAZY_GC) -export -test $(BLACK_BOX) ./cmd/terraform-provider-meridian >/dev/null
 
 compile-race:
-	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(IN_PROCESS) >/dev/null
+	$(GO_RACE) list $(RACE) $(LAZY_GC) -export -test $(RACED) >/dev/null
 
 # These behave differently without root: thread priorities, raw sockets, inherited sockets, programs and file owners.
 PRIVILEGED = -run 'Priority|ICMP|Socket|TestExec|GracefulRestart|TestRecover|TestNode|Local|DataDir|TestBackups'

@@ -17,9 +17,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        group: [quick, lint, ui, black-box, race]
+        group: [quick, lint, ui, black-box, race, slow]
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     container:
       image: debian:bookworm
       # The tests make network namespaces. The init process reaps the servers that they stop.
@@ -41,7 +41,7 @@ jobs:
         with:
           node-version: 22
       - name: Install micromamba, with which .ci/run installs OpenTofu and Helm
-        if: matrix.group == 'black-box'
+        if: matrix.group == 'black-box' || matrix.group == 'slow'
         uses: mamba-org/setup-micromamba@add3a49764cedee8ee24e82dfde87f5bc2914462 # v2.0.7
         with:
           init-shell: none
