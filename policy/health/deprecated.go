@@ -41,3 +41,8 @@ func DomainsAssuming(s *policy.State, down map[string]bool, assumed map[string]p
 func Rates(checks []policy.Check, of [][]int32, vantages []Assigned) []float64 {
 	return ProbeRates(checks, of, vantages)
 }
+
+// Undetectable is like [UndetectableWithout], if no vantage abstains.
+//
+// Deprecated: Use [UndetectableWithout].
+func Undetectable(s *policy.State) map[string]string { return UndetectableWithout(s, "") }

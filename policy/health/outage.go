@@ -94,8 +94,9 @@ func eachUndetected(s *policy.State, visit func(*policy.Pool, *policy.Endpoint))
 	}
 }
 
-// Undetectable returns the endpoints of the outages in s that no votes could find down, each with the reason.
-func Undetectable(s *policy.State) map[string]string {
+// UndetectableWithout returns the endpoints of the outages in s that no votes could find down, each with the reason.
+// abstaining is the ID of a vantage that would abstain, or "".
+func UndetectableWithout(s *policy.State, abstaining string) map[string]string {
 	checks, vantages := s.AllChecks(), Vantages(s)
 	rule := Rule{Assigned: vantages, Of: Assign(s, checks, vantages)}
 	early := NewOutage(s, checks, rule, nil)
@@ -103,10 +104,14 @@ func Undetectable(s *policy.State) map[string]string {
 
 	var reports []VantageReport
 	var lost []string
+	var abstainer string
 	for _, v := range vantages {
-		if early.Lost[v.ID] != "" {
+		switch {
+		case early.Lost[v.ID] != "":
 			lost = append(lost, v.Label)
-		} else if !v.Absent {
+		case v.ID == abstaining:
+			abstainer = v.Label
+		case !v.Absent:
 			reports = append(reports, VantageReport{Vantage: v.ID})
 		}
 	}
@@ -134,7 +139,7 @@ func Undetectable(s *policy.State) map[string]string {
 			if id := policy.CheckID(pool, e, name); elsewhere[id] {
 				reason = fmt.Sprintf("monitor %s probes another machine, %s, which the outage does not take", name, e.ProbeHost(&s.Monitors.Ref(name).Spec))
 			} else if !down[id] {
-				reason = whyUndetectable(s, name, lost)
+				reason = whyUndetectable(s, name, lost, abstainer)
 			}
 		}
 		reasons[policy.EndpointID(pool.Name, e.Name)] = reason
@@ -142,13 +147,15 @@ func Undetectable(s *policy.State) map[string]string {
 	return reasons
 }
 
-// whyUndetectable says why a monitor cannot find an outage in which some vantages are lost.
-func whyUndetectable(s *policy.State, name string, lost []string) string {
+// whyUndetectable says why a monitor cannot find an outage in which some vantages are lost, or one abstains.
+func whyUndetectable(s *policy.State, name string, lost []string, abstainer string) string {
 	switch o, _ := s.Monitors.Get(name); {
 	case o.Spec.Signal != nil:
 		return fmt.Sprintf("monitor %s follows a signal, and sends no probes", name)
 	case o.Spec.Invert:
 		return fmt.Sprintf("monitor %s is inverted, so a timeout passes it", name)
+	case abstainer != "":
+		return fmt.Sprintf("%s would abstain, because nothing else that it probes would reply; set its probing.reference", abstainer)
 	case len(lost) > 0:
 		return fmt.Sprintf("monitor %s has no quorum without the votes of %s, which the outage takes too", name, strings.Join(lost, ", "))
 	}

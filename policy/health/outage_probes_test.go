@@ -48,7 +48,7 @@ func TestOutageSparesTheProbesOfOtherMachines(t *testing.T) {
 		}
 		s.Controls.Set("c1", policy.Control{ID: "c1", Target: "pool/web", Action: policy.ForceDown, Outage: &policy.SimulatedOutage{}})
 
-		reason := Undetectable(s)["endpoint/web/a"]
+		reason := UndetectableWithout(s, "")["endpoint/web/a"]
 		if strings.Contains(reason, "probes another machine") != c.elsewhere || (reason != "") != c.elsewhere {
 			t.Errorf("%s: got the reason %q, want one about another machine: %v", name, reason, c.elsewhere)
 		}

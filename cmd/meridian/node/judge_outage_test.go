@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -16,14 +17,14 @@ import (
 
 // A lone node abstains if all its probes time out, unless it has reference targets. A drill must not promise more.
 func TestOutageDrillOnLoneNode(t *testing.T) {
-	const document = `
+	document := fmt.Sprintf(`
 regions: [{name: r0, place: {iata: IAD}}, {name: r1, place: {iata: FRA}}, {name: r2, place: {iata: SIN}}]
 monitors: [{name: m, tcp: {port: 80}, interval: 2s, timeout: 900ms, vantages: {others: 2}}]
 pools:
-  - {name: p0, monitor: m, region: r0, endpoints: [{name: a, address: 192.0.2.1}]}
-  - {name: p1, monitor: m, region: r1, endpoints: [{name: a, address: 192.0.2.2}]}
+  - {name: p0, monitor: m, region: r0, endpoints: [{name: a, addresses: [192.0.2.1, %q]}]}
+  - {name: p1, monitor: m, region: r1, endpoints: [{name: a, addresses: [192.0.2.2, %q]}]}
 services: [{name: www.example.com, ttl: 3, steer: {failover: [{pool: p1}, {pool: p0}]}}]
-`
+`, simAddress(0, 1), simAddress(1, 1))
 
 	for _, references := range []bool{true, false} {
 		draw := func(*rand.Rand) *simConfig {
@@ -45,6 +46,9 @@ services: [{name: www.example.com, ttl: 3, steer: {failover: [{pool: p1}, {pool:
 				report := j.awaitReport(out.Made, j.tick)
 				if met := drill.TargetResult(&report) == drill.TargetMet; met != references {
 					t.Errorf("with references: %v, the drill has met its target: %v (%s)", references, met, report.Problem)
+				}
+				if !references && (report.At.Decided != 0 || !strings.Contains(report.Problem, "probing.reference")) {
+					t.Errorf("the report has the problem %q, want preflight to advise probing.reference", report.Problem)
 				}
 			})
 		})

@@ -63,7 +63,7 @@ func (env *ClusterEnv) checkMoves(s *policy.State, plan *policy.DrillPlan) polic
 		}
 
 		expected := drill.Begun(s, plan)
-		endpoints, reasons := outageEndpoints(expected), health.Undetectable(expected)
+		endpoints, reasons := outageEndpoints(expected), env.undetectable(expected)
 		health.MarkDetected(expected, slices.DeleteFunc(slices.Clone(endpoints), func(id string) bool { return reasons[id] != "" }))
 
 		after, err := env.Compile(expected)
@@ -71,7 +71,7 @@ func (env *ClusterEnv) checkMoves(s *policy.State, plan *policy.DrillPlan) polic
 			return cannotCompile(drill.CheckClients, err)
 		}
 		if staying := servicesAt(after, endpoints); len(staying) > 0 {
-			return check(policy.CheckFail, "some clients would never move: "+whyStaying(expected, staying))
+			return check(policy.CheckFail, "some clients would never move: "+whyStaying(expected, staying, reasons))
 		}
 	}
 
@@ -81,10 +81,13 @@ func (env *ClusterEnv) checkMoves(s *policy.State, plan *policy.DrillPlan) polic
 	return check(policy.CheckOK, "the targets have clients to move")
 }
 
+func (env *ClusterEnv) undetectable(s *policy.State) map[string]string {
+	return health.UndetectableWithout(s, env.Abstaining(s))
+}
+
 // whyStaying says which services keep their clients at the endpoints of a simulated outage, and why. staying is a result
-// of servicesAt.
-func whyStaying(s *policy.State, staying map[string][]string) string {
-	reasons := health.Undetectable(s)
+// of servicesAt. It adds to reasons, which are those of the undetectable endpoints.
+func whyStaying(s *policy.State, staying map[string][]string, reasons map[string]string) string {
 	for _, c := range s.SimulatedOutages() {
 		for _, id := range endpointsOf(s, []string{c.Target}) {
 			if _, detected := slices.BinarySearch(c.Outage.Detected, id); detected || c.Outage.Predates(id) {
@@ -130,7 +133,7 @@ func (d *Runner) awaitMove(ctx context.Context, r *policy.Drill, step int) (prob
 				pause(ctx, 6*assessInterval) // if a real failure moved them, that ends the drill first
 		case st.Until-d.Clock() < int64(margin):
 			return fmt.Sprintf("some clients have not moved after %v: %s",
-				time.Duration(d.Clock()-st.StartedAt).Round(time.Second), whyStaying(seen.State, staying)), true
+				time.Duration(d.Clock()-st.StartedAt).Round(time.Second), whyStaying(seen.State, staying, d.env.undetectable(seen.State))), true
 		}
 
 		pause(ctx, drillTick)

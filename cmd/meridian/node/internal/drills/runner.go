@@ -32,6 +32,8 @@ type Env interface {
 	CheckCluster(ctx context.Context, s *policy.State, r *policy.Drill) []policy.DrillCheck
 	// checkDestinations assesses the clients that the drill controls in a state move, for a run that began at since.
 	checkDestinations(s *policy.State, r *policy.Drill, since int64) []policy.DrillCheck
+	// undetectable returns the endpoints of the outages in s that no votes could find down, each with the reason.
+	undetectable(s *policy.State) map[string]string
 	// served returns the snapshot that this node serves, or nil.
 	served() *snapshot.Snapshot
 	// logs returns what the access logs currently show.

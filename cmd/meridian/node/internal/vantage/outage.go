@@ -130,21 +130,41 @@ func (t *ReportTable) TimeToChange(s *policy.State, list *CheckList) map[string]
 // noChecks is the list of simulated checks of a node that takes no part in an outage.
 var noChecks = new(CheckList)
 
-// wouldAbstain reports whether nothing would reply to this node if an outage were real. It could not tell that from a
-// fault of its own network, so it must not vote in the drill either.
-func (v *Vantage) wouldAbstain(o *Outage) bool {
+// AbstainsInOutage returns this node's ID if it would abstain in the outages that s simulates, and otherwise "".
+func (v *Vantage) AbstainsInOutage(s *policy.State) string {
+	real := v.Checks(s)
+	if v.wouldAbstain(health.NewOutage(s, real.Checks, real.Rule(true), nil), real) {
+		return v.ID()
+	}
+	return ""
+}
+
+// wouldAbstain reports whether it is certain that nothing would reply to this node if an outage were real. The node could
+// not tell that from a fault of its own network, so it must not vote in the drill either.
+func (v *Vantage) wouldAbstain(o *health.Outage, real *CheckList) bool {
 	if v.References.HasTargets() || len(v.Standbys()) > 0 {
 		return false
 	}
 	if len(o.Lost) > 0 {
 		return false // it may stand in, and so probe servers that work
 	}
-	return len(o.ChecksOf(v.ID())) == len(o.real.ChecksOf(v.ID()))
+
+	probes := false
+	for at := range real.Checks {
+		if real.Checks[at].Address.IsValid() || !real.AssignedTo(at, v.ID()) { // an address fails with its endpoint
+			continue
+		}
+		if _, fails := slices.BinarySearch(o.Real, at); !fails {
+			return false
+		}
+		probes = true
+	}
+	return probes
 }
 
 // updateOutage gives the prober its part in a simulated outage, which may be nil. present is as for workload.update.
 func (v *Vantage) updateOutage(o *Outage, present []health.VantageReport) {
-	if o == nil || o.Lost[v.ID()] != "" || v.wouldAbstain(o) {
+	if o == nil || o.Lost[v.ID()] != "" || v.wouldAbstain(o.Outage, o.real) {
 		v.simulated.update(noChecks, "", nil, v.Prober.SimulateOutage)
 		return
 	}
