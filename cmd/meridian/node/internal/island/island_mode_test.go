@@ -263,6 +263,7 @@ func TestLeaderAdoptsFailure(t *testing.T) {
 func TestStandInsStillDisputeFailure(t *testing.T) {
 	for name, c := range map[string]struct {
 		standIns   string // their votes once m1 is back
+		restarted  bool   // they have no opinion only because their first probes fail
 		recovering bool   // the latest probe of m1 has passed
 		seconds    int
 		want       string
@@ -270,6 +271,7 @@ func TestStandInsStillDisputeFailure(t *testing.T) {
 		"before it has probed again": {standIns: "?UU ?UU", seconds: 2, want: "abc"},
 		"while it recovers":          {standIns: "?UU ?UU", seconds: 120, recovering: true, want: "abc"},
 		"its probes go on failing":   {standIns: "?UU ?UU", seconds: 120, want: "bc"},
+		"their first probes fail":    {standIns: "?UU ?UU", seconds: 2, restarted: true, want: "bc"},
 		"they find it down too":      {standIns: "DUU DUU", seconds: 2, want: "bc"},
 	} {
 		s := stateWith("UUU", nil)
@@ -281,6 +283,11 @@ func TestStandInsStillDisputeFailure(t *testing.T) {
 			n.run(0, 0, "DUU "+c.standIns)
 			if c.recovering {
 				n.in.reports[0].Opinions[0].Against = 1
+			}
+			for _, r := range n.in.reports {
+				if r.Opinions[0].Status == policy.Unknown && !c.restarted {
+					r.Opinions[0] = policy.Opinion{}
+				}
 			}
 		}
 
@@ -294,6 +301,18 @@ func TestStandInsStillDisputeFailure(t *testing.T) {
 		if adopted := other.view.island.adoptable(&other.in); c.want == "abc" && len(adopted) > 0 {
 			t.Errorf("%s: a leader would adopt %v", name, adopted)
 		}
+	}
+}
+
+func TestOldEvidenceDisputesNoLaterFailure(t *testing.T) {
+	const second = int64(time.Second)
+	u := uptimes{list: vantage.NewCheckList(stateWith("UUU", nil)), checks: []uptime{{since: second, last: 60 * second}}}
+
+	if !u.sawUp(0, 30*second, 90*second) {
+		t.Error("a failure that began while the check was up is not disputed")
+	}
+	if u.sawUp(0, 70*second, 90*second) {
+		t.Error("a failure that began after the check was last up is disputed")
 	}
 }
 

@@ -20,9 +20,9 @@ type uptimes struct {
 
 // An uptime is the unbroken time for which one check has been up.
 type uptime struct {
-	since   int64  // 0 if no vantage has it up
-	last    int64  // when a vantage last had it up
-	witness string // a vantage whose probes passed then, or ""
+	since  int64  // 0 once it has failed
+	last   int64  // when a vantage last had it up
+	seenBy string // a vantage whose probes passed then, or ""
 }
 
 // update reads the reports, once a second.
@@ -50,15 +50,16 @@ func (u *uptimes) update(in *inputs) {
 			*t = uptime{}
 		}
 		if votes.up {
-			*t = uptime{since: cmp.Or(t.since, in.clock), last: in.clock, witness: votes.witness}
+			*t = uptime{since: cmp.Or(t.since, in.clock), last: in.clock, seenBy: votes.seenBy}
 		}
 	}
 }
 
-// awaitsVantages reports whether the witness has merely stopped probing, and the others may yet agree with it. A stand-in
-// stops as soon as the check's own vantages are back, while their opinions still stem from the broken link.
+// awaitsVantages reports whether the vantage that saw the check up has merely stopped probing, and the others may yet
+// agree with it. A stand-in stops as soon as the check's own vantages are back, while their opinions still stem from the
+// broken link.
 func (t *uptime) awaitsVantages(in *inputs, at int, best policy.Opinion) bool {
-	if t.witness == "" || !in.hasNoOpinion(t.witness, at) {
+	if t.seenBy == "" || !in.hasNoSample(t.seenBy, at) {
 		return false
 	}
 
@@ -68,8 +69,8 @@ func (t *uptime) awaitsVantages(in *inputs, at int, best policy.Opinion) bool {
 
 // sawUp reports whether a vantage saw the check at a position up between two times, and it has not failed since.
 func (u *uptimes) sawUp(at int, from, to int64) bool {
-	since := u.checks[at].since
-	if since == 0 {
+	since, last := u.checks[at].since, u.checks[at].last
+	if since == 0 || last < from-int64(2*time.Second) { // update runs about once a second
 		return false
 	}
 

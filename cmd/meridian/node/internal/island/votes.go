@@ -32,7 +32,7 @@ type votes struct {
 	own, others policy.Opinion // others is one from the majority of the other vantages
 	up          bool           // some vantage has it up
 	passing     bool           // and that vantage's last probe passed
-	witness     string         // the lowest ID among the vantages that are passing
+	seenBy      string         // the lowest ID among the vantages that are passing
 }
 
 // votesOn returns the fresh opinions of the check at a position.
@@ -47,8 +47,9 @@ func (in *inputs) votesOn(at int) (v votes) {
 
 		o := &r.Opinions[at]
 		v.up = v.up || o.Status == policy.Up
-		if o.Status == policy.Up && o.Against == 0 && (!v.passing || r.Vantage < v.witness) {
-			v.passing, v.witness = true, r.Vantage
+		if o.Status == policy.Up && o.Against == 0 && (!v.passing || r.Vantage < v.seenBy) {
+			v.passing = true
+			v.seenBy = r.Vantage
 		}
 
 		switch {
@@ -74,15 +75,18 @@ func (in *inputs) votesOn(at int) (v votes) {
 	return v
 }
 
-// hasNoOpinion reports whether a vantage is heard and votes, but not on the check at a position.
-func (in *inputs) hasNoOpinion(id string, at int) bool {
+// hasNoSample reports whether a vantage is heard and votes, but has no sample of the check at a position.
+func (in *inputs) hasNoSample(id string, at int) bool {
 	i := slices.IndexFunc(in.reports, func(r health.VantageReport) bool { return r.Vantage == id })
 	if i < 0 {
 		return false
 	}
 
 	r := &in.reports[i]
-	return r.Age <= health.DefaultFreshFor && !r.Abstaining && at < len(r.Opinions) && r.Opinions[at].Status == policy.Unknown
+	if r.Age > health.DefaultFreshFor || r.Abstaining || at >= len(r.Opinions) {
+		return false
+	}
+	return r.Opinions[at].Status == policy.Unknown && r.Opinions[at].Cause == monitor.CauseNone
 }
 
 // awaitsFirstProbe reports whether this node probes the check at a position, and has no sample yet.
