@@ -100,12 +100,13 @@ func (t *Tree) mustUseAliases(class Class) bool {
 		return false
 	}
 
-	// A drain gives way only if no alias is in ordinary service.
 	legacy := t.Pools[0].legacyAliases
 	ordinary := aliases.Tier < LastResort && (legacy || !aliases.GaveWay)
+	drainsHold := ordinary && !legacy // a drain gives way only if no alias is in ordinary service
+
 	failed := func(k policy.AnswerKind) bool {
 		r := t.evaluate(k, onlyAddresses, class, false, nil)
-		return (r.Tier != Nothing && !r.works()) || (r.GaveWay && ordinary && !legacy)
+		return (r.Tier != Nothing && !r.works()) || (r.GaveWay && drainsHold)
 	}
 	unknown := slices.ContainsFunc(aliases.Picks, func(p Pick) bool { return p.Pool.Members[p.Member].Status == policy.Unknown })
 	return failed(policy.IPv4) || (ordinary && !unknown && failed(policy.IPv6))

@@ -55,6 +55,7 @@ func TestDrainGivesWayBesideAliases(t *testing.T) {
 		"a hostname works":        {"up", "up", "endpoint/web/a", standby, "cdn/a", "web/a"},
 		"the hostname is down":    {"up", "down", "endpoint/web/a", standby, "web/a", "web/a"},
 		"it is a last resort":     {"up", "up", "endpoint/web/a", resort, "web/a", "web/a"},
+		"only IPv6 is drained":    {"up", "up", "endpoint/web/b", standby, "cdn/a", "web/a"},
 		"it is drained, not IPv4": {"down", "up", "pool/cdn", standby, "web/a", "cdn/a"},
 	} {
 		for level, want := range map[int]string{feature.AliasDrains: c.want, feature.AliasDrains - 1: c.legacy} {

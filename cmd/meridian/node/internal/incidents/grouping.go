@@ -41,12 +41,12 @@ type link struct {
 // A grouping sorts periods into incidents, in order of time. It alone decides which periods form an incident. Waves,
 // clusters and phases only subdivide an incident, to describe it.
 type grouping struct {
-	incidents []*incident
-	targets   map[string]link      // by target, its latest failure
-	services  map[string]link      // by service, its latest effect
-	causes    map[string]link      // by service, the latest failure that concerned it
-	pools     map[string]link      // by pool, the unreliable server that affected clients last
-	labelled  map[string]*incident // by the IDs that release 0.5.0 gave them
+	incidents  []*incident
+	targets    map[string]link      // by target, its latest failure
+	services   map[string]link      // by service, its latest effect
+	causes     map[string]link      // by service, the latest failure that concerned it
+	unreliable map[string]link      // by pool, the unreliable server that affected clients last
+	labelled   map[string]*incident // by the IDs that release 0.5.0 gave them
 
 	wave     span      // from the first to the last start of the latest failures that began together
 	gathered *incident // the incident of those failures; nil if they are all relapses of earlier incidents
@@ -55,11 +55,11 @@ type grouping struct {
 // group returns the incidents of sorted periods, oldest first. Incidents that would have the same ID get a suffix.
 func group(periods []*period) []*incident {
 	g := &grouping{
-		targets:  map[string]link{},
-		services: map[string]link{},
-		causes:   map[string]link{},
-		pools:    map[string]link{},
-		labelled: map[string]*incident{},
+		targets:    map[string]link{},
+		services:   map[string]link{},
+		causes:     map[string]link{},
+		unreliable: map[string]link{},
+		labelled:   map[string]*incident{},
 	}
 
 	for i, p := range periods {
@@ -153,7 +153,8 @@ func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 }
 
 // relapsed returns the incident of which a failure is a relapse, or nil. It is a relapse if it soon affects clients and
-// all its services have only just recovered, or else if all its targets or their unreliable pools have.
+// all its services have only just recovered, or else if each of its targets has, or is in an unreliable pool
+// that has.
 func (g *grouping) relapsed(p *period) (in *incident) {
 	recent := g.ofServices(p, relapseWindow)
 	if recent != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
@@ -169,7 +170,7 @@ func (g *grouping) relapsed(p *period) (in *incident) {
 		}
 
 		// Clients leave an unreliable pool as a whole, so not all of its servers need have failed before.
-		if l := g.pools[poolOf(target)]; l.to != nil && p.From-l.neededUntil() <= unreliableWindow {
+		if l := g.unreliable[poolOf(target)]; l.to != nil && p.From-l.neededUntil() <= unreliableWindow {
 			in = l.to
 			continue
 		}
@@ -259,8 +260,8 @@ func (g *grouping) addFailure(p *period, rest []*period) {
 
 // noteUnreliable remembers a failure of a pool's server, unless another affected clients later.
 func (g *grouping) noteUnreliable(pool string, l link) {
-	if last := g.pools[pool]; last.to == nil || last.neededUntil() <= l.neededUntil() {
-		g.pools[pool] = l
+	if last := g.unreliable[pool]; last.to == nil || last.neededUntil() <= l.neededUntil() {
+		g.unreliable[pool] = l
 	}
 }
 
