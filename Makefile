@@ -159,6 +159,7 @@ test-black-box: peers compile-black-box ## the tests that start the built progra
 # nodes of ./cmd/meridian/node, so only test-slow runs their own tests with it.
 SLOW_TO_RACE = ./web ./dnsserver/answer $(addprefix ./cmd/meridian/,client migrate node/notify test/requests test/scenarios)
 SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents window) $(CONFORMANCE)
+SLOW_TO_RACE += ./policy/capacity ./policy/geo
 CONFORMANCE = ./cmd/meridian/test/conformance
 
 RACED = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE) $(SLOW_TO_RACE)),$(WITH_TESTS)) $(CONCURRENT)
@@ -171,7 +172,7 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 
 test-slow: peers compile-black-box ## what those leave out: the longest black-box tests, and the race detector on the tests that mostly compute
 	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m $(SLOW_TESTS) $(BLACK_BOX); first=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE) ./policy/capacity ./policy/geo; second=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE); second=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SIMULATIONS) ./cmd/meridian/node && exit $$((first || second))
 
 # These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
