@@ -49,7 +49,7 @@ func TestMakefileNamesExistingTests(t *testing.T) {
 	tests = regexp.MustCompile(`(?m)^func |\(.*`).ReplaceAllString(tests, "")
 
 	makefile := strings.ReplaceAll(harness.ReadRepoFile(t, "Makefile"), "$$", "$")
-	for _, flag := range regexp.MustCompile(`-run '?([^' "]+)`).FindAllStringSubmatch(makefile, -1) {
+	for _, flag := range regexp.MustCompile(`-run '?([^'"\s]+)`).FindAllStringSubmatch(makefile, -1) {
 		for pattern := range strings.SplitSeq(flag[1], "|") {
 			if pattern != "^$" && !regexp.MustCompile("(?m)"+pattern).MatchString(tests) {
 				t.Errorf("the Makefile has -run %s, but no test matches %s", flag[1], pattern)
