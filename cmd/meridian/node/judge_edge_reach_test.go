@@ -133,8 +133,8 @@ func (j *simJudge) cutAllEdges() {
 	}
 }
 
-// checkProbeRate checks that, after one probe from each, the edges together have probed no server more often than the
-// voters would in that time.
+// checkProbeRate checks that the edges together have probed no server more often than the voters would in that time. Each
+// edge may send two more probes: one at once, and one whose random phase falls into the last part of an interval.
 func (j *simJudge) checkProbeRate(d time.Duration) {
 	list := j.leader.vantage.Checks(j.state())
 	for _, e := range j.endpoints[1:] { // the first one fails, which each edge confirms
@@ -144,7 +144,7 @@ func (j *simJudge) checkProbeRate(d time.Duration) {
 		}
 		for _, c := range list.Checks {
 			if c.Endpoint == e.String() {
-				most += int64(j.edgeCount) + int64(len(j.voters))*int64(d/time.Duration(c.Monitor.Interval))
+				most += 2*int64(j.edgeCount) + int64(len(j.voters))*int64(d/time.Duration(c.Monitor.Interval))
 			}
 		}
 
