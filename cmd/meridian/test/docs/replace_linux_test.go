@@ -116,7 +116,8 @@ func (in *internet) causeIncident(m *machine) string {
 	return strings.TrimSpace(m.follow(`meridian incidents | grep -m1 -oE 'i[0-9]{8}-[0-9]{6}'`))
 }
 
-// keepResolving asks the resolver for a name until stop is called, and fails the test for each missing answer.
+// keepResolving asks the resolver for a name until stop is called, and fails the test for each missing answer. It repeats
+// a query as a stub resolver does, because Unbound drops one that has waited 1.9 s for a dead nameserver.
 func (in *internet) keepResolving(name string) (stop func()) {
 	ctx, cancel := context.WithCancel(in.t.Context())
 
@@ -124,7 +125,7 @@ func (in *internet) keepResolving(name string) (stop func()) {
 	asking.Go(func() {
 		asked := 0
 		for tick := time.Tick(250 * time.Millisecond); ctx.Err() == nil; <-tick {
-			out, err := in.network.Command("dig", "+short", "+tries=1", "+time=30", "@"+resolverAddr, name).Output()
+			out, err := in.network.Command("dig", "+short", "+tries=6", "+time=5", "@"+resolverAddr, name).Output()
 			if asked++; err != nil || !strings.HasSuffix(string(out), ".10\n") {
 				in.t.Errorf("query %d got no address from the resolver: %v\n%s", asked, err, out)
 			}
