@@ -130,8 +130,8 @@ func (t *ReportTable) TimeToChange(s *policy.State, list *CheckList) map[string]
 // noChecks is the list of simulated checks of a node that takes no part in an outage.
 var noChecks = new(CheckList)
 
-// AbstainsInOutage returns this node's ID if it would abstain in the outages that s simulates, and otherwise "".
-func (v *Vantage) AbstainsInOutage(s *policy.State) string {
+// OutageAbstainer returns this node's ID if it would abstain in the outages that s simulates, and otherwise "".
+func (v *Vantage) OutageAbstainer(s *policy.State) string {
 	real := v.Checks(s)
 	if v.wouldAbstain(health.NewOutage(s, real.Checks, real.Rule(true), nil), real) {
 		return v.ID()
