@@ -130,7 +130,7 @@ PURE += $(addprefix ./cmd/meridian/,accesslog internal/manual internal/reference
 CONCURRENT = ./policy/budget
 CONCURRENT_TESTS = -run 'Concurrent|ReplayIsDeterministic' ./policy/change ./policy/cowtree ./policy/snapshot
 
-# shortened returns those of some packages whose tests the quick suite does not run whole.
+# shortened takes a list of packages, and returns those in which the quick suite skips or shortens tests.
 shortened = $(sort $(dir $(shell grep -rlE --include '*_test.go' 'testing\.Short|peertest\.' $(1:/...=))))
 
 # The simulations only compute too, but are in a package that runs under the race detector.
@@ -155,8 +155,8 @@ test-black-box: peers compile-black-box ## the tests that start the built progra
 	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m $(SLOW_TESTS:-run=-skip) $(BLACK_BOX); first=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
 
-# These mostly compute, and take minutes each under the race detector. It sees the goroutines of most of them in the real
-# nodes of ./cmd/meridian/node, so only test-slow runs their own tests with it.
+# These mostly compute, and take minutes each under the race detector. The tests of ./cmd/meridian/node run much of their
+# concurrent code with it, so only test-slow uses it on their own tests.
 SLOW_TO_RACE = ./web ./dnsserver/answer $(addprefix ./cmd/meridian/,client migrate node/notify test/requests test/scenarios)
 SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents window) $(CONFORMANCE)
 SLOW_TO_RACE += ./policy/capacity ./policy/geo
@@ -170,7 +170,7 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS); second=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 60m $(call shortened,$(SLOW_TO_RACE)) $(CONFORMANCE) && exit $$((first || second))
 
-test-slow: peers compile-black-box ## what those leave out: the longest black-box tests, and the race detector on the tests that mostly compute
+test-slow: peers compile-black-box ## the longest black-box tests, and the race detector on the tests that mostly compute
 	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m $(SLOW_TESTS) $(BLACK_BOX); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE); second=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SIMULATIONS) ./cmd/meridian/node && exit $$((first || second))
