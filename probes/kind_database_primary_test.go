@@ -14,6 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
+	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -144,6 +145,45 @@ func TestMariaDBPair(t *testing.T) {
 	c.Kill()
 	b.Kill()
 	pool.await(t, "primary", "down", "down")
+}
+
+// TestMariaDBRepoint gives stock replicas, which accept writes, another source. They must not pass as primaries meanwhile.
+func TestMariaDBRepoint(t *testing.T) {
+	group := peertest.StartMariaDB(t)
+	writable := group[1]
+	readOnly := group[2]
+	readOnly.Query(t, "SET GLOBAL read_only = ON")
+
+	m := mysqlMonitor(monitor.RoleObserve, 0)
+	m.MySQL.User = peertest.MariaDBUser
+	m.Interval = units.Duration(time.Hour) // so that the wait does not end by itself
+	m.Timeout = units.Duration(30 * time.Second)
+
+	var members []dbMember
+	for _, server := range group[1:] {
+		members = append(members, dbMember{server.Host, server.Port, func() error {
+			_, err := server.Try(t, "CREATE DATABASE IF NOT EXISTS written")
+			return err
+		}})
+	}
+	pool := newDBPool(t, m, members...)
+	pool.await(t, "replica", "replica")
+
+	for _, statement := range []string{"STOP SLAVE", "RESET SLAVE ALL"} {
+		writable.Query(t, statement)
+		if s := pool.prober.sample(t.Context(), pool.checks[0], nil); s.Standing.Role != monitor.RoleReplica {
+			t.Errorf("after %s, the sample is %+v, want a replica", statement, s)
+		}
+	}
+
+	// Turning read_only off leaves no doubt, and a node that has just started has no reason for any.
+	readOnly.Query(t, "STOP SLAVE; SET GLOBAL read_only = OFF")
+	pool.await(t, "replica", "primary")
+	newDBPool(t, m, members...).await(t, "primary", "primary")
+
+	notes := &pool.prober.findTask(pool.checks[0].ID).job.notes
+	notes.writableReplica = notes.writableReplica.Add(-time.Hour - repointTime)
+	pool.await(t, "primary", "primary")
 }
 
 // mysqlExec runs a statement over TCP, as user.

@@ -15,7 +15,7 @@ import (
 
 // mysqlReplication queries a server's role and lag. A server that replicates counts as a replica regardless of
 // read_only, because MariaDB's replicas accept writes by default. The exception is the writable half of a pair that
-// replicates both ways.
+// replicates both ways. A writable replica also keeps its role for a few seconds after its replication has stopped.
 func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role string) (replicationState, error) {
 	var s replicationState
 	vars, err := mysqlShow(ctx, conn, mysqlVariablesQuery)
@@ -75,6 +75,13 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 
 	switch {
 	case s.Role == monitor.RoleReplica:
+		if writable {
+			t.prober.noteWritableReplica(t.Check.ID)
+		}
+	case writable && len(active) == 0 && t.prober.mayBeRepointing(t.Check.ID):
+		s.Role = monitor.RoleReplica
+		s.reason = "its replication has just stopped, and it counts as the primary if that lasts"
+		s.stopped = fail(monitor.CauseRole, 0, "%s", s.reason)
 	case writable && denied && !rds && !primary.MultiPrimary:
 		s.ReplicationStatus = primary
 		s.Assumed = true

@@ -4,14 +4,16 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 )
 
 // probeNotes holds the findings that a Prober keeps about a target between probes. The Prober's lock guards it.
 type probeNotes struct {
-	mysql        mysqlLinks
-	redirectedTo string // the steered name that the last probe was redirected to, if the target does not serve it
+	mysql           mysqlLinks
+	writableReplica time.Time // when the MySQL server was last seen as a replica with read_only off
+	redirectedTo    string    // the steered name that the last probe was redirected to, if the target does not serve it
 }
 
 // mysqlLinks is a MySQL server's place in replication. Servers are identified by server_id.
@@ -52,6 +54,42 @@ func (p *Prober) isActiveOfPair(check string, own mysqlLinks, sources []uint32) 
 		}
 	}
 	return !slices.ContainsFunc(sources, func(id uint32) bool { return id == 0 || !passive[id] })
+}
+
+// repointTime is how long a script may take to give a MySQL replica another source.
+const repointTime = 5 * time.Second
+
+// noteWritableReplica records that a check has found a replica that accepts writes. p may be nil.
+func (p *Prober) noteWritableReplica(check string) {
+	if p == nil {
+		return
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	if t := p.findTask(check); t != nil {
+		t.job.notes.writableReplica = time.Now()
+	}
+}
+
+// mayBeRepointing reports whether a server that has stopped replicating was a writable replica so recently that it may
+// be about to follow another source. Until it does, nothing tells it from a promoted one. p may be nil.
+func (p *Prober) mayBeRepointing(check string) bool {
+	if p == nil {
+		return false
+	}
+
+	p.mu.Lock()
+	defer p.mu.Unlock()
+
+	t := p.findTask(check)
+	if t == nil {
+		return false
+	}
+
+	// It may have replicated for up to an interval after it was last seen to.
+	return time.Since(t.job.notes.writableReplica) < time.Duration(t.job.key.Interval)+repointTime
 }
 
 // poolTasks returns the tasks of a pool's checks. The lock must be held.
