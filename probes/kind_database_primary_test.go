@@ -14,7 +14,6 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
-	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/probes/peertest"
 )
 
@@ -147,43 +146,77 @@ func TestMariaDBPair(t *testing.T) {
 	pool.await(t, "primary", "down", "down")
 }
 
-// TestMariaDBRepoint gives stock replicas, which accept writes, another source. They must not pass as primaries meanwhile.
+// TestMariaDBRepoint gives a stock replica, which accepts writes, another source. It must not pass as a primary meanwhile.
 func TestMariaDBRepoint(t *testing.T) {
 	group := peertest.StartMariaDB(t)
-	writable := group[1]
-	readOnly := group[2]
-	readOnly.Query(t, "SET GLOBAL read_only = ON")
-
-	m := mysqlMonitor(monitor.RoleObserve, 0)
-	m.MySQL.User = peertest.MariaDBUser
-	m.Interval = units.Duration(time.Hour) // so that the wait does not end by itself
-	m.Timeout = units.Duration(30 * time.Second)
+	promoted := group[1]
+	repointed := group[2]
+	promoted.Query(t, "SET GLOBAL read_only = ON")
 
 	var members []dbMember
 	for _, server := range group[1:] {
 		members = append(members, dbMember{server.Host, server.Port, func() error {
-			_, err := server.Try(t, "CREATE DATABASE IF NOT EXISTS written")
+			_, err := server.Try(t, "SET sql_log_bin = 0; CREATE DATABASE IF NOT EXISTS written")
 			return err
 		}})
 	}
+
+	m := mysqlMonitor(monitor.RoleObserve, 0)
+	m.MySQL.User = peertest.MariaDBUser
 	pool := newDBPool(t, m, members...)
 	pool.await(t, "replica", "replica")
 
-	for _, statement := range []string{"STOP SLAVE", "RESET SLAVE ALL"} {
-		writable.Query(t, statement)
-		if s := pool.prober.sample(t.Context(), pool.checks[0], nil); s.Standing.Role != monitor.RoleReplica {
-			t.Errorf("after %s, the sample is %+v, want a replica", statement, s)
+	wantRole := func(member int, after, want string) {
+		t.Helper()
+		if s := pool.prober.sample(t.Context(), pool.checks[member], nil); s.Standing.Role != want {
+			t.Errorf("after %s, the sample is %+v, want the role %s", after, s, want)
 		}
 	}
 
-	// Turning read_only off leaves no doubt, and a node that has just started has no reason for any.
-	readOnly.Query(t, "STOP SLAVE; SET GLOBAL read_only = OFF")
-	pool.await(t, "replica", "primary")
-	newDBPool(t, m, members...).await(t, "primary", "primary")
+	const promote = "STOP SLAVE; SET GLOBAL read_only = OFF"
+	promoted.Query(t, promote)
+	wantRole(0, promote, monitor.RolePrimary)
 
-	notes := &pool.prober.findTask(pool.checks[0].ID).job.notes
-	notes.writableReplica = notes.writableReplica.Add(-time.Hour - repointTime)
+	for _, stop := range []string{"STOP SLAVE", "STOP SLAVE; RESET SLAVE ALL"} {
+		repointed.Query(t, stop)
+		wantRole(1, stop, monitor.RoleReplica)
+
+		repointed.Follow(t, promoted)
+		pool.await(t, "primary", "replica")
+	}
+
+	repointed.Promote(t)
 	pool.await(t, "primary", "primary")
+}
+
+func TestRepointWait(t *testing.T) {
+	stopped := mysqlFinding{writable: true}
+	replica := mysqlFinding{writable: true, hasSource: true, replica: true}
+	readOnly := mysqlFinding{hasSource: true, replica: true}
+	activeOfPair := mysqlFinding{writable: true, hasSource: true}
+
+	type probe struct {
+		second  int
+		finding mysqlFinding
+		waits   bool
+	}
+	tests := map[string][]probe{
+		"promoted":               {{0, replica, false}, {1, stopped, true}, {4, stopped, true}, {5, stopped, false}, {9, stopped, false}},
+		"repointed twice":        {{0, replica, false}, {1, stopped, true}, {2, replica, false}, {9, stopped, true}},
+		"after failed probes":    {{0, replica, false}, {600, stopped, true}},
+		"never seen replicating": {{0, stopped, false}},
+		"made writable":          {{0, replica, false}, {1, readOnly, false}, {2, stopped, false}},
+		"active half of a pair":  {{0, replica, false}, {1, activeOfPair, false}, {2, stopped, false}},
+	}
+
+	for name, probes := range tests {
+		var w repointWait
+		for _, p := range probes {
+			if got := w.observe(p.finding, time.Unix(int64(p.second), 0)); got != p.waits {
+				t.Errorf("%s: at %d s, waits = %t, want %t", name, p.second, got, p.waits)
+			}
+		}
+	}
 }
 
 // mysqlExec runs a statement over TCP, as user.

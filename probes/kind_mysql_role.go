@@ -73,15 +73,15 @@ func (t *Target) mysqlReplication(ctx context.Context, conn driver.Conn, role st
 		s = replicationState{}
 	}
 
-	switch {
-	case s.Role == monitor.RoleReplica:
-		if writable {
-			t.prober.noteWritableReplica(t.Check.ID)
-		}
-	case writable && len(active) == 0 && t.prober.mayBeRepointing(t.Check.ID):
+	found := mysqlFinding{writable: writable, hasSource: len(active) > 0, replica: s.Role == monitor.RoleReplica}
+	if t.prober.mayBeRepointing(t.Check.ID, found) {
 		s.Role = monitor.RoleReplica
 		s.reason = "its replication has just stopped, and it counts as the primary if that lasts"
 		s.stopped = fail(monitor.CauseRole, 0, "%s", s.reason)
+	}
+
+	switch {
+	case s.Role == monitor.RoleReplica:
 	case writable && denied && !rds && !primary.MultiPrimary:
 		s.ReplicationStatus = primary
 		s.Assumed = true

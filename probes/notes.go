@@ -11,9 +11,9 @@ import (
 
 // probeNotes holds the findings that a Prober keeps about a target between probes. The Prober's lock guards it.
 type probeNotes struct {
-	mysql           mysqlLinks
-	writableReplica time.Time // when the MySQL server was last seen as a replica with read_only off
-	redirectedTo    string    // the steered name that the last probe was redirected to, if the target does not serve it
+	mysql        mysqlLinks
+	repoint      repointWait
+	redirectedTo string // the steered name that the last probe was redirected to, if the target does not serve it
 }
 
 // mysqlLinks is a MySQL server's place in replication. Servers are identified by server_id.
@@ -56,26 +56,42 @@ func (p *Prober) isActiveOfPair(check string, own mysqlLinks, sources []uint32) 
 	return !slices.ContainsFunc(sources, func(id uint32) bool { return id == 0 || !passive[id] })
 }
 
-// repointTime is how long a script may take to give a MySQL replica another source.
-const repointTime = 5 * time.Second
+// repointTime is how long a script may take to give a MySQL replica another source. It is just under the recommended
+// interval, so that the wait then takes one probe.
+const repointTime = 4 * time.Second
 
-// noteWritableReplica records that a check has found a replica that accepts writes. p may be nil.
-func (p *Prober) noteWritableReplica(check string) {
-	if p == nil {
-		return
-	}
-
-	p.mu.Lock()
-	defer p.mu.Unlock()
-
-	if t := p.findTask(check); t != nil {
-		t.job.notes.writableReplica = time.Now()
-	}
+// repointWait delays the promotion of a MySQL replica that has read_only off. While such a replica is being given
+// another source, nothing tells it from a promoted one.
+type repointWait struct {
+	writableReplica bool      // the server was one when it last had a source
+	stopped         time.Time // when it was first seen without replication since then, or zero
 }
 
-// mayBeRepointing reports whether a server that has stopped replicating was a writable replica so recently that it may
-// be about to follow another source. Until it does, nothing tells it from a promoted one. p may be nil.
-func (p *Prober) mayBeRepointing(check string) bool {
+// mysqlFinding is what one probe has found that bears on a repointWait.
+type mysqlFinding struct {
+	writable  bool
+	hasSource bool // its replication has not been stopped
+	replica   bool // false for the active half of a pair, although that has a source
+}
+
+// observe records a finding, and reports whether the server still counts as a replica although it has no source.
+func (w *repointWait) observe(f mysqlFinding, now time.Time) bool {
+	if !f.writable || f.hasSource {
+		*w = repointWait{writableReplica: f.writable && f.replica}
+		return false
+	}
+	if !w.writableReplica {
+		return false
+	}
+
+	if w.stopped.IsZero() {
+		w.stopped = now
+	}
+	return now.Sub(w.stopped) < repointTime
+}
+
+// mayBeRepointing passes a finding to the repointWait of a check, and returns its result. p may be nil.
+func (p *Prober) mayBeRepointing(check string, f mysqlFinding) bool {
 	if p == nil {
 		return false
 	}
@@ -84,12 +100,7 @@ func (p *Prober) mayBeRepointing(check string) bool {
 	defer p.mu.Unlock()
 
 	t := p.findTask(check)
-	if t == nil {
-		return false
-	}
-
-	// It may have replicated for up to an interval after it was last seen to.
-	return time.Since(t.job.notes.writableReplica) < time.Duration(t.job.key.Interval)+repointTime
+	return t != nil && t.job.notes.repoint.observe(f, time.Now())
 }
 
 // poolTasks returns the tasks of a pool's checks. The lock must be held.
