@@ -157,7 +157,7 @@ func (n *Node) connectReporting() {
 		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.confirmer.Confirm,
 		ClockAhead: n.members.ClockAhead, Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails,
 		CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni, Logs: n.requests.Logs,
-		Abstaining: n.vantage.OutageAbstainer,
+		OutageAbstainer: n.vantage.OutageAbstainer,
 	}
 
 	n.incidents = incidents.New(incidents.Deps{

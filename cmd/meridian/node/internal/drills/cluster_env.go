@@ -40,8 +40,8 @@ type ClusterEnv struct {
 	CallWebhook   func(context.Context, notification.WebhookCall) (code int, err error)
 	PatroniChecks func(ctx context.Context, s *policy.State, pool *policy.Pool, out func(*policy.Endpoint) bool) []policy.DrillCheck
 
-	// Abstaining returns the ID of a vantage that would abstain if the outages in a state were real, or "".
-	Abstaining func(*policy.State) string
+	// OutageAbstainer returns the ID of a vantage that would abstain if the outages in a state were real, or "".
+	OutageAbstainer func(*policy.State) string
 
 	// Recheck looks up the entry points of the services at some targets. It returns s with the results, and how many of
 	// the known entry points were and were not decided.

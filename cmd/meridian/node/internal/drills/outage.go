@@ -82,7 +82,7 @@ func (env *ClusterEnv) checkMoves(s *policy.State, plan *policy.DrillPlan) polic
 }
 
 func (env *ClusterEnv) undetectable(s *policy.State) map[string]string {
-	return health.UndetectableWithout(s, env.Abstaining(s))
+	return health.UndetectableWithout(s, env.OutageAbstainer(s))
 }
 
 // whyStaying says which services keep their clients at the endpoints of a simulated outage, and why. staying is a result

@@ -153,8 +153,8 @@ func (g *grouping) ofServices(p *period, within int64) (latest *incident) {
 }
 
 // relapsed returns the incident of which a failure is a relapse, or nil. It is a relapse if it soon affects clients and
-// all its services have only just recovered, or else if each of its targets has, or is in an unreliable pool
-// that has.
+// all its services have only just recovered. It is also one if each of its targets has just recovered, or is in an
+// unreliable pool whose clients have just returned.
 func (g *grouping) relapsed(p *period) (in *incident) {
 	recent := g.ofServices(p, relapseWindow)
 	if recent != nil && p.Needed.From != 0 && p.Needed.From-p.From <= gatherLimit {
