@@ -15,6 +15,8 @@ const idleProbeTicks = 10
 // runCommitWatchdog checks that the leader can still commit, by committing a barrier when nothing else was committed:
 // at every tick while a proposal waits or the disk may be slow, and less often when idle. A leader whose disk hangs would
 // keep its followers by heartbeats, so after maxWatchdogMisses it reports the hang on reopen.
+//
+// That also ends a handover from an earlier term that is stuck inside Raft, and makes it refuse every change.
 func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, reopen chan<- error) {
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
@@ -40,7 +42,8 @@ func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, reopen ch
 		}
 
 		idleTicks++
-		if misses == 0 && inst.inFlight.Load() == 0 && idleTicks < idleProbeTicks && !s.writes.inDoubt() {
+		urgent := misses > 0 || inst.inFlight.Load() > 0 || s.writes.inDoubt() || inst.termRefused.Load()
+		if !urgent && idleTicks < idleProbeTicks {
 			continue
 		}
 

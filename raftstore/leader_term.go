@@ -2,6 +2,7 @@ package raftstore
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -90,6 +91,8 @@ func (s *Store) prepareTerm(inst *instance, lt *leaderTerm) {
 		if lt.ctx.Err() != nil {
 			return
 		}
+
+		inst.termRefused.Store(errors.Is(err, raft.ErrLeadershipTransferInProgress))
 		if err == nil {
 			break
 		}

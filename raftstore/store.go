@@ -149,6 +149,7 @@ type instance struct {
 	ended           chan struct{} // closed when the instance stops, to release waiting calls
 	barrierWanted   chan struct{} // requests a barrier after commits
 	inFlight        atomic.Int64
+	termRefused     atomic.Bool    // the first barrier of this term is refused because of a handover
 	reloading       sync.Mutex     // held from reading Raft's reloadable configuration to writing it
 	group           sync.WaitGroup // the goroutines started by runInstance and its tasks
 }

@@ -13,8 +13,14 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	// Raft never completes a future that is still queued at its shutdown, so the store abandons that call.
-	goleak.VerifyTestMain(m, goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"))
+	goleak.VerifyTestMain(m,
+		// Raft never completes a future that is still queued at its shutdown, so the store abandons that call.
+		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*deferError).Error"),
+
+		// Nor does it end a second handover to a stalled voter, or the goroutine that waits for it.
+		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leadershipTransfer"),
+		goleak.IgnoreTopFunction("github.com/hashicorp/raft.(*Raft).leaderLoop.func2"),
+	)
 }
 
 // startNode starts a node with the test token, and returns it with a function that stops it. In the quick suite, it
