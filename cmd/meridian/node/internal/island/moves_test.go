@@ -201,6 +201,43 @@ func TestSitesMeetAgain(t *testing.T) {
 	}
 }
 
+func TestEdgeKeepsMoveUntilVotersContradictIt(t *testing.T) {
+	for name, c := range map[string]struct{ votes, want string }{
+		"they cannot probe yet":      {"???", "b"},
+		"the leader has not decided": {"DPR", "b"},
+		"both are down":              {"DDR", "b"},
+		"the old primary works":      {"PPR", "a"},
+		"the new one replicates":     {"DRR", "a"},
+	} {
+		n := newTestNode(t, "edge", databaseState("PRR"))
+		n.in.edge = true
+		n.see(30, grace, "DPR")
+		n.expectWriters("without the voters", "b")
+
+		n.see(60, 0, "???/"+c.votes)
+		n.expectWriters(name, c.want)
+	}
+}
+
+func TestEdgeFollowsMoveThatAwaitsAdoption(t *testing.T) {
+	s := databaseState("PRR")
+	voter := newTestNode(t, "m1", s)
+	voter.see(30, grace, "DPR")
+
+	n := newTestNode(t, "edge", s)
+	n.in.edge = true
+	n.see(1, 0, "???")
+
+	for range 30 {
+		n.receive("m1", voter.messageFor("edge"))
+		voter.see(1, 0, "PPR")
+		n.see(1, 0, "???/PPR")
+	}
+
+	voter.expectWriters("before the adoption", "b")
+	n.expectWriters("before the adoption", "b")
+}
+
 func TestVoterLacksLeader(t *testing.T) {
 	s := databaseState("PRR")
 	s.Members.Set("m2", policy.Member{ID: "m2", Voter: true})

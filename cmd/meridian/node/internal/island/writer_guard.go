@@ -124,7 +124,7 @@ func (g *writerGuard) decide(in *inputs, p *rolePool, seen *roles, offer move) s
 		p.move = cmp.Or(p.move, offer)
 	}
 	p.move.Disputed = p.move.Disputed || g.disputed(in, pool)
-	if !g.stands(in, p.move, seen, agreed) {
+	if !g.stands(in, p.move, offer, seen, agreed) {
 		p.move = move{}
 	}
 
@@ -167,11 +167,11 @@ func (g *writerGuard) decide(in *inputs, p *rolePool, seen *roles, offer move) s
 }
 
 // stands reports whether a move still overrides the replicated primary.
-func (g *writerGuard) stands(in *inputs, m move, seen *roles, agreed policy.Primary) bool {
+func (g *writerGuard) stands(in *inputs, m, offer move, seen *roles, agreed policy.Primary) bool {
 	switch {
 	case m.Endpoint == agreed.Endpoint, find.PoolEndpoint(seen.spec, m.Endpoint) == nil:
 		return false
-	case in.lag.For > 0, awaitsAdoption(in.state, m) && (!in.edge || g.isolated(in)): // a voter may have made the same move
+	case in.lag.For > 0, awaitsAdoption(in.state, m) && (!in.edge || g.edgeKeeps(in, m, offer, seen, agreed)):
 		return true
 	case m.Standing.Decided:
 		return g.isolated(in) || promotedLater(m.Standing, agreed)
@@ -180,6 +180,15 @@ func (g *writerGuard) stands(in *inputs, m move, seen *roles, agreed policy.Prim
 	// The leader decides between competing primaries. There is no need to wait for it if its primary is going to stay.
 	choice := seen.choose(agreed)
 	return g.isolated(in) && (choice.Endpoint != agreed.Endpoint || choice.Lost != 0)
+}
+
+// edgeKeeps reports whether an edge that has caught up keeps a move. The leader does not adopt an edge's own, so the
+// voters' opinions must end it. A timer would send writers back to a dead server if the voters are slow to probe.
+func (g *writerGuard) edgeKeeps(in *inputs, m, offer move, seen *roles, agreed policy.Primary) bool {
+	if g.isolated(in) || offer.Endpoint == m.Endpoint {
+		return true
+	}
+	return !seen.takesWrites(agreed.Endpoint) && !seen.demoted[m.Endpoint]
 }
 
 // followsManager reports whether writers go to the chosen primary on the word of a cluster manager. A node that has a
