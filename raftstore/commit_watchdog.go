@@ -16,7 +16,8 @@ const idleProbeTicks = 10
 // at every tick while a proposal waits or the disk may be slow, and less often when idle. A leader whose disk hangs would
 // keep its followers by heartbeats, so after maxWatchdogMisses it reports the hang on reopen.
 //
-// That also ends a handover from an earlier term that is stuck inside Raft, and makes it refuse every change.
+// Raft also refuses every change while a handover from an earlier term is stuck inside it. Only reopening ends that, so
+// the check runs at every tick then too.
 func (s *Store) runCommitWatchdog(ctx context.Context, inst *instance, reopen chan<- error) {
 	tick := time.NewTicker(s.cfg.WatchInterval)
 	defer tick.Stop()
