@@ -650,8 +650,8 @@ groups:
           description: "Look for a flood of random names with dnstap, or add CPU."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiansigningoverloaded
 
-      # A catalog zone no longer lists some zones. The removal [looks like a mistake](/docs/zones/secondary#catalog-zones), so
-      # Meridian waits for your approval.
+      # A catalog zone no longer lists some zones. The removal
+      # [looks like a mistake](/docs/reference/catalogs#held-changes), so Meridian waits for your approval.
       - alert: MeridianCatalogHeld
         expr: max by (job, zone) (meridian_secondary_catalog_held) == 1
         for: 5m
@@ -661,8 +661,8 @@ groups:
           description: "The zones are still served. Repair the catalog on its primary, or run `meridian zone secondary approve CATALOG` to delete them."
           runbook_url: https://github.com/meridian-gtm/meridian/blob/main/docs/alerts.md#meridiancatalogheld
 
-      # A [catalog zone](/docs/zones/secondary#catalog-zones) lists new zones that would take names from your other zones, so
-      # they are not served.
+      # A [catalog zone](/docs/reference/catalogs#held-changes) lists new zones that would take names from your other
+      # zones, so they are not served.
       - alert: MeridianCatalogMembersHeld
         expr: max by (job, zone) (meridian_secondary_catalog_held_members) > 0
         for: 5m

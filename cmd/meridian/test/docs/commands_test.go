@@ -78,5 +78,6 @@ func TestFirstGameDay(t *testing.T) {
 // of their own.
 var pagesWithOwnTests = map[string]bool{
 	"dnssec.md": true, "dnssec-migration.md": true, "updates.md": true, "certificates.md": true,
-	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "backup.md": true, gameDayPage: true,
+	"transfers.md": true, "monitoring.md": true, "secondary.md": true, "catalogs.md": true, "backup.md": true,
+	gameDayPage: true,
 }

@@ -233,16 +233,18 @@ services: [{name: app.example.com, ttl: 2s, steer: {pool: web}}]`), nil))
 	assertPrints("unlisted secondary", "get", "control", drain().Id, "-o", "json")
 }
 
-// TestDocsTransfers runs the commands of docs/zones/transfers.md, with its configuration of NSD.
+// TestDocsTransfers runs the commands of docs/zones/transfers.md, with its configuration of NSD, and then publishes a
+// catalog.
 func TestDocsTransfers(t *testing.T) {
 	t.Parallel()
 	ns, c := peertest.NewNameserver(t, peertest.NSD), startPrimaryCluster(t, 1)
 	c.Must(c.CallAPI(0, http.MethodPut, "/zones/"+c.Zone, "text/dns", harness.DemoZone, nil))
 
+	_, catalog := catalogSections(t)
 	page := strings.NewReplacer(
 		"192.0.2.53", ns.Addr, "provider.key", filepath.Join(ns.Dir, "provider.key"),
 		"xfr: 198.51.100.1", "xfr: "+strings.Replace(c.Nodes[0].DNSAddr, ":", "@", 1), "198.51.100.1", "127.0.0.1",
-	).Replace(harness.ReadRepoFile(t, "docs/zones/transfers.md"))
+	).Replace(harness.ReadRepoFile(t, "docs/zones/transfers.md") + catalog)
 	if ran := harness.RunPage(t, c.Cluster, filepath.Join(t.TempDir(), "transfers.md"), page); ran < 7 {
 		t.Errorf("only %d commands were found", ran)
 	}

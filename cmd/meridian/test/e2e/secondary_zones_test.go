@@ -217,7 +217,17 @@ func TestE2EConsumedCatalog(t *testing.T) {
 	}
 }
 
-// TestDocsSecondary follows the page with BIND as the primary.
+// catalogSections returns the two halves of docs/reference/catalogs.md. Each builds on the commands of a guide.
+func catalogSections(t *testing.T) (receive, publish string) {
+	t.Helper()
+	receive, publish, found := strings.Cut(harness.ReadRepoFile(t, "docs/reference/catalogs.md"), "## Publish a catalog")
+	if !found {
+		t.Fatal("catalogs.md has no section on publishing a catalog")
+	}
+	return receive, publish
+}
+
+// TestDocsSecondary follows the page with BIND as the primary, and then receives a catalog.
 func TestDocsSecondary(t *testing.T) {
 	t.Parallel()
 	ns, c := peertest.NewNameserver(t, peertest.BIND), startSecondaryCluster(t, 1)
@@ -227,7 +237,9 @@ func TestDocsSecondary(t *testing.T) {
 		peertest.Zone{Name: "example.net", Text: harness.SerialZone(1, 3)},
 		peertest.Zone{Name: "catalog.example", Text: catalogZone(1, "example.net")},
 	)
-	page := strings.ReplaceAll(harness.ReadRepoFile(t, "docs/zones/secondary.md"), "192.0.2.53", ns.Addr) +
+
+	catalog, _ := catalogSections(t)
+	page := strings.ReplaceAll(harness.ReadRepoFile(t, "docs/zones/secondary.md")+catalog, "192.0.2.53", ns.Addr) +
 		fmt.Sprintf("```text\n# transfer.key\nkey \"transfer\" { algorithm hmac-sha256; secret %q; };\n```\n", transferKey.Secret)
 	if ran := harness.RunPage(t, c.Cluster, filepath.Join(t.TempDir(), "secondary.md"), page); ran < 10 {
 		t.Errorf("only %d commands were found", ran)
