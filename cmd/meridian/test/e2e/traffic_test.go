@@ -177,7 +177,7 @@ func testTrafficLeaves(t *testing.T, server string) {
 	fmt.Fprint(idle, "GET / HTTP/1.1\r\nHost: www.example.com\r\n\r\n")
 	began := time.Now()
 	drain := func(timeout time.Duration) string {
-		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .* --until-below .*`), "30m", timeout.String(), 1))
+		return lab.shell(harness.AdminToken, strings.Replace(lab.recipe(`meridian drain .* --require-safe .*`), "30m", timeout.String(), 1))
 	}
 	out = drain(patience)
 	t.Logf("with the job close, after %v:\n%s", time.Since(began), out)
