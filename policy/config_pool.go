@@ -145,9 +145,6 @@ func (o *Pool) MonitorsOf(e *Endpoint) *monitor.Set {
 	return &monitor.Set{All: []string{one}} // outside a loop, so that it can stay on the caller's stack
 }
 
-// EndpointID returns the object ID of an endpoint: "endpoint/POOL/NAME".
-func EndpointID(pool, endpoint string) string { return "endpoint/" + pool + "/" + endpoint }
-
 // AnswerKind is a kind of answer that an endpoint can provide: addresses of one family, or records of another steerable
 // type.
 type AnswerKind uint8

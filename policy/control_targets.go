@@ -22,7 +22,7 @@ func (c *Config) Targets() []string {
 		p := &c.Pools[i]
 		found["pool/"+p.Name] = true
 		for j := range p.Endpoints {
-			found["endpoint/"+p.Name+"/"+p.Endpoints[j].Name] = true
+			found[EndpointID(p.Name, p.Endpoints[j].Name)] = true
 			for k, v := range p.Endpoints[j].Labels {
 				found["label/"+k+"="+v] = true
 			}

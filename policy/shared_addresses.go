@@ -30,7 +30,7 @@ func (t Twins) String() string {
 func (s *State) HostsOf(endpoints []string) map[string][]string {
 	wanted, pools := make(map[string]bool, len(endpoints)), map[string]bool{}
 	for _, id := range endpoints {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pool := PoolOf(id)
 		wanted[id], pools[pool] = true, true
 	}
 

@@ -448,7 +448,7 @@ type Residuals struct {
 // ObservableNames returns the names by which observations can refer to an endpoint: its ID, its addresses and its host name.
 func (s *State) ObservableNames(id string) (names []string) {
 	names = append(names, id)
-	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	pool, name := SplitEndpointID(id)
 	o, _ := s.Pools.Get(pool)
 	for i := range o.Spec.Endpoints {
 		if e := &o.Spec.Endpoints[i]; e.Name == name {

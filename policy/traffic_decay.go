@@ -5,7 +5,6 @@ import (
 	"iter"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
@@ -137,7 +136,7 @@ func ObservableName(text string) string {
 	if a, err := netip.ParseAddr(text); err == nil {
 		return a.Unmap().String()
 	}
-	if name, err := dnszone.ParseName(text); err == nil && text != "" && !strings.HasPrefix(text, "endpoint/") {
+	if name, err := dnszone.ParseName(text); err == nil && text != "" && !IsEndpointID(text) {
 		return name.String()
 	}
 	return text

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
-	"strings"
 	"syscall"
 	"time"
 
@@ -186,7 +185,7 @@ func (p *Prober) AddAlarms(a *policy.Alarms) {
 
 	for _, t := range examples {
 		d := t.job.defect
-		which := strings.TrimPrefix(t.check.Endpoint, "endpoint/")
+		which := policy.EndpointPath(t.check.Endpoint)
 		if n := len(endpoints[d.code]); n > 1 {
 			which = fmt.Sprintf("%d endpoints, such as %s", n, which)
 		}

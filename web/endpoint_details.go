@@ -2,7 +2,6 @@ package web
 
 import (
 	"cmp"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -51,7 +50,8 @@ func (f *endpointFinder) addresses(h *policy.EndpointHealth) []string {
 		}
 	}
 
-	e := f.byName[strings.TrimPrefix(h.Endpoint, "endpoint/"+h.Pool+"/")]
+	_, name := policy.SplitEndpointID(h.Endpoint)
+	e := f.byName[name]
 	if e == nil {
 		return nil
 	}

@@ -87,7 +87,7 @@ func (s *server) ListHealth(c *gin.Context, params api.ListHealthParams) {
 		_, err = pageLimit(params.Limit, 0)
 	}
 
-	after := strings.TrimPrefix(params.After, "endpoint/")
+	after := policy.EndpointPath(params.After)
 	pool, name, ok := strings.Cut(after, "/")
 	if err == nil && after != "" && !ok {
 		err = apierr.Errorf(badRequest, `the parameter "after" must be the value of the field "next" in the previous page of results, such as endpoint/web-us-east/a, not %q`, params.After)
@@ -173,7 +173,7 @@ func (s *server) ProbeEndpoint(c *gin.Context, _ string) {
 		s.writeError(c, err)
 		return
 	}
-	if !s.requireScope(c, "endpoint/"+strings.TrimPrefix(c.Param("endpoint"), "endpoint/")) {
+	if !s.requireScope(c, "endpoint/"+policy.EndpointPath(c.Param("endpoint"))) {
 		return
 	}
 
@@ -228,6 +228,6 @@ func (s *server) GetHealthHistory(c *gin.Context, _ string, params api.GetHealth
 func (s *server) ResumeEndpoint(c *gin.Context, _ string, params api.ResumeEndpointParams) {
 	var in api.ResumeRequest
 	s.proposeWithReason(c, params.IfMatch, params.IdempotencyKey, &in, func() (string, change.Body) {
-		return in.Reason, change.ResumeEndpoint{Endpoint: "endpoint/" + strings.TrimPrefix(c.Param("endpoint"), "endpoint/")}
+		return in.Reason, change.ResumeEndpoint{Endpoint: "endpoint/" + policy.EndpointPath(c.Param("endpoint"))}
 	})
 }

@@ -254,7 +254,7 @@ func (s *server) admitObservations(c *gin.Context, batch []policy.Observation) b
 // usesAny reports whether a service uses the pool of one of the endpoints with the given IDs.
 func usesAny(state *policy.State, svc *policy.Service, endpoints []string) bool {
 	for pool := range state.PoolsOf(svc) {
-		if slices.ContainsFunc(endpoints, func(id string) bool { return strings.HasPrefix(id, "endpoint/"+pool+"/") }) {
+		if slices.ContainsFunc(endpoints, func(id string) bool { return policy.PoolOf(id) == pool }) {
 			return true
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/gin-gonic/gin"
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
 
@@ -30,7 +31,7 @@ func escapeEndpointSlashes(next http.Handler) http.Handler {
 			}
 
 			if before, ok := strings.CutSuffix(id, "/history"); ok && r.Method == http.MethodGet {
-				if name := strings.TrimPrefix(strings.ReplaceAll(before, "%2F", "/"), "endpoint/"); strings.Contains(name, "/") { // likewise
+				if name := policy.EndpointPath(strings.ReplaceAll(before, "%2F", "/")); strings.Contains(name, "/") { // likewise
 					id, end = before, "/history"
 				}
 			}

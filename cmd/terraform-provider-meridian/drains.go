@@ -129,7 +129,7 @@ func withEndpoint(s *policy.State, w *write) *policy.State {
 
 // escapeText describes an endpoint that escapes a drain.
 func escapeText(e impact.Escape) string {
-	endpoint, from := strings.TrimPrefix(e.Endpoint, "endpoint/"), strings.TrimPrefix(e.From, "endpoint/")
+	endpoint, from := policy.EndpointPath(e.Endpoint), policy.EndpointPath(e.From)
 	drain := fmt.Sprintf("the drain %s of %s (%q)", e.Control.ID, e.Control.Target, e.Control.Reason)
 	if endpoint == from {
 		return fmt.Sprintf("Endpoint %s leaves %s.", endpoint, drain)

@@ -11,6 +11,7 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/diag"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -132,7 +133,7 @@ func (s *session) awaitPools(ctx context.Context, pools []string) ([]string, err
 			if e.Measured != "unknown" || len(e.Checks) == 0 {
 				continue
 			}
-			unknown = append(unknown, strings.TrimPrefix(e.Endpoint, "endpoint/"))
+			unknown = append(unknown, policy.EndpointPath(e.Endpoint))
 			for _, c := range e.Checks {
 				if !slices.Contains(monitors[e.Pool], c.Monitor) {
 					monitors[e.Pool] = append(monitors[e.Pool], c.Monitor)

@@ -28,7 +28,7 @@ func (a *Assessment) Destinations(endpoints []string, conditions ...Code) []Dest
 	d := drainSurvey{Assessment: a, conditions: conditions, cautious: true, drained: map[string]bool{}, found: map[[2]string]Destination{}}
 	pools := map[string]bool{}
 	for _, id := range endpoints {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pool := policy.PoolOf(id)
 		pools[pool] = true
 		d.drained[id] = true
 	}

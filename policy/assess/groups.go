@@ -2,7 +2,6 @@ package assess
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -43,7 +42,7 @@ func (a *Assessment) Group(failing []Place) map[string]string {
 				group = "region/" + m.Region
 			}
 
-			pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+			pool := policy.PoolOf(id)
 			add(id, group)
 			add("pool/"+pool, group)
 		}

@@ -48,7 +48,7 @@ func (a *Assessment) Writers(pool string) (w Writers) {
 	}
 
 	for _, id := range ids {
-		w.Servers = append(w.Servers, strings.TrimPrefix(strings.TrimPrefix(id, own), "endpoint/"))
+		w.Servers = append(w.Servers, policy.EndpointPath(strings.TrimPrefix(id, own)))
 	}
 	w.safe = len(ids) > 0 && !slices.ContainsFunc(a.members(ids), a.mayLoseWrites)
 	return w

@@ -153,12 +153,11 @@ func hasAnyAddress(e *policy.Endpoint, addresses []netip.Addr) bool {
 // drainServer drains a server of the fleet, unless the fleet has done so already. The drain does not expire, because
 // the server is about to stop.
 func (tx *txn) drainServer(fleet string, b PutControl) error {
-	rest, isEndpoint := strings.CutPrefix(b.Target, "endpoint/")
-	if !isEndpoint || b.Action != policy.Drain {
+	if !policy.IsEndpointID(b.Target) || b.Action != policy.Drain {
 		return apierr.Errorf(apierr.Forbidden, "a sidecar may only drain single servers of its fleet")
 	}
 
-	pool, name, _ := strings.Cut(rest, "/")
+	pool, name := policy.SplitEndpointID(b.Target)
 	if err := tx.checkFleetServer(fleet, pool, name); err != nil {
 		return err
 	}

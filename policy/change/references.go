@@ -40,9 +40,8 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 	owners, userAt := deletedObjects(before, c), objectLocator(c)
 	for _, p := range problems {
 		missing := p.Missing()
-		if rest, ok := strings.CutPrefix(missing, "endpoint/"); ok {
-			pool, _, _ := strings.Cut(rest, "/")
-			missing = "pool/" + pool
+		if policy.IsEndpointID(missing) {
+			missing = "pool/" + policy.PoolOf(missing)
 		}
 
 		object := owners[missing]

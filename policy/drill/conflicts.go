@@ -2,7 +2,6 @@ package drill
 
 import (
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -67,7 +66,7 @@ func keepsUp(s *policy.State, c *policy.Control, endpoints map[string]bool) bool
 func wholeTargets(s *policy.State, p *policy.DrillPlan) []map[string]bool {
 	list := []map[string]bool{affectedEndpoints(s, p)}
 	for _, target := range p.Targets() {
-		if !strings.HasPrefix(target, "endpoint/") {
+		if !policy.IsEndpointID(target) {
 			list = append(list, endpointsIn(s, target))
 		}
 	}

@@ -36,19 +36,13 @@ func (n *FailureNotes) NoteUnreliable(s *policy.State, now int64) {
 	}
 }
 
-// poolOf returns the pool in the ID of an endpoint.
-func poolOf(id string) string {
-	pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-	return pool
-}
-
 // joinRelapses makes one incident of those in which the same unreliable pools left the answers again and again.
 func (n *FailureNotes) joinRelapses(all []incident) (joined []incident) {
 	first := map[string]int{} // by unreliable pool: the index in joined of its incident
 	for _, one := range all {
 		at, continues := -1, true
 		for _, dep := range one.departures {
-			i, ok := first[poolOf(dep.Endpoint)]
+			i, ok := first[policy.PoolOf(dep.Endpoint)]
 			at, continues = i, continues && ok
 		}
 		if continues {
@@ -57,7 +51,7 @@ func (n *FailureNotes) joinRelapses(all []incident) (joined []incident) {
 		}
 
 		for _, dep := range one.departures {
-			pool := poolOf(dep.Endpoint)
+			pool := policy.PoolOf(dep.Endpoint)
 			_, seen := first[pool]
 			if _, ok := n.unreliable[dep.Endpoint]; ok && !seen {
 				first[pool] = len(joined)
@@ -113,7 +107,7 @@ func (i *incident) partOf(v *policy.EvacuationReport) bool {
 	}
 
 	return !slices.ContainsFunc(i.departures, func(dep policy.Departure) bool {
-		return !slices.ContainsFunc(v.Targets, func(target string) bool { return poolOf(target) == poolOf(dep.Endpoint) })
+		return !slices.ContainsFunc(v.Targets, func(target string) bool { return policy.PoolOf(target) == policy.PoolOf(dep.Endpoint) })
 	})
 }
 

@@ -258,7 +258,7 @@ func flaps(s *policy.State, v *policy.Verdict, now int64) bool {
 // endpointByID returns the endpoint of a target, which may also be one of its addresses, or nil.
 func endpointByID(s *policy.State, id string) (*policy.Pool, *policy.Endpoint) {
 	id, _ = policy.SplitCheckID(id)
-	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	pool, name := policy.SplitEndpointID(id)
 	if o := s.Pools.Ref(pool); o != nil {
 		for i := range o.Spec.Endpoints {
 			if o.Spec.Endpoints[i].Name == name {

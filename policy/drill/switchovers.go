@@ -129,7 +129,7 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 			continue
 		}
 
-		pool, _ := endpointOf(list[0])
+		pool := policy.PoolOf(list[0].Endpoint)
 		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
 		v.At.Decided = list[0].DecidedAt.UnixNano()
 		unconfirmed := mergeDepartures(&v, list, nil, &d)
@@ -165,16 +165,10 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 	return due, pending
 }
 
-// endpointOf returns the pool and the name of the departed endpoint.
-func endpointOf(dep policy.Departure) (pool, name string) {
-	pool, name, _ = strings.Cut(strings.TrimPrefix(dep.Endpoint, "endpoint/"), "/")
-	return pool, name
-}
-
 // replacedWhileDrained reports whether a drained endpoint departed because another primary took over from it. It
 // excludes drains by a drill, which the drill's own report covers.
 func replacedWhileDrained(s *policy.State, dep policy.Departure) bool {
-	pool, name := endpointOf(dep)
+	pool, name := policy.SplitEndpointID(dep.Endpoint)
 	primary, _ := s.Primaries.Get(pool)
 	if primary.MultiPrimary || primary.Before != name || primary.Since != dep.DecidedAt.UnixNano() {
 		return false

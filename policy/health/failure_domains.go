@@ -33,7 +33,7 @@ func DownDomainsAssuming(s *policy.State, down map[string]bool, assumed map[stri
 		pools[poolOf(check)] = true
 	}
 	for id := range assumed {
-		pools[poolOf(strings.TrimPrefix(id, "endpoint/"))] = true
+		pools[policy.PoolOf(id)] = true
 	}
 
 	stored := counter{state: s, uses: counted.uses}
@@ -55,7 +55,7 @@ func SameDomains(a, b map[string]string) bool {
 	return maps.EqualFunc(a, b, func(string, string) bool { return true })
 }
 
-// poolOf returns the pool in the ID of a check.
+// poolOf returns the pool in the ID of a check. That ID names no kind, so "endpoint" may be the name of the pool.
 func poolOf(check string) string {
 	pool, _, _ := strings.Cut(check, "/")
 	return pool

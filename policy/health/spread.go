@@ -85,7 +85,7 @@ type chaseGroup struct {
 func newChaseGroup(s *policy.State, checks []policy.Check, c Chase, now int64) *chaseGroup {
 	g := &chaseGroup{now: now}
 	for _, endpoint := range c.Endpoints {
-		prefix := strings.TrimPrefix(endpoint, "endpoint/") + "@"
+		prefix := policy.EndpointPath(endpoint) + "@"
 		at, _ := slices.BinarySearchFunc(checks, prefix, func(c policy.Check, id string) int { return strings.Compare(c.ID, id) })
 
 		before := len(g.verdicts)

@@ -87,7 +87,7 @@ func (o *Outage) String() string {
 func Remedy(c *policy.Control) string {
 	subject := strings.TrimPrefix(c.Target, "address/")
 	argument := subject
-	if strings.HasPrefix(c.Target, "endpoint/") { // callers replace that ID with the server's name
+	if policy.IsEndpointID(c.Target) { // callers replace that ID with the server's name
 		argument = c.ID
 	}
 

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -28,7 +29,7 @@ func (c *Comparison) addLabels(e *Effect) {
 
 // addLabel labels a result of moveNames whose endpoints are in s. If it has records, they are what changes.
 func (e *Effect) addLabel(name string, s *Snapshot) {
-	if !strings.HasPrefix(name, "endpoint/") || e.Labels[name] != "" {
+	if !policy.IsEndpointID(name) || e.Labels[name] != "" {
 		return
 	}
 	if e.Labels == nil {
@@ -44,7 +45,7 @@ func (e *Effect) addLabel(name string, s *Snapshot) {
 
 // serverName returns the name of an endpoint's server, or the ID if there is no such endpoint.
 func (s *Snapshot) serverName(id string) string {
-	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	pool, name := policy.SplitEndpointID(id)
 	o, _ := s.State.Pools.Get(pool)
 	if i := o.Spec.EndpointIndex(name); i >= 0 {
 		return wording.ServerName(pool, &o.Spec.Endpoints[i])

@@ -2,8 +2,8 @@ package snapshot
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -182,7 +182,7 @@ func (s *Snapshot) EachServing(endpoints map[string]bool, yield func(at int32, s
 func (s *Snapshot) usersOf(endpoints map[string]bool) []int32 {
 	var pools []int32
 	for id := range endpoints {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pool := policy.PoolOf(id)
 		if at, ok := s.poolIndex(pool); ok {
 			pools = append(pools, at)
 		}

@@ -103,7 +103,7 @@ func (x *Explanation) Text(sections ...string) string {
 func describePools(endpoints []string) string {
 	var pools []string
 	for _, id := range endpoints {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pool := policy.PoolOf(id)
 		pools = append(pools, "pool "+pool)
 	}
 

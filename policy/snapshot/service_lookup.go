@@ -4,9 +4,9 @@ import (
 	"bytes"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync/atomic"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -14,7 +14,7 @@ import (
 func (s *Snapshot) endpointPools(endpoints []string) (indexes []int32) {
 	seen := map[int32]bool{}
 	for _, id := range endpoints {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pool := policy.PoolOf(id)
 		if at, ok := s.poolIndex(pool); ok && !seen[at] {
 			seen[at] = true
 			indexes = append(indexes, at)

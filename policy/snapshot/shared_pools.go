@@ -1,8 +1,6 @@
 package snapshot
 
 import (
-	"strings"
-
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 )
@@ -57,7 +55,7 @@ func (c *Comparison) claimsOf(svc *Service) map[string]float64 {
 		for i, set := range outcome.sets {
 			endpoints := svc.Sets[set].Endpoints
 			for _, id := range endpoints {
-				pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+				pool := policy.PoolOf(id)
 				claims[pool] += queries * k.share * outcome.probs[i] / float64(len(endpoints))
 			}
 		}

@@ -194,7 +194,7 @@ func (s *Snapshot) EstimatePoolLoads() map[string]float64 {
 			for i, set := range o.sets {
 				endpoints := svc.Sets[set].Endpoints
 				for _, endpoint := range endpoints {
-					pool, _, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
+					pool := policy.PoolOf(endpoint)
 					loads[pool] += l.Value * svc.classifier.weight[class] * o.probs[i] / float64(len(endpoints))
 				}
 			}

@@ -123,7 +123,7 @@ func (s Servers) Of(endpoint string) *Server {
 	if server := s.index().byEndpoint[endpoint]; server != nil {
 		return server
 	}
-	return &Server{Name: strings.TrimPrefix(endpoint, "endpoint/"), Endpoints: []string{endpoint}}
+	return &Server{Name: policy.EndpointPath(endpoint), Endpoints: []string{endpoint}}
 }
 
 // InRegion returns the number of servers in a region.
@@ -146,7 +146,7 @@ func (s Servers) Names(endpoints ...string) []string {
 			servers = append(servers, server)
 		}
 
-		pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		pool := policy.PoolOf(id)
 		pools[server] = append(pools[server], pool)
 	}
 

@@ -67,7 +67,7 @@ func sampleEvidence(down bool) policy.SampleView {
 // ns3 has no samples.
 func (n *Node) Evidence(_ context.Context, id string) (policy.EndpointHealth, error) {
 	named := func(h *policy.EndpointHealth) bool {
-		return h.Endpoint == "endpoint/"+strings.TrimPrefix(id, "endpoint/")
+		return h.Endpoint == "endpoint/"+policy.EndpointPath(id)
 	}
 	for _, h := range n.Health(named) {
 		for i := range h.Checks {

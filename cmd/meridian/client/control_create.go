@@ -421,7 +421,7 @@ func printControlDetails(w io.Writer, v api.Control) {
 	fmt.Fprintln(w, "\nCovers")
 	var rows [][]string
 	for _, e := range v.Covers.Endpoints {
-		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), cli.PoolOf(e.Endpoint), string(e.Measured), cli.OrDash(e.OverriddenBy)})
+		rows = append(rows, []string{cmp.Or(e.Server, e.Endpoint), policy.PoolOf(e.Endpoint), string(e.Measured), cli.OrDash(e.OverriddenBy)})
 	}
 	cli.PrintTable(w, []string{"SERVER", "POOL", "MEASURED", "OVERRIDDEN BY"}, rows)
 	if more := v.Covers.Count - len(rows); more > 0 {

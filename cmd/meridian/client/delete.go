@@ -99,7 +99,7 @@ func deleteObjects(cmd *cobra.Command, g *cli.GlobalFlags, objects []string, o *
 		}
 	}
 
-	if len(owned) > 0 || slices.ContainsFunc(objects, isEndpointID) {
+	if len(owned) > 0 || slices.ContainsFunc(objects, policy.IsEndpointID) {
 		return deleteByName(cmd, g, conn, deletionBatch(objects, o), owned, dryRun, yes)
 	}
 

@@ -16,9 +16,6 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// isEndpointID reports whether an argument of delete names an endpoint.
-func isEndpointID(object string) bool { return strings.HasPrefix(object, "endpoint/") }
-
 // ownedAmong returns a sentence for each of the objects and endpoints that has an owner, or holds endpoints that do.
 func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
 	for _, object := range objects {
@@ -35,7 +32,7 @@ func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
 					notes = append(notes, fmt.Sprintf("%s has endpoints that are managed by %s", object, strings.Join(owners, ", ")))
 				}
 			}
-		} else if isEndpointID(object) {
+		} else if policy.IsEndpointID(object) {
 			pool, endpoint, _ := strings.Cut(name, "/")
 			for i := range cfg.Pools {
 				p := &cfg.Pools[i]
@@ -65,7 +62,7 @@ func checkLastEndpoints(cfg *policy.Config, objects []string) error {
 // kinds that refer to others go first, and endpoints go just before pools.
 func deletionBatch(objects []string, o *applyOptions) (batch api.Changes) {
 	rank := func(object string) int {
-		if isEndpointID(object) {
+		if policy.IsEndpointID(object) {
 			return 2*slices.IndexFunc(policy.ObjectKinds, func(k policy.ObjectKind) bool { return k.ID == "pool" }) + 1
 		}
 		return 2 * slices.IndexFunc(policy.ObjectKinds, func(k policy.ObjectKind) bool { return strings.HasPrefix(object, k.ID+"/") })

@@ -186,7 +186,7 @@ func (d *objectDescription) loadEndpoint(ctx context.Context, c *cli.Connection,
 			d.Spec = raw
 			return nil
 		}
-		names = append(names, "endpoint/"+pool+"/"+e.Name)
+		names = append(names, policy.EndpointID(pool, e.Name))
 	}
 
 	return fmt.Errorf("there is no endpoint %q in pool %s; available: %s", endpoint, pool, cli.ShortList(names))

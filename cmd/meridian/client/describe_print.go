@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -93,7 +94,7 @@ func trimSamples(h api.EndpointHealth) api.EndpointHealth {
 func ballotRows(list []api.EndpointHealth) (rows [][]string) {
 	for _, h := range list {
 		for _, c := range h.Checks {
-			rows = append(rows, []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), c.Monitor, string(c.Verdict.Status), cli.OrDash(ballotText(c.Verdict.Ballots))})
+			rows = append(rows, []string{policy.EndpointPath(h.Endpoint), c.Monitor, string(c.Verdict.Status), cli.OrDash(ballotText(c.Verdict.Ballots))})
 		}
 	}
 	return rows
@@ -142,7 +143,7 @@ func (d *objectDescription) printAnswers(w io.Writer) {
 	for i, a := range d.Answers {
 		var endpoints []string
 		for _, e := range a.Endpoints {
-			endpoints = append(endpoints, strings.TrimPrefix(e, "endpoint/"))
+			endpoints = append(endpoints, policy.EndpointPath(e))
 		}
 		k := same{a.Service + " " + a.Type, shares[i], cli.OrDash(strings.Join(a.Answers, ",")), cli.OrDash(strings.Join(endpoints, ","))}
 		if clients[k] == nil {

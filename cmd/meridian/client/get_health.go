@@ -131,7 +131,7 @@ func printHealthWarnings(w io.Writer, items []json.RawMessage) error {
 			if cause != "" && endpoints[cause] == nil {
 				causes = append(causes, cause)
 			}
-			endpoints[cause] = append(endpoints[cause], strings.TrimPrefix(h.Endpoint, "endpoint/"))
+			endpoints[cause] = append(endpoints[cause], policy.EndpointPath(h.Endpoint))
 		}
 
 		note(h.Resolved.Problem, h.Resolved.Problem)
@@ -200,7 +200,7 @@ func printHoldReason(w io.Writer, endpoint string, v api.Verdict) {
 	case v.Resumed:
 		fmt.Fprintln(w, "resumed: returns to service once the vantages agree it is up")
 	case v.Waits == policy.WaitsForOperator:
-		fmt.Fprintf(w, "waiting for an operator: meridian resume %s --reason TEXT\n", strings.TrimPrefix(endpoint, "endpoint/"))
+		fmt.Fprintf(w, "waiting for an operator: meridian resume %s --reason TEXT\n", policy.EndpointPath(endpoint))
 	case v.Waits == policy.WaitsForPenalty:
 		fmt.Fprintln(w, "waiting for its flap penalty to end: until then it is served only if nothing else is available")
 	case v.Waits == policy.WaitsForRival:
@@ -331,7 +331,7 @@ func printVerdictChanges(w io.Writer, title string, edges []api.VerdictEdge) {
 // unreliableText describes an unreliable endpoint, or its pool if that is unreliable as a whole. Both results are "" for
 // other endpoints. A pool's rate can differ between its endpoints, so only the subject identifies it.
 func unreliableText(h api.EndpointHealth) (subject, text string) {
-	subject, rate := "Endpoint "+strings.TrimPrefix(h.Endpoint, "endpoint/"), h.FailureRate
+	subject, rate := "Endpoint "+policy.EndpointPath(h.Endpoint), h.FailureRate
 	if h.Unreliable == "pool" {
 		subject, rate = "Pool "+h.Pool, h.PoolFailureRate
 	}

@@ -48,7 +48,7 @@ func getHealthHistory(
 }
 
 func printHealthHistory(w io.Writer, h api.EndpointHistory) {
-	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", strings.TrimPrefix(h.Endpoint, "endpoint/"), cli.FormatTime(h.From), cli.FormatTime(h.To), cli.RoundDuration(h.Step))
+	fmt.Fprintf(w, "%s from %s to %s, in steps of %s\n", policy.EndpointPath(h.Endpoint), cli.FormatTime(h.From), cli.FormatTime(h.To), cli.RoundDuration(h.Step))
 	if len(h.Checks) == 0 {
 		fmt.Fprintln(w, "This endpoint has no monitor.")
 	}

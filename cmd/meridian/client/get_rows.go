@@ -197,7 +197,7 @@ var statusKinds = []resourceKind{
 			if at := cmp.Or(h.DrainedSince, h.DegradedSince, h.Since); !at.IsZero() {
 				since = at.UTC().Format("Jan 2 15:04:05Z")
 			}
-			return []string{strings.TrimPrefix(h.Endpoint, "endpoint/"), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, cli.OrDash(strings.Join(h.Controls, ",")), cli.OrDash(strings.Join(h.Addresses, ","))}
+			return []string{policy.EndpointPath(h.Endpoint), cli.OrDash(h.Region), measuredStatusText(h), string(h.Effective), circuitsText(h), agreementText(h), since, cli.OrDash(strings.Join(h.Controls, ",")), cli.OrDash(strings.Join(h.Addresses, ","))}
 		}),
 		detail: printEndpointHealth,
 		footer: printHealthWarnings,

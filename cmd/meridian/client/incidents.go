@@ -14,6 +14,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -165,7 +166,7 @@ func printFailedServers(out io.Writer, v api.Incident) {
 
 	var rows [][]string
 	for _, s := range servers[:min(len(servers), 20)] {
-		row := []string{cmp.Or(s.Name, s.Address, strings.TrimPrefix(s.Endpoint, "endpoint/")), cli.OrDash(s.Region), cli.OrDash(s.Error)}
+		row := []string{cmp.Or(s.Name, s.Address, policy.EndpointPath(s.Endpoint)), cli.OrDash(s.Region), cli.OrDash(s.Error)}
 		rows = append(rows, row[:len(header)])
 	}
 

@@ -177,8 +177,8 @@ func otherDrains(cmd *cobra.Command, conn *cli.Connection, target string, contro
 		}
 
 		scope := "with all of " + v.Target
-		if isEndpointID(v.Target) {
-			scope = "in pool " + cli.PoolOf(v.Target)
+		if policy.IsEndpointID(v.Target) {
+			scope = "in pool " + policy.PoolOf(v.Target)
 		}
 		list = append(list, fmt.Sprintf("%s, by %s for %q; to lift that: meridian undrain %s", scope, cmp.Or(v.ActorName, v.Actor), v.Reason, v.Id))
 	}
@@ -261,10 +261,10 @@ func targetText(v api.Control) string {
 	if len(v.Also) > 0 {
 		return targetList(v)
 	}
-	if !isEndpointID(v.Target) || v.Covers == nil || len(v.Covers.Endpoints) == 0 || v.Covers.Endpoints[0].Server == "" {
+	if !policy.IsEndpointID(v.Target) || v.Covers == nil || len(v.Covers.Endpoints) == 0 || v.Covers.Endpoints[0].Server == "" {
 		return v.Target
 	}
-	return v.Covers.Endpoints[0].Server + " in pool " + cli.PoolOf(v.Target)
+	return v.Covers.Endpoints[0].Server + " in pool " + policy.PoolOf(v.Target)
 }
 
 // liftControls deletes the given controls, and prints the commands that would create them again.

@@ -188,8 +188,8 @@ func sortedDistinct(list []string) []string {
 
 // overlaps reports whether another target has an endpoint in common with r's.
 func (r *readiness) overlaps(target string) bool {
-	if name, ok := strings.CutPrefix(target, "endpoint/"); ok {
-		return r.covered[name] != ""
+	if policy.IsEndpointID(target) {
+		return r.covered[policy.EndpointPath(target)] != ""
 	}
 
 	for name := range r.endpointsOf(target) {
@@ -235,7 +235,7 @@ func (r *readiness) unfitEndpoint(ctx context.Context) (string, error) {
 	var problems, holding, held []string
 	r.skipped, r.unfit, r.unmonitored = nil, nil, nil
 	for _, h := range list.Items {
-		name := strings.TrimPrefix(h.Endpoint, "endpoint/")
+		name := policy.EndpointPath(h.Endpoint)
 		off, isOff := switchedOff[h.Endpoint]
 		switch {
 		case r.covered[name] == "":

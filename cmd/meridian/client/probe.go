@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -86,7 +87,7 @@ func endpointToProbe(ctx context.Context, conn *cli.Connection, text string) (st
 	var endpoints []string
 	for _, server := range servers.Items {
 		for _, id := range server.Endpoints {
-			endpoints = append(endpoints, strings.TrimPrefix(id, "endpoint/"))
+			endpoints = append(endpoints, policy.EndpointPath(id))
 		}
 	}
 
@@ -99,7 +100,7 @@ func endpointToProbe(ctx context.Context, conn *cli.Connection, text string) (st
 // printProbe prints a probe's result, with one timeline bar for each phase.
 func printProbe(w io.Writer, p api.ProbeResult) {
 	e := p.Evidence
-	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", strings.TrimPrefix(p.Endpoint, "endpoint/"), p.Vantage, p.Monitor, p.Kind, probeResultText(e))
+	fmt.Fprintf(w, "%s from %s, monitor %s (%s): %s\n", policy.EndpointPath(p.Endpoint), p.Vantage, p.Monitor, p.Kind, probeResultText(e))
 	facts := []string{cli.OrDash(e.Address)}
 	for _, fact := range []string{e.TlsVersion, e.Status} {
 		if fact != "" {

@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -47,11 +48,11 @@ Other endpoints recover automatically. To lift a drain, use meridian undrain.`,
 				if err != nil {
 					return err
 				}
-				_, err = dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("%s (measured: %s, effective: %s)", strings.TrimPrefix(h.Endpoint, "endpoint/"), h.Measured, h.Effective))
+				_, err = dryRun.Preview(cmd, g, conn, call, fmt.Sprintf("%s (measured: %s, effective: %s)", policy.EndpointPath(h.Endpoint), h.Measured, h.Effective))
 				return err
 			}
 
-			name := strings.TrimPrefix(args[0], "endpoint/")
+			name := policy.EndpointPath(args[0])
 			done := fmt.Sprintf("Resumed %s. It returns to service once the vantages agree it is up. Reason: %s", name, reason)
 			return cli.SendWrite(cmd, g, call, done, func(out io.Writer) {
 				fmt.Fprintf(out, "Follow it: meridian get health %s -w\n", cli.ShellQuote(name))

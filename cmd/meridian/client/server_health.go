@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -65,7 +66,7 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 
 	printServers(out, servers)
 	for _, listed := range all[:min(len(all), maxHealthPools)] {
-		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(ctx, strings.TrimPrefix(listed.Endpoint, "endpoint/"))))
+		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(ctx, policy.EndpointPath(listed.Endpoint))))
 		if err != nil {
 			return err
 		}

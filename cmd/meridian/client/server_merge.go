@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -74,7 +75,7 @@ func mergeServer(parts []api.ServerSummary) api.ServerSummary {
 
 func poolsOf(endpoints []string) (pools []string) {
 	for _, id := range endpoints {
-		pools = append(pools, cli.PoolOf(id))
+		pools = append(pools, policy.PoolOf(id))
 	}
 	return pools
 }

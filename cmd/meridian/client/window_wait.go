@@ -369,7 +369,7 @@ var windowsKind = resourceKind{
 		}
 		closes += stoppedText(statements)
 
-		return []string{d.Service, strings.TrimPrefix(d.Endpoint, "endpoint/"), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
+		return []string{d.Service, policy.EndpointPath(d.Endpoint), cause, published, fmt.Sprint(d.MaxTTL), formatTimeOfDay(d.LastAnswerAt), closes}
 	}),
 }
 

@@ -69,7 +69,7 @@ func Statuses(statuses map[string]policy.Status) Assumption {
 func RemoveUnnoticed(s *policy.State, statuses map[string]policy.Status) map[string]policy.Status {
 	unnoticed, seen := map[string]policy.Status{}, map[string]bool{}
 	for id, status := range statuses {
-		name, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+		name := policy.PoolOf(id)
 		if status != policy.Down || seen[name] {
 			continue
 		}

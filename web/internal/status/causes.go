@@ -3,7 +3,6 @@ package status
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
@@ -94,7 +93,7 @@ func (p *problem) addCause(cause monitor.Cause, text string, wrongName bool) {
 		p.Next, p.Manual = "Renew or replace its certificate. To see the probes", manualCertificate
 	case text == waitsForOperator:
 		p.Next = "Check it, and then let its clients return"
-		p.Command = "meridian resume " + strings.TrimPrefix(p.sample, "endpoint/") + " --reason repaired"
+		p.Command = "meridian resume " + policy.EndpointPath(p.sample) + " --reason repaired"
 	case text == passesAgain:
 		p.Next = "Wait; clients return by themselves. To see the probes"
 	}

@@ -218,7 +218,7 @@ func (v *survey) describeUnreliable(f *finding, sample *steer.Member, p *problem
 
 // failuresOf returns the verdict on the failure rate of an endpoint that is in an incident, or nil.
 func (v *survey) failuresOf(endpoint string) *policy.FailureVerdict {
-	pool, name, _ := strings.Cut(strings.TrimPrefix(endpoint, "endpoint/"), "/")
+	pool, name := policy.SplitEndpointID(endpoint)
 	spec := &v.snap.State.Pools.Ref(pool).Spec
 	at := slices.IndexFunc(spec.Endpoints, func(e policy.Endpoint) bool { return e.Name == name })
 	return v.snap.State.IncidentOf(spec, &spec.Endpoints[at]).FailureVerdict

@@ -132,7 +132,7 @@ func (v *survey) describeFindings(findings ...assess.Finding) problem {
 func (v *survey) subjectsOf(findings []assess.Finding) (names []string) {
 	var endpoints []string
 	for _, f := range findings {
-		if strings.HasPrefix(f.Target, "endpoint/") {
+		if policy.IsEndpointID(f.Target) {
 			endpoints = append(endpoints, f.Target)
 		} else {
 			names = append(names, targetName(v.servers, f.Target))

@@ -5,9 +5,9 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -18,7 +18,7 @@ func (v *survey) requestProblems() (list []problem) {
 	byPool := map[string][]assess.Finding{}
 	for _, f := range v.findings {
 		if f.Code == assess.FailingRequests {
-			pool, _, _ := strings.Cut(strings.TrimPrefix(f.Target, "endpoint/"), "/")
+			pool := policy.PoolOf(f.Target)
 			byPool[pool] = append(byPool[pool], f)
 		}
 	}

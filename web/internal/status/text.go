@@ -121,7 +121,7 @@ func nameArgument(servers wording.Servers, target string) string {
 
 // targetArgument returns a target as meridian drain takes it: an address, if that covers the same.
 func targetArgument(servers wording.Servers, target string) string {
-	if strings.HasPrefix(target, "endpoint/") && servers.Of(target).Name == servers.Of(target).Address {
+	if policy.IsEndpointID(target) && servers.Of(target).Name == servers.Of(target).Address {
 		target = cmp.Or(servers.AddressTarget(target), target)
 	}
 	if policy.TargetHostname(target) == "" { // a bare hostname could be taken for a service

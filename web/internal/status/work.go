@@ -132,7 +132,7 @@ func liftCommand(c *policy.Control) string {
 	switch {
 	case c.Drill != "":
 		return "meridian drill abort " + c.Drill
-	case c.Local(), c.Action == policy.Drain && strings.HasPrefix(c.Target, "endpoint/"):
+	case c.Local(), c.Action == policy.Drain && policy.IsEndpointID(c.Target):
 		return "meridian undrain " + c.ID
 	case c.Action == policy.Drain:
 		return "meridian undrain " + wording.ShellQuote(strings.TrimPrefix(c.Target, "address/"))

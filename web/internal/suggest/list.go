@@ -110,7 +110,7 @@ func addHealth(server *api.ServerSummary, health map[string]Health) {
 	for _, id := range server.Endpoints {
 		h := health[id]
 		state := cmp.Or(h.State, "unknown")
-		poolsIn[state] = append(poolsIn[state], strings.Split(id, "/")[1])
+		poolsIn[state] = append(poolsIn[state], policy.PoolOf(id))
 		if state == "unknown" && !h.Unmonitored {
 			unmeasured = true
 		}

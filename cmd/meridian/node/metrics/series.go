@@ -3,7 +3,6 @@ package metrics
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -136,7 +135,7 @@ func (s sink) sendPool(row poolRow) {
 
 // sendEndpoint sends an endpoint's series: state and remaining TTL window.
 func (s sink) sendEndpoint(row endpointRow, w Windows) {
-	pool, name := splitEndpoint(row.id)
+	pool, name := policy.SplitEndpointID(row.id)
 	s.sendByState(endpointStateDesc, oneHot(row.state), pool, name, row.region)
 	s.gauge(endpointWindowDesc, max(w.Endpoints[row.id], w.Untracked).Seconds(), pool, name, row.region)
 }
@@ -149,15 +148,9 @@ func (s sink) sendCertificates(list []policy.SeenCertificate, limit int) {
 	for _, c := range slices.Concat(assess.Expiring(list, time.Now()), list) {
 		if len(sent) < limit && !sent[c.Endpoint] {
 			sent[c.Endpoint] = true
-			pool, name := splitEndpoint(c.Endpoint)
+			pool, name := policy.SplitEndpointID(c.Endpoint)
 			s.gauge(certificateDesc, float64(c.Expires.Unix()), pool, name)
 			s.gauge(lifetimeDesc, c.Expires.Sub(c.Issued).Seconds(), pool, name)
 		}
 	}
-}
-
-// splitEndpoint returns the two parts of an ID of the form endpoint/POOL/NAME.
-func splitEndpoint(id string) (pool, name string) {
-	pool, name, _ = strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-	return pool, name
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/paging"
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -176,7 +177,7 @@ func (n *Notifier) alertsOf(r *notification.Receiver, v notification.Notice) []n
 	}
 
 	list := []notification.Notice{alert}
-	if strings.HasPrefix(v.Key, "endpoint/") {
+	if policy.IsEndpointID(v.Key) {
 		return list
 	}
 

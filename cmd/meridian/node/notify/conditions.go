@@ -94,7 +94,7 @@ func (c condition) subject(s *policy.State, key string) string {
 	switch endpoint := strings.TrimPrefix(key, assess.AddressDown.Kind().NoticeKey+"/"); {
 	case c.server != "":
 		return "server " + c.server
-	case s != nil && strings.HasPrefix(endpoint, "endpoint/"):
+	case s != nil && policy.IsEndpointID(endpoint):
 		return "server " + wording.ServersOf(s).Of(endpoint).Name
 	}
 	return strings.Replace(strings.TrimPrefix(key, assess.Cascading.Kind().NoticeKey+"/"), "/", " ", 1)

@@ -170,7 +170,7 @@ func (p Problems) byCause(s *policy.State, conds conditions) map[string]*watched
 		k, target := f.Code.Kind(), f.Target
 		var witnesses []string
 		if f.Code == assess.FailingRequests { // a bad release breaks all servers of a pool
-			pool, _, _ := strings.Cut(strings.TrimPrefix(target, "endpoint/"), "/")
+			pool := policy.PoolOf(target)
 			target, witnesses = "pool/"+pool, []string{f.Target}
 			f.Text += "; see meridian status"
 		}

@@ -18,7 +18,7 @@ const maxNamedServers = 3
 func (ev *evaluation) nameServers() {
 	named := map[*wording.Server]bool{}
 	for _, p := range ev.failing {
-		if !strings.HasPrefix(p.Target, "endpoint/") {
+		if !policy.IsEndpointID(p.Target) {
 			continue
 		}
 

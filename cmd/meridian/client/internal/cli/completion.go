@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // completionTimeout limits how long shell completion waits for the API. After that, it offers no candidates.
@@ -66,7 +68,7 @@ func ListedNames(fetch func(*Connection, context.Context) (*http.Response, error
 
 		var names []string
 		for _, i := range list.Items {
-			name := cmp.Or(i.ID, i.Name, strings.TrimPrefix(i.Endpoint, "endpoint/"), i.Target)
+			name := cmp.Or(i.ID, i.Name, policy.EndpointPath(i.Endpoint), i.Target)
 			switch {
 			case name != "":
 			case len(i.Names) > 0:

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/wording"
@@ -114,7 +113,7 @@ func (r Coverage) String() string {
 // Covers reports whether the endpoint, with or without the endpoint/ prefix, is covered.
 func (r Coverage) Covers(endpoint string) bool {
 	for _, e := range r.Endpoints {
-		if e == strings.TrimPrefix(endpoint, "endpoint/") {
+		if e == policy.EndpointPath(endpoint) {
 			return true
 		}
 	}

@@ -30,7 +30,7 @@ func PrintTrial(w io.Writer, trial *api.Trial) {
 			}
 		}
 
-		server := c.Destination + " in pool " + PoolOf(c.Check)
+		server := c.Destination + " in pool " + policy.PoolOf(c.Check)
 		check, _ := policy.SplitCheckID(c.Check)
 		_, monitor, _ := strings.Cut(check, "@")
 		if c.Detail != "" {
@@ -45,10 +45,4 @@ func PrintTrial(w io.Writer, trial *api.Trial) {
 		fmt.Fprintf(w, "warning: %s passed with no vote to spare, so a healthy server could stay down while another node is away; "+
 			"correct what the nodes report above, such as a firewall or too short a timeout\n", strings.Join(slices.Compact(narrow), ", "))
 	}
-}
-
-// PoolOf returns the pool in the ID of an endpoint or a check.
-func PoolOf(id string) string {
-	pool, _, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-	return pool
 }

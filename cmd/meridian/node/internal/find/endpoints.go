@@ -9,7 +9,7 @@ import (
 
 // Endpoint returns an endpoint and its pool by ID, which is "endpoint/POOL/NAME" or "POOL/NAME".
 func Endpoint(s *policy.State, id string) (*policy.Pool, *policy.Endpoint, error) {
-	pool, name, _ := strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
+	pool, name := policy.SplitEndpointID(id)
 	if o, ok := s.Pools.Get(pool); ok {
 		for i := range o.Spec.Endpoints {
 			if o.Spec.Endpoints[i].Name == name {

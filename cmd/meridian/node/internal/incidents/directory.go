@@ -64,7 +64,7 @@ func formerVersions(s *policy.State) map[string][]version {
 func serversBefore(edit auditlog.Edit) wording.Servers {
 	var pool policy.Pool
 	var old any = &pool
-	if isEndpoint(edit.Object) {
+	if policy.IsEndpointID(edit.Object) {
 		pool.Endpoints = make([]policy.Endpoint, 1)
 		old = &pool.Endpoints[0]
 	}
@@ -96,7 +96,7 @@ func (d *directory) at(endpoint string, clock int64) wording.Servers {
 
 // name returns what people called a target or object at a time, such as "server 192.0.2.1" or "region eu".
 func (d *directory) name(id string, clock int64) string {
-	if isEndpoint(id) {
+	if policy.IsEndpointID(id) {
 		return d.at(id, clock).Target(id)
 	}
 	return strings.Replace(d.current.Target(id), "/", " ", 1)

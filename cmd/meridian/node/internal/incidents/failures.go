@@ -103,7 +103,7 @@ func (t *tracker) endFailures(o *observation, v *survey) {
 			at = o.now
 		}
 
-		e.Recovered = s == nil && !e.Replaced && (known || !isEndpoint(target))
+		e.Recovered = s == nil && !e.Replaced && (known || !policy.IsEndpointID(target))
 		if e.Recovered {
 			recovered[target] = at
 		} else if s != nil {
@@ -145,7 +145,7 @@ func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 		e.cause = s.cause
 		e.Since = cmp.Or(s.Since, o.now)
 
-		if isEndpoint(target) {
+		if policy.IsEndpointID(target) {
 			e.server = o.servers.Of(withoutAddress(target))
 			e.name = serverName(o.servers, target)
 			e.Partly = !policy.IsAddressCheck(target)
@@ -256,7 +256,7 @@ func (e *entry) update(s *sighting, now int64) {
 // answer with the endpoint, it puts a new or continued entry of kindServed into served. For each removal from the
 // answers, it adds an entry of kindCached to t.cached.
 func (t *tracker) addExposure(o *observation, failure *entry, s *sighting, served map[servedKey]*entry) {
-	if !isEndpoint(failure.target) {
+	if !policy.IsEndpointID(failure.target) {
 		return
 	}
 

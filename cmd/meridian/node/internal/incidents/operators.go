@@ -148,7 +148,7 @@ func actionOf(e *auditlog.Entry, controls map[string]policy.Control) (verb strin
 func (a *account) actionText(e *auditlog.Entry, verb string, objects []string) string {
 	var removed, added []string
 	for _, edit := range e.Edits {
-		if !isEndpoint(edit.Object) || !has(objects, edit.Whole()) {
+		if !policy.IsEndpointID(edit.Object) || !has(objects, edit.Whole()) {
 			continue
 		}
 

@@ -50,7 +50,7 @@ func (a *account) findMachines() {
 
 	names := map[string]string{} // by target
 	for _, f := range a.causes {
-		if f.server == "" && isEndpoint(f.target) {
+		if f.server == "" && policy.IsEndpointID(f.target) {
 			f.lookUpServer(a.directory)
 		}
 		names[f.target] = f.server

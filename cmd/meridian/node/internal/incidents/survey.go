@@ -3,7 +3,6 @@ package incidents
 import (
 	"cmp"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/find"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
@@ -153,7 +152,7 @@ func (v *survey) addImpact(x *assess.Impact, booting map[string]bool) bool {
 			v.failed[f.Target] = cmp.Or(v.failed[f.Target], &sighting{
 				cause: cause{Code: f.Code, Why: f.Why, Region: f.Site.Region, Since: f.Since},
 			})
-		} else if !isEndpoint(f.Target) {
+		} else if !policy.IsEndpointID(f.Target) {
 			targets = v.inPool[f.Target]
 		}
 
@@ -189,5 +188,3 @@ func (s *sighting) add(x *assess.Impact, f assess.Failure) {
 		s.serving = append(s.serving, x.Services)
 	}
 }
-
-func isEndpoint(target string) bool { return strings.HasPrefix(target, "endpoint/") }

@@ -10,6 +10,7 @@ import (
 	"golang.org/x/text/language"
 	"golang.org/x/text/language/display"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
 )
 
@@ -34,12 +35,10 @@ func stateText(services []string, state assess.State) string {
 // poolOf returns the pool of an endpoint as a target, such as "pool/web" for "endpoint/web/a". It returns other targets
 // unchanged.
 func poolOf(target string) string {
-	path, ok := strings.CutPrefix(target, "endpoint/")
-	if !ok {
+	if !policy.IsEndpointID(target) {
 		return target
 	}
-	pool, _, _ := strings.Cut(path, "/")
-	return "pool/" + pool
+	return "pool/" + policy.PoolOf(target)
 }
 
 // poolName is like poolOf, but returns the bare name.

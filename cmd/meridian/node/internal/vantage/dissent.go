@@ -125,5 +125,5 @@ func (g dissentGroup) describe(checks []*policy.Check) string {
 	}
 
 	return fmt.Sprintf("%s keeps finding %s %s while others disagree, so %s: %s (see meridian get health %s)",
-		g.vantage, names, g.status, effect, g.cause, strings.TrimPrefix(checks[0].Endpoint, "endpoint/"))
+		g.vantage, names, g.status, effect, g.cause, policy.EndpointPath(checks[0].Endpoint))
 }

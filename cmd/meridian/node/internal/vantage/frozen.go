@@ -3,7 +3,6 @@ package vantage
 import (
 	"maps"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
@@ -110,7 +109,7 @@ func (v *Vantage) AddFrozenAlarm(a *policy.Alarms) {
 		return
 	}
 
-	example := strings.TrimPrefix(slices.Min(slices.Collect(maps.Keys(frozen))), "endpoint/")
+	example := policy.EndpointPath(slices.Min(slices.Collect(maps.Keys(frozen))))
 	a.RaiseCritical("verdict-frozen", "too few nodes and agents can probe %s, so it stays in the answers even if it fails; "+
 		"to see why, run: meridian get health %s", example, example)
 }

@@ -5,7 +5,6 @@ import (
 	"log/slog"
 	"net/netip"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
@@ -217,7 +216,7 @@ func AddUnprobedWarning(a *policy.Alarms, s *policy.State, list *CheckList, opin
 			continue
 		}
 		if v, _ := s.Verdicts.Get(list.Checks[at].ID); v.Status == policy.Unknown {
-			endpoint := strings.TrimPrefix(list.Checks[at].Endpoint, "endpoint/")
+			endpoint := policy.EndpointPath(list.Checks[at].Endpoint)
 			a.RaiseWarning("cannot-probe", "cannot probe %s, so its health is unknown; to see why, run: meridian get health %s", endpoint, endpoint)
 			return // one example is enough
 		}

@@ -19,7 +19,7 @@ func Cause(old, next *snapshot.Snapshot, service, endpoint string) string {
 // other endpoints.
 func departureCause(old, next *snapshot.Snapshot, service, endpoint string) (cause, by string, decided int64) {
 	was, is := old.State, next.State
-	pool, name := splitEndpoint(endpoint)
+	pool, name := policy.SplitEndpointID(endpoint)
 	o, ok := is.Pools.Get(pool)
 	e := find.PoolEndpoint(&o.Spec, name)
 	svc, exists := is.Services.Get(service)

@@ -2,8 +2,8 @@ package window
 
 import (
 	"slices"
-	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 )
@@ -71,7 +71,7 @@ func (all hostWindows) of(hosts ...string) hostWindow {
 func windowsByHost(snap *snapshot.Snapshot, entries []logEntry) hostWindows {
 	served := map[string]map[snapshot.EndpointHost]uint32{} // by pool
 	goesOn := func(e *logEntry) bool {
-		pool, _, _ := strings.Cut(strings.TrimPrefix(e.endpoint, "endpoint/"), "/")
+		pool := policy.PoolOf(e.endpoint)
 		if served[pool] == nil {
 			served[pool] = snap.HostsServedWith(pool)
 		}

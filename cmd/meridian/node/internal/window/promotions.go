@@ -2,7 +2,6 @@ package window
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
@@ -11,7 +10,7 @@ import (
 // aheadOfPromotion reports whether an endpoint is its pool's replicated primary, but this node has already stopped
 // sending writers to it.
 func aheadOfPromotion(s *snapshot.Snapshot, endpoint string) bool {
-	pool, name := splitEndpoint(endpoint)
+	pool, name := policy.SplitEndpointID(endpoint)
 	p, _ := s.State.Primaries.Get(pool)
 	return p.Endpoint == name && s.OverridesPrimary(pool)
 }
@@ -40,7 +39,7 @@ func (t *tracker) confirmPromotions(old, next *snapshot.Snapshot, swap Departure
 
 // promotionCause is like departureCause, but reports only whether another primary replaced the endpoint.
 func promotionCause(was, is *policy.State, endpoint string) (cause, by string, decided int64, ok bool) {
-	pool, name := splitEndpoint(endpoint)
+	pool, name := policy.SplitEndpointID(endpoint)
 	before, _ := was.Primaries.Get(pool)
 	now, _ := is.Primaries.Get(pool)
 	if before.Endpoint != name || now.Endpoint == name || now.Endpoint == "" {
@@ -53,10 +52,4 @@ func promotionCause(was, is *policy.State, endpoint string) (cause, by string, d
 		return string(policy.Drain), "control/" + h.Control, now.Since, true
 	}
 	return policy.DeparturePromotion, "pool/" + pool, now.Since, true
-}
-
-// splitEndpoint returns the pool and the name in an ID such as "endpoint/web/a".
-func splitEndpoint(id string) (pool, name string) {
-	pool, name, _ = strings.Cut(strings.TrimPrefix(id, "endpoint/"), "/")
-	return pool, name
 }

@@ -149,7 +149,7 @@ func newStaleTTLs(snap *snapshot.Snapshot, c *policy.StopConfirmation) *staleTTL
 // longest returns the longest TTL of the answers with the endpoints and hosts in q.
 func (t *staleTTLs) longest(s *policy.State, q policy.WindowQuery) (ttl uint32) {
 	for _, id := range q.Endpoints {
-		pool, _ := splitEndpoint(id)
+		pool := policy.PoolOf(id)
 		ttl = max(ttl, t.byPool[pool], t.byHost[anyHost])
 	}
 
