@@ -5,7 +5,6 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy/location"
@@ -68,56 +67,6 @@ func (b *Branch) WeightOr1() int {
 	return *b.Weight
 }
 
-// branchKind is the name of a kind of branch, and whether a Steering sets it.
-type branchKind struct {
-	name string
-	set  bool
-}
-
-// kinds returns every kind of branch, and whether s sets it.
-func (s *Steering) kinds() []branchKind {
-	return []branchKind{
-		{"pool", s.Pool != ""}, {"template", s.Template != ""}, {"failover", s.Failover != nil}, {"weighted", s.Weighted != nil},
-		{"nearest", s.Nearest != nil}, {"latency", s.Latency != nil}, {"geo", s.Geo != nil},
-	}
-}
-
-// Kind returns the name of the branch's kind and its children. A pool or template has none. The default of a geo branch
-// is its last child, and the only one without a match.
-func (s *Steering) Kind() (kind string, children []Branch) {
-	switch {
-	case s.Pool != "":
-		return "pool", nil
-	case s.Template != "":
-		return "template", nil
-	case s.Failover != nil:
-		return "failover", s.Failover
-	case s.Weighted != nil:
-		return "weighted", s.Weighted
-	case s.Nearest != nil:
-		return "nearest", s.Nearest
-	case s.Latency != nil:
-		return "latency", s.Latency
-	case s.Geo != nil:
-		children = s.Geo
-		if s.Default != nil {
-			children = append(children[:len(children):len(children)], Branch{Steering: *s.Default})
-		}
-		return "geo", children
-	}
-
-	return "", nil
-}
-
-// branchKindNames lists the kinds of branch for messages: "pool, template, ... and geo".
-func branchKindNames() string {
-	var names []string
-	for _, k := range new(Steering).kinds() {
-		names = append(names, k.name)
-	}
-	return strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
-}
-
 // SteeringID is a comparable fingerprint of a service's steering. Services with equal IDs are steered identically. Most
 // identically steered services have equal IDs, but that is not guaranteed. An ID contains pointers, so it is valid only
 // within one process.
@@ -146,7 +95,7 @@ func (s *Service) SteeringID() SteeringID {
 	id.kind, _ = t.Kind()
 	id.inside = s.Inside
 
-	for _, list := range t.childLists() {
+	for _, list := range t.ChildLists() {
 		if len(*list) > 0 {
 			id.first, id.children = &(*list)[0], len(*list)
 		}
@@ -160,11 +109,6 @@ func (r *LastResort) id() lastResortID {
 		return lastResortID{mode: r.Mode}
 	}
 	return lastResortID{ptr: r}
-}
-
-// childLists returns pointers to the lists of children, one for each kind of branch.
-func (s *Steering) childLists() [5]*[]Branch {
-	return [5]*[]Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
 }
 
 // MinCachedTreeSize is the size, in bytes of JSON, from which decoders cache a steering tree so that equal trees are parsed
@@ -181,7 +125,7 @@ var (
 // internBranches replaces the service's lists of branches with shared copies, to save memory: thousands of services may
 // list the same dozens of branches.
 func (s *Service) internBranches() {
-	for _, list := range s.Steer.childLists() {
+	for _, list := range s.Steer.ChildLists() {
 		if len(*list) < 2 {
 			continue
 		}
@@ -224,7 +168,7 @@ func equalBranches(x, y []Branch) bool {
 
 // isSimpleBranch reports whether b sets nothing but a pool or a template.
 func isSimpleBranch(b *Branch) bool {
-	for _, list := range b.childLists() {
+	for _, list := range b.ChildLists() {
 		if *list != nil {
 			return false
 		}

@@ -1,10 +1,10 @@
 package policy
 
 import (
-	"fmt"
 	"maps"
 	"slices"
-	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxNamedTwins limits the endpoints that [Twins.String] names.
@@ -18,11 +18,7 @@ type Twins struct {
 
 // String names the twins that are in use.
 func (t Twins) String() string {
-	text := "the same address is still served through " + strings.Join(t.InUse[:min(len(t.InUse), maxNamedTwins)], ", ")
-	if more := len(t.InUse) - maxNamedTwins; more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return "the same address is still served through " + message.List(t.InUse, maxNamedTwins)
 }
 
 // HostsOf returns, by ID, the addresses and the host name of each of some endpoints, as text. A flattened endpoint has

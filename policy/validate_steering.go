@@ -196,7 +196,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 
 	set := 0
 	for _, k := range s.kinds() {
-		if k.set {
+		if k.isSet() {
 			set++
 		}
 	}
@@ -207,17 +207,17 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 	}
 
 	kind, children := s.Kind()
-	if kind != "geo" && (s.Default != nil || s.Fence) {
+	if kind != BranchGeo && (s.Default != nil || s.Fence) {
 		p.Add(at, `the keys "default" and "fence" apply only to geo branches, not to %s branches; remove them from this branch`, kind)
 	}
 
 	v.validateLastResort(at+"/lastResort", s.LastResort, depth)
-	if kind != "pool" && s.Role != "" {
+	if kind != BranchPool && s.Role != "" {
 		p.Add(at+"/role", "the key \"role\" applies only to a pool branch, not to %s; move it to a branch that names a pool", kind)
 	}
 
 	switch kind {
-	case "pool":
+	case BranchPool:
 		if i, ok := v.pools[s.Pool]; !ok {
 			p.AddMissing("pool/"+s.Pool, at+"/pool", "there is no pool %q", s.Pool)
 		} else if s.Role != "" {
@@ -227,7 +227,7 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 			p.Add(at+"/minAvailable", `the key "minAvailable" is not allowed on a branch that names a pool; set minAvailable on the pool, not on its branch`)
 		}
 		return
-	case "template":
+	case BranchTemplate:
 		if _, ok := v.templates[s.Template]; !ok {
 			p.AddMissing("template/"+s.Template, at+"/template", "there is no template %q", s.Template)
 		}
@@ -255,9 +255,9 @@ func (v *treeValidator) validateBranch(at string, s *Steering, depth int) {
 	taken := map[string]string{}
 	for i := range children {
 		c, at := &children[i], fmt.Sprintf("%s/%s/%d", at, kind, i)
-		if i >= len(s.Geo) && kind == "geo" {
+		if i >= len(s.Geo) && kind == BranchGeo {
 			at = strings.TrimSuffix(at, fmt.Sprintf("/geo/%d", i)) + "/default"
-		} else if kind == "geo" {
+		} else if kind == BranchGeo {
 			c.Match.validate(at+"/match", taken, p)
 		}
 
@@ -300,16 +300,16 @@ func (v *treeValidator) validateOptions(at, parent string, c *Branch) {
 	if w := c.WeightOr1(); w < 0 || w > MaxWeight {
 		p.Add(at+"/weight", "weight must be between 0 and %d, not %d", MaxWeight, w)
 	}
-	if c.Weight != nil && (parent == "failover" || parent == "geo") {
+	if c.Weight != nil && (parent == BranchFailover || parent == BranchGeo) {
 		p.Add(at+"/weight", `branches of %s are chosen by order and cannot have a weight; remove the key "weight" from this branch`, parent)
 	}
 	if c.Bias < -99 || c.Bias > 99 {
 		p.Add(at+"/bias", "bias must be between -99 and 99, not %d", c.Bias)
 	}
-	if parent != "nearest" && parent != "latency" && (c.Bias != 0 || c.Place != nil) {
+	if parent != BranchNearest && parent != BranchLatency && (c.Bias != 0 || c.Place != nil) {
 		p.Add(at, "the keys \"bias\" and \"place\" apply only under \"nearest\" and \"latency\", not under %s; remove them from this branch", parent)
 	}
-	if parent != "geo" && c.Match != nil {
+	if parent != BranchGeo && c.Match != nil {
 		p.Add(at+"/match", "the key \"match\" applies only under geo, not under %s; remove it from this branch", parent)
 	}
 	c.Place.Validate(at+"/place", p)

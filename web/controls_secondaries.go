@@ -4,11 +4,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // affectedTransferZones returns the transferred zones that use an endpoint that c removes from answers: those whose
@@ -53,8 +53,5 @@ func secondaryWarnings(s *policy.State, id string) (warnings []string) {
 // abbreviateZones joins the first three zone names and counts the rest.
 func abbreviateZones(zones []string) string {
 	const named = 3
-	if len(zones) > named {
-		return fmt.Sprintf("%s and %d more", strings.Join(zones[:named], ", "), len(zones)-named)
-	}
-	return strings.Join(zones, ", ")
+	return message.List(zones, named)
 }

@@ -2,10 +2,10 @@ package web
 
 import (
 	"fmt"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxNamed limits the records that a warning lists.
@@ -49,14 +49,11 @@ func staticWarnings(s *policy.State, c policy.Control) []string {
 		return nil
 	}
 
-	text := fmt.Sprintf("%d static records point to an address of %s, and drains do not affect them: %s", total, c.Target, strings.Join(named, ", "))
+	records := message.ListOf(named, total)
 	if total == 1 {
-		text = fmt.Sprintf("a static record points to an address of %s, and drains do not affect it: %s", c.Target, named[0])
+		return []string{fmt.Sprintf("a static record points to an address of %s, and drains do not affect it: %s", c.Target, records)}
 	}
-	if total > len(named) {
-		text += fmt.Sprintf(" and %d more", total-len(named))
-	}
-	return []string{text}
+	return []string{fmt.Sprintf("%d static records point to an address of %s, and drains do not affect them: %s", total, c.Target, records)}
 }
 
 // addressTypes maps the record types that can hold IP addresses to their names.

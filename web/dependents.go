@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -71,8 +72,5 @@ func formatNames(names []string, noun string) string {
 	if len(names) == 1 {
 		return noun + " " + names[0]
 	}
-	if n := len(names) - maxListedNames; n > 0 {
-		return fmt.Sprintf("%ss %s and %d more", noun, strings.Join(names[:maxListedNames], ", "), n)
-	}
-	return noun + "s " + strings.Join(names[:len(names)-1], ", ") + " and " + names[len(names)-1]
+	return noun + "s " + message.Series(names, maxListedNames)
 }

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/text/unicode/norm"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // A saved plan can be applied long after it was made, and a write replaces a whole object. So each store compares the
@@ -66,9 +67,7 @@ func (w *write) checkDrift(current tfconfig.Object) error {
 	}
 
 	const most = 10
-	if len(paths) > most {
-		paths = append(paths[:most], fmt.Sprintf("and %d more", len(paths)-most))
-	}
+	paths = message.Shorten(paths, most)
 	return fmt.Errorf("%w, so the %s was left as it is. This plan would overwrite: %s.%s", errDrift, r.Text, strings.Join(paths, ", "), driftAdvice)
 }
 

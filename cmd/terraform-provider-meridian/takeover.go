@@ -11,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -141,9 +142,7 @@ func (r *managedResource) warnOfHiddenRecords(ctx context.Context, w *write, dia
 	}
 
 	const most = 10
-	if len(hidden) > most {
-		hidden = append(hidden[:most], fmt.Sprintf("and %d more", len(hidden)-most))
-	}
+	hidden = message.Shorten(hidden, most)
 
 	diags.AddWarning(fmt.Sprintf("The new zone %s hides records of %s", w.id, parent),
 		"These records are no longer served once the new zone exists: "+strings.Join(hidden, ", ")+".\n\n"+

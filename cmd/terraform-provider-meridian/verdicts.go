@@ -12,6 +12,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/tfconfig"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/web/api"
 )
@@ -44,9 +45,7 @@ func (r *managedResource) awaitVerdicts(ctx context.Context, w *write, diags *di
 	}
 
 	const most = 10
-	if len(unknown) > most {
-		unknown = append(unknown[:most], fmt.Sprintf("and %d more", len(unknown)-most))
-	}
+	unknown = message.Shorten(unknown, most)
 
 	diags.AddWarning(fmt.Sprintf("The change to %s %s goes ahead without health verdicts", r.Text, w.id),
 		"These endpoints did not pass their health checks in time: "+strings.Join(unknown, ", ")+".\n\n"+

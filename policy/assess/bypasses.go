@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxBypassNames limits the bypasses in a list of texts, and the names in the text about a zone.
@@ -71,11 +72,7 @@ func clientNames(s *policy.State, services []string) string {
 		}
 	}
 
-	names = append(names, services...)
-	if more := len(names) - maxBypassNames; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxBypassNames], ", "), more)
-	}
-	return strings.Join(names, ", ")
+	return message.List(append(names, services...), maxBypassNames)
 }
 
 // Bypasses holds the findings of the kind Bypassed in one state.

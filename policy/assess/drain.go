@@ -5,10 +5,10 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/steer"
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -209,11 +209,7 @@ func (a *Assessment) AddDrainFacts(facts *tail.Facts, endpoints []string) {
 			}
 		}
 
-		names := strings.Join(pools[:min(len(pools), maxPools)], ", ")
-		if more := len(pools) - maxPools; more > 0 {
-			names += fmt.Sprintf(" and %d more", more)
-		}
-
+		names := message.List(pools, maxPools)
 		k := condition.Kind()
 		switch text := fmt.Sprintf(k.afterDrain, names); {
 		case pools == nil:

@@ -7,6 +7,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 const (
@@ -145,7 +146,7 @@ func (tx *txn) dropFetched(zone dnszone.Name) {
 func (tx *txn) dropUnused(zones []policy.SecondaryZoneState, instead string) error {
 	if use := tx.whyInUse(zones, tx.steeredNameLookup()); use != "" {
 		if users := servicesInZones(tx.State, zones); len(users) > 1 && tx.Feature >= feature.Codes {
-			use = listUsers(users) + " steer names there"
+			use = message.List(users, maxUsersListed) + " steer names there"
 		}
 		return apierr.Errorf(apierr.Conflict, "no zone was deleted, because %s; remove that dependency first, or use %s to keep serving the records", use, instead)
 	}

@@ -167,11 +167,9 @@ func (tx *txn) inUseError(object string, err error) error {
 	}
 
 	const maxUsers = 10
-	text := strings.Join(by[:min(len(by), maxUsers)], ", ")
+	text := message.List(by, maxUsers)
 	if incomplete {
-		text += " and possibly others"
-	} else if len(by) > maxUsers {
-		text += fmt.Sprintf(" and %d more", len(by)-maxUsers)
+		text = strings.Join(by[:min(len(by), maxUsers)], ", ") + " and possibly others"
 	}
 	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, text)
 }

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -122,10 +121,7 @@ func (tx *txn) warnOfOwnedEndpoints(before *policy.State, action, advice string)
 // listNames joins the first few names and counts the rest.
 func listNames(names []string) string {
 	const most = 10
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return message.List(names, most)
 }
 
 // withoutOwned returns the names of the objects that a document may delete by omitting them, and warns of the others.

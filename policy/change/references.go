@@ -63,7 +63,7 @@ func ExplainDeletions(err error, before *policy.State, c *policy.Config) error {
 
 	var list apierr.Problems
 	for _, object := range deleted[:min(len(deleted), maxObjectsListed)] {
-		text := listUsers(users[object])
+		text := message.List(users[object], maxUsersListed)
 		if incomplete {
 			text += ", and possibly others"
 		}
@@ -126,21 +126,13 @@ func objectLocator(c *policy.Config) func(pointer string) string {
 	}
 }
 
-// listUsers lists the first few users of an object, and counts the rest.
-func listUsers(users []string) string {
-	if len(users) <= maxUsersListed {
-		return strings.Join(users, ", ")
-	}
-	return fmt.Sprintf("%s and %d more", strings.Join(users[:maxUsersListed], ", "), len(users)-maxUsersListed)
-}
-
 // checkUsers rejects deleting an object that has several users, and names them. The caller must go on to reject an
 // object with any user, in the words that levels below feature.Codes store.
 func (tx *txn) checkUsers(object string, users []string) error {
 	if len(users) < 2 || tx.Feature < feature.Codes {
 		return nil
 	}
-	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, listUsers(users))
+	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, message.List(users, maxUsersListed))
 }
 
 // secretUsers returns the sorted IDs of the objects that refer to a secret.

@@ -1,7 +1,6 @@
 package change
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -11,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 const secondaryPrefix = "secondary-zone/"
@@ -241,10 +241,7 @@ func (tx *txn) promoteZones(zones []policy.SecondaryZoneState) error {
 	}
 
 	if len(kept) > 0 {
-		which := "zone " + kept[0].String()
-		if len(kept) > 1 {
-			which += fmt.Sprintf(" and %d more", len(kept)-1)
-		}
+		which := "zone " + message.ListOf([]string{kept[0].String()}, len(kept))
 		tx.outcome.Warnings = append(tx.outcome.Warnings, "transfers have stopped for "+which+"; Meridian keeps serving the current records")
 	}
 	return nil

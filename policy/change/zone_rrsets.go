@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -135,10 +136,7 @@ func formatRecords(typ uint16, data [][]byte) string {
 		list = append(list, text)
 	}
 
-	if more := len(data) - maxListed; more > 0 {
-		list = append(list, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(list, ", ")
+	return strings.Join(message.ShortenedOf(list, len(data)), ", ")
 }
 
 // formatTypes lists the first few types that an owner has, for a message.
@@ -147,8 +145,5 @@ func formatTypes(o *dnszone.Owner) string {
 	for _, s := range o.RRsets[:min(len(o.RRsets), maxListed)] {
 		list = append(list, zonefile.TypeString(s.Type))
 	}
-	if more := len(o.RRsets) - maxListed; more > 0 {
-		list = append(list, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(list, ", ")
+	return strings.Join(message.ShortenedOf(list, len(o.RRsets)), ", ")
 }

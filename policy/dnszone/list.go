@@ -1,9 +1,6 @@
 package dnszone
 
-import (
-	"fmt"
-	"strings"
-)
+import "github.com/meridian-gtm/meridian/policy/message"
 
 // MaxListed is how many names [List] spells out.
 const MaxListed = 3
@@ -14,10 +11,5 @@ func List(names []Name, total int) string {
 	for _, n := range names[:min(len(names), MaxListed)] {
 		texts = append(texts, n.String())
 	}
-
-	text := strings.Join(texts, ", ")
-	if more := total - len(texts); more > 0 {
-		text += fmt.Sprintf(" and %d more", more)
-	}
-	return text
+	return message.ListOf(texts, total)
 }

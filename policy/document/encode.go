@@ -170,14 +170,9 @@ func canonicalSteering(s policy.Steering) policy.Steering {
 	return inlineTo(s)
 }
 
-// childLists returns pointers to the lists of children that a branch can have.
-func childLists(s *policy.Steering) [5]*[]policy.Branch {
-	return [...]*[]policy.Branch{&s.Failover, &s.Weighted, &s.Nearest, &s.Latency, &s.Geo}
-}
-
 // hasTo reports whether any branch of a steering tree has a "to".
 func hasTo(s *policy.Steering) bool {
-	for _, list := range childLists(s) {
+	for _, list := range s.ChildLists() {
 		for i := range *list {
 			if b := &(*list)[i]; b.To != nil || hasTo(&b.Steering) {
 				return true
@@ -190,7 +185,7 @@ func hasTo(s *policy.Steering) bool {
 
 // inlineTo returns a copy of a steering tree with each branch's "to" inlined.
 func inlineTo(s policy.Steering) policy.Steering {
-	for _, list := range childLists(&s) {
+	for _, list := range s.ChildLists() {
 		*list = slices.Clone(*list)
 		for i := range *list {
 			b := &(*list)[i]

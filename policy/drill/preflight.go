@@ -380,8 +380,5 @@ func longestFixedTTL(s *policy.State, p *policy.DrillPlan) (longest units.Second
 // Abridge lists the first few names, and counts the rest. Its results are hashed, so they must not change.
 func Abridge(names []string) string {
 	const most = 3
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return message.List(names, most)
 }

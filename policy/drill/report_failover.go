@@ -10,6 +10,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -210,11 +211,7 @@ func fallTime(s *policy.State, endpoints []string) (longest int64) {
 
 // summarizeNames joins the first maxNamed names of a set, and counts the rest.
 func summarizeNames(set map[string]bool) string {
-	list := slices.Sorted(maps.Keys(set))
-	if len(list) > maxNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxNamed], ", "), len(list)-maxNamed)
-	}
-	return strings.Join(list, ", ")
+	return message.List(slices.Sorted(maps.Keys(set)), maxNamed)
 }
 
 // endpointRecovery returns an endpoint's region, whether it is up and reliable, and since when. An endpoint that is no longer

@@ -174,7 +174,7 @@ func mergeRoundedGroups(n *steer.Node) {
 		for _, other := range n.Children[:i] {
 			a, b := child.Place, other.Place
 			near := math.Abs(a.Point.Lat-b.Point.Lat) < degrees && math.Abs(a.Point.Lon-b.Point.Lon) < degrees
-			if near && a.Located && b.Located && a.Bias == b.Bias && (n.Kind != "latency" || slices.Equal(child.Regions, other.Regions)) {
+			if near && a.Located && b.Located && a.Bias == b.Bias && (n.Kind != policy.BranchLatency || slices.Equal(child.Regions, other.Regions)) {
 				child.Group = other.Group
 				break
 			}

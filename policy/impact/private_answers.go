@@ -4,10 +4,10 @@ import (
 	"fmt"
 	"net/netip"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxListed is how many warnings of one kind are listed, and how many names in each.
@@ -101,13 +101,10 @@ func PrivateAnswerWarnings(before, after *policy.State) (warnings []string) {
 
 // listServices names the first few services and counts the rest.
 func listServices(ids []string) string {
-	switch n := len(ids); {
-	case n == 1:
+	if len(ids) == 1 {
 		return "service " + ids[0]
-	case n > maxListed:
-		return fmt.Sprintf("services %s and %d more", strings.Join(ids[:maxListed], ", "), n-maxListed)
 	}
-	return "services " + strings.Join(ids, ", ")
+	return "services " + message.List(ids, maxListed)
 }
 
 // limitWarnings returns the first few warnings, and one that counts the rest and ends with the words rest.

@@ -7,6 +7,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // A Diversion is a change to records that alters a service's answers from another name: one that a pool flattens, or
@@ -23,11 +24,8 @@ func (d Diversion) String() string {
 	if d.Pool == "" {
 		return fmt.Sprintf("the records at or below %s take that name from service %s", d.Name, d.Wildcard)
 	}
-	more := ""
-	if n := len(d.Steered) - 1; n > 0 {
-		more = fmt.Sprintf(" and %d more", n)
-	}
-	return fmt.Sprintf("new addresses for %s, which pool %s flattens, change the answers of service %s%s", d.Name, d.Pool, d.Steered[0], more)
+	return fmt.Sprintf("new addresses for %s, which pool %s flattens, change the answers of service %s",
+		d.Name, d.Pool, message.ListOf([]string{d.Steered[0].String()}, len(d.Steered)))
 }
 
 // Scope returns the one scope that also permits the diversion, in place of the scopes of all steered names.

@@ -2,9 +2,9 @@ package monitor
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -113,16 +113,12 @@ func Reminder(monitors []*Monitor) string {
 
 // lackingText returns the subject and verb of a reminder.
 func lackingText(names []string) string {
-	const most = 3
-	switch n := len(names); {
-	case n == 1:
+	if len(names) == 1 {
 		return "monitor " + names[0] + " lacks"
-	case n > most:
-		names = append(slices.Clip(names[:most]), fmt.Sprintf("%d more", n-most))
 	}
 
-	last := len(names) - 1
-	return "monitors " + strings.Join(names[:last], ", ") + " and " + names[last] + " lack"
+	const most = 3
+	return "monitors " + message.Series(names, most) + " lack"
 }
 
 // lacksConfirm reports whether confirm is left out, and would speed the monitor up.

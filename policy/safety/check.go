@@ -8,7 +8,6 @@ package safety
 import (
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -223,10 +222,7 @@ func summarize(list []string) string {
 	if len(list) == 0 {
 		return "none"
 	}
-	if len(list) > maxListed {
-		return fmt.Sprintf("%s and %d more", strings.Join(list[:maxListed], ", "), len(list)-maxListed)
-	}
-	return strings.Join(list, ", ")
+	return message.List(list, maxListed)
 }
 
 // liftAdvice returns lead followed by advice such as "lift the drain c17 of region/us first", for the matching controls

@@ -191,15 +191,15 @@ func (finder *outageFinder) branch(t *policy.Steering, depth int) (all availabil
 	finder.addLastResort(t.LastResort, depth)
 	kind, children := t.Kind()
 	switch kind {
-	case "pool":
+	case policy.BranchPool:
 		return finder.leaf(t)
-	case "template":
+	case policy.BranchTemplate:
 		return finder.branch(finder.state.Template(t.Template), depth+1)
 	}
 
 	for i := range children {
 		one := finder.branch(&children[i].Steering, depth+1)
-		if kind == "failover" && i == 0 && one.pinned {
+		if kind == policy.BranchFailover && i == 0 && one.pinned {
 			return one
 		}
 		if t.Fence && one.failing() != 0 && finder.fence.failing() == 0 {

@@ -2,12 +2,11 @@ package snapshot
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxNamedAddresses is how many of an endpoint's dead addresses a sentence names.
@@ -71,15 +70,13 @@ func DeadAddresses(list []policy.AddressStatus) string {
 		cause = " (" + cause + ")"
 	}
 
-	switch more := len(names) - maxNamedAddresses; {
-	case len(names) == 0:
+	switch len(names) {
+	case 0:
 		return ""
-	case len(names) == 1:
+	case 1:
 		return "its address " + names[0] + " is down" + cause
-	case more > 0:
-		return fmt.Sprintf("its addresses %s and %d more are down%s", strings.Join(names[:maxNamedAddresses], ", "), more, cause)
 	}
-	return "its addresses " + strings.Join(names, ", ") + " are down" + cause
+	return "its addresses " + message.List(names, maxNamedAddresses) + " are down" + cause
 }
 
 // someDead is like DeadAddresses, but returns "" if all are down, which the endpoint's own status says.

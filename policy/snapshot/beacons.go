@@ -231,7 +231,7 @@ func median(list []float64) float64 {
 
 // talliesFor returns the tallies that apply to a client, most specific first.
 func (r *ranker) talliesFor(c *client, rtt *latencies) (list []*tally) {
-	if r.kind != "latency" || rtt == nil || len(rtt.audiences) == 0 {
+	if r.kind != policy.BranchLatency || rtt == nil || len(rtt.audiences) == 0 {
 		return nil
 	}
 	for _, of := range audiencesOf(c) {

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"slices"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -36,7 +37,7 @@ func newRanker(n *steer.Node) ranker {
 	for i, c := range n.Children {
 		a.candidates = append(a.candidates, c.Place)
 		a.regions = append(a.regions, c.Regions)
-		if n.Kind == "geo" && c.Match == nil {
+		if n.Kind == policy.BranchGeo && c.Match == nil {
 			a.fallback = i
 		}
 
@@ -159,7 +160,7 @@ func (r *ranker) costs(c *client, rtt *latencies) []childCost {
 		if c.place.Located && to.Located {
 			l.km = geo.Distance(c.place.Point, to.Point)
 		}
-		if r.kind == "latency" {
+		if r.kind == policy.BranchLatency {
 			rtt.lowest(c, r.regions[i], l)
 			measured = measured || l.subject != ""
 		}
@@ -198,7 +199,7 @@ func (r *ranker) keepEstimatesBehind(costs []childCost) {
 
 // order returns the order in which a client tries the branch's children, and their costs. A geo branch has no costs.
 func (r *ranker) order(c *client, rtt *latencies) ([]uint8, []childCost) {
-	if r.kind == "geo" {
+	if r.kind == policy.BranchGeo {
 		return r.geoOrder(c), nil
 	}
 	costs := r.costs(c, rtt)

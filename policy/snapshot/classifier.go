@@ -10,6 +10,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feed"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
@@ -44,16 +45,16 @@ func classifierKey(t *steer.Tree, rtt *latencies) string {
 	var b strings.Builder
 	for _, n := range t.Ordered {
 		fmt.Fprintf(&b, "%s,%v,%v;", n.Kind, n.Fence, n.Default)
-		if n.Kind == "latency" {
+		if n.Kind == policy.BranchLatency {
 			fmt.Fprintf(&b, "%x;", rtt.sum)
 		}
 
 		for _, c := range n.Children {
 			switch n.Kind {
-			case "geo":
+			case policy.BranchGeo:
 				fmt.Fprintf(&b, "%v;", c.Match)
 				continue
-			case "latency":
+			case policy.BranchLatency:
 				fmt.Fprintf(&b, "%v,", c.Regions)
 			}
 
@@ -133,7 +134,7 @@ func newClassifier(key string, t *steer.Tree, table *geo.Table, rtt *latencies) 
 			}
 		}
 
-		if n.Kind == "latency" {
+		if n.Kind == policy.BranchLatency {
 			g.asns = append(g.asns, rtt.sampledASNs()...)
 			for subject := range rtt.bySubject {
 				s, _ := feed.ParseLatencySubject(subject)

@@ -60,7 +60,7 @@ func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[polic
 		svc.sticky = &k
 	}
 
-	svc.usesLatency = slices.ContainsFunc(tree.Ordered, func(n *steer.Node) bool { return n.Kind == "latency" })
+	svc.usesLatency = slices.ContainsFunc(tree.Ordered, func(n *steer.Node) bool { return n.Kind == policy.BranchLatency })
 	for _, p := range tree.Pools {
 		svc.aliases = svc.aliases || slices.ContainsFunc(p.Answers, func(a steer.Answers) bool { return a.CNAME != "" })
 	}

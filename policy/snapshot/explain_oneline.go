@@ -1,10 +1,10 @@
 package snapshot
 
 import (
-	"fmt"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -75,16 +75,14 @@ func (s *Snapshot) reason(svc *Service, key reasonKey) string {
 	result := tree.Evaluate(key.kind, c.Class, svc.familiesTogether(), &x.Branches)
 	x.addPoolReasons(tree, key.kind)
 	x.addBranchReasons()
-	if more := len(x.Reasons) - maxReasonSteps; more > 0 {
-		x.Reasons = append(x.Reasons[:maxReasonSteps], fmt.Sprintf("and %d more", more))
-	}
+	x.Reasons = message.Shorten(x.Reasons, maxReasonSteps)
 	return strings.Join(append(x.Reasons, answeredFrom(result)), "; ")
 }
 
 // addBranchReasons adds a reason for each child that a branch used or skipped.
 func (x *Explanation) addBranchReasons() {
 	for _, b := range x.Branches {
-		if b.Kind != "pool" && len(b.Kept) > 0 {
+		if b.Kind != policy.BranchPool && len(b.Kept) > 0 {
 			x.Reasons = append(x.Reasons, b.Path+" uses "+strings.Join(b.Kept, ", "))
 		}
 		for _, note := range b.Notes {

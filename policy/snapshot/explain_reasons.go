@@ -80,7 +80,7 @@ func (s *Snapshot) explainClient(x *Explanation, svc *Service, q ExplainQuery) c
 // explainOrder adds to x the matches or distances that order a branch's children for the client.
 func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *ranker, cl *client) {
 	add := func(format string, args ...any) { x.Reasons = append(x.Reasons, fmt.Sprintf(format, args...)) }
-	if a.kind == "geo" {
+	if a.kind == policy.BranchGeo {
 		children, by := a.geoMatches(cl)
 		for i, c := range children {
 			add("%s matches %s", n.Children[c].Path, strings.TrimPrefix(by[i], "continent "))
@@ -115,9 +115,9 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 			to.Source = "median of " + samplesText(beacons.samples, beacons.networks, of)
 		case math.IsInf(l.km, 1):
 			continue
-		case a.kind == "latency" && measured > 0:
+		case a.kind == policy.BranchLatency && measured > 0:
 			to.Source = fmt.Sprintf("no recent measurement: estimated from distance, at %d km per ms", kmPerMs)
-		case a.kind == "latency":
+		case a.kind == policy.BranchLatency:
 			to.Source = "no recent measurement: estimated from distance"
 		}
 
@@ -129,7 +129,7 @@ func (s *Snapshot) explainOrder(x *Explanation, svc *Service, n *steer.Node, a *
 
 	if len(tallies) > 0 && measured < len(costs) {
 		x.explainBeacons(n.Path, paths, costs, tallies)
-	} else if a.kind == "latency" && measured < len(costs) {
+	} else if a.kind == policy.BranchLatency && measured < len(costs) {
 		add("%s: round-trip times are known for %d of %d branches; the others are estimated from distance", n.Path, measured, len(costs))
 	}
 }

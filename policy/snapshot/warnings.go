@@ -157,7 +157,7 @@ func (s *Snapshot) orderWarnings(svc *Service, tree *steer.Tree) (list []string)
 		list = append(list, fmt.Sprintf("service "+svc.ID+": "+format, args...))
 	}
 	for j, n := range tree.Ordered {
-		if n.Kind == "geo" {
+		if n.Kind == policy.BranchGeo {
 			s.geoWarnings(n, add)
 			continue
 		}

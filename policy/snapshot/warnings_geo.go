@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
@@ -33,7 +34,7 @@ func (s *Snapshot) locality(c geo.Candidate) (geo.Place, bool) {
 // confusedPairs calls visit for each destination whose nearby clients the data puts at the same point as those of an
 // earlier destination elsewhere.
 func (s *Snapshot) confusedPairs(kind string, destinations []geo.Candidate, visit func(earlier, later int, at geo.Place)) {
-	if kind == "geo" || (kind == "latency" && s.State.Latencies.Len() > 0) { // measurements may tell them apart
+	if kind == policy.BranchGeo || (kind == policy.BranchLatency && s.State.Latencies.Len() > 0) { // measurements may tell them apart
 		return
 	}
 

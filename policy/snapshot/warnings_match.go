@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
 	"github.com/meridian-gtm/meridian/policy/location"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // maxMatchWarnings is the number of one match's entries that get a warning each.
@@ -111,7 +112,7 @@ func (s *Snapshot) subdivisionAdvice(code string) string {
 	case len(known) == 0:
 		return "; it has no subdivisions of " + country + ", so match the country or cidrs"
 	case len(known) > most:
-		return fmt.Sprintf("; for %s it has %s and %d more (meridian geo lookup ADDRESS shows a client's)", country, strings.Join(known[:most], ", "), len(known)-most)
+		return fmt.Sprintf("; for %s it has %s (meridian geo lookup ADDRESS shows a client's)", country, message.List(known, most))
 	default:
 		return fmt.Sprintf("; for %s it has %s", country, strings.Join(known, ", "))
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -52,7 +53,7 @@ func appendServedReserves(list []*steer.Pool, n *steer.Node) []*steer.Pool {
 
 	for i, c := range n.Children {
 		reserve := c.Weight == 0 && slices.ContainsFunc(n.Children, func(other *steer.Node) bool { return other.Weight > 0 })
-		if !reserve && (i == 0 || n.Kind != "failover") { // idleWeights covers a branch that is a reserve in vain
+		if !reserve && (i == 0 || n.Kind != policy.BranchFailover) { // idleWeights covers a branch that is a reserve in vain
 			list = appendServedReserves(list, c)
 		}
 	}

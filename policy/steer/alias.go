@@ -169,12 +169,12 @@ func (n *Node) findSplit(path *string) (aliases, addresses bool) {
 	for _, c := range n.Children {
 		alias, address := c.findSplit(path)
 		aliases, addresses = aliases || alias, addresses || address
-		if c.Weight == 0 || n.Kind == "failover" || n.Kind == "geo" {
+		if c.Weight == 0 || n.Kind == policy.BranchFailover || n.Kind == policy.BranchGeo {
 			continue
 		}
 
 		group := c.Group
-		if n.Kind == "weighted" {
+		if n.Kind == policy.BranchWeighted {
 			group = 0
 		}
 

@@ -34,7 +34,7 @@ const fewChildren = 8
 
 // branchWithoutResort is like branch, but ignores the node's own lastResort.
 func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares []Share, need units.Duration) {
-	if n.Kind == "pool" {
+	if n.Kind == policy.BranchPool {
 		return e.pool(n, k)
 	}
 
@@ -43,7 +43,7 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 	children := append(make([]childResult, 0, fewChildren), make([]childResult, len(n.Children))...)
 
 	// One available child is usually enough, and inOrder evaluates the others only if it needs them.
-	stopAtFirst := e.tier == Available && e.trace == nil && n.Min == 1 && n.Kind != "weighted"
+	stopAtFirst := e.tier == Available && e.trace == nil && n.Min == 1 && n.Kind != policy.BranchWeighted
 	count := 0
 	for _, i := range order {
 		c := e.evalChild(n, k, children, i)
@@ -63,7 +63,7 @@ func (e *evaluation) branchWithoutResort(n *Node, k policy.AnswerKind) (shares [
 		return nil, need
 	}
 
-	if n.Kind == "weighted" {
+	if n.Kind == policy.BranchWeighted {
 		shares = n.splitByWeight(order, children)
 		if e.class.avoided != nil {
 			shares = n.withReserves(shares, order, children)
@@ -107,7 +107,7 @@ func (e *evaluation) inOrder(n *Node, k policy.AnswerKind, order []int, children
 
 		group := []int{i}
 		for _, j := range order[at+1:] {
-			if (n.Kind == "nearest" || n.Kind == "latency") && n.Children[j].Group == n.Children[i].Group {
+			if (n.Kind == policy.BranchNearest || n.Kind == policy.BranchLatency) && n.Children[j].Group == n.Children[i].Group {
 				group = append(group, j)
 				need = sooner(need, e.evalChild(n, k, children, j).need)
 			}

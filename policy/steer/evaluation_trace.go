@@ -59,7 +59,7 @@ func (e *evaluation) traceChildren(at *int, n *Node, k policy.AnswerKind, order 
 			e.traceKept(at, n.Children[i].Path)
 		case len(children[i].shares) == 0:
 			e.traceDropped(at, "%s: nothing %s", n.Children[i].Path, e.wantedText(k))
-		case n.Kind == "weighted":
+		case n.Kind == policy.BranchWeighted:
 			e.traceDropped(at, "%s: weight 0, standby only", n.Children[i].Path)
 		case e.tier.asIfHealthy():
 			e.traceDropped(at, "%s: nothing is healthy, and %s comes first", n.Children[i].Path, preferred(n.Kind))
@@ -68,7 +68,7 @@ func (e *evaluation) traceChildren(at *int, n *Node, k policy.AnswerKind, order 
 		}
 	}
 
-	if n.Kind != "geo" {
+	if n.Kind != policy.BranchGeo {
 		return
 	}
 	if len(order) == 0 {
@@ -109,11 +109,11 @@ func (e *evaluation) traceMembers(at *int, n *Node, k policy.AnswerKind, members
 // preferred describes the child that a kind of branch prefers, for the trace.
 func preferred(kind string) string {
 	switch kind {
-	case "nearest":
+	case policy.BranchNearest:
 		return "a nearer region"
-	case "latency":
+	case policy.BranchLatency:
 		return "a faster region"
-	case "geo":
+	case policy.BranchGeo:
 		return "a better match"
 	}
 	return "a higher-priority branch"

@@ -174,7 +174,7 @@ func (t *Tree) appendInUse(n *Node, list *[]*Node) (available bool) {
 		}
 
 		available = t.appendInUse(c, to) || available
-		if available && n.Kind == "failover" {
+		if available && n.Kind == policy.BranchFailover {
 			break
 		}
 	}

@@ -93,9 +93,9 @@ func (n *Node) ipv6Standby() (first, standby string) {
 		}
 	}
 
-	if n.Kind == "failover" || n.Kind == "weighted" {
+	if n.Kind == policy.BranchFailover || n.Kind == policy.BranchWeighted {
 		preferred := Node{Children: n.Children[:min(1, len(n.Children))]}
-		if n.Kind == "weighted" {
+		if n.Kind == policy.BranchWeighted {
 			preferred.Children = slices.DeleteFunc(slices.Clone(n.Children), func(c *Node) bool { return c.Weight == 0 })
 		}
 

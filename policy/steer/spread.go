@@ -86,7 +86,7 @@ func (n *Node) appendChases(list []Chase) []Chase {
 
 // appendDivisions appends a chase for each outermost branch that divides its clients among several relapsed members.
 func (n *Node) appendDivisions(list []Chase) []Chase {
-	if n.Kind == "failover" {
+	if n.Kind == policy.BranchFailover {
 		for _, c := range n.Children {
 			list = c.appendDivisions(list)
 		}
@@ -114,7 +114,7 @@ func (n *Node) appendRelapsed(c Chase) Chase {
 		if child.Weight > 0 {
 			c = child.appendRelapsed(c)
 		}
-		if n.Kind == "failover" && child.appendRelapsed(nil) != nil {
+		if n.Kind == policy.BranchFailover && child.appendRelapsed(nil) != nil {
 			break
 		}
 	}

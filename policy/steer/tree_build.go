@@ -20,7 +20,7 @@ import (
 
 // Node is a branch of a compiled steering tree.
 type Node struct {
-	Kind     string // "pool", "failover", "weighted", "nearest", "latency" or "geo"
+	Kind     string // a kind of branch other than a template, such as policy.BranchPool
 	Path     string // position in the tree: "nearest[1].failover[0]"
 	Name     string // unique among its siblings and independent of position: "pool/web"
 	Pool     *Pool
@@ -93,7 +93,7 @@ type builder struct {
 // pools and templates look up resolved pools and template trees by name.
 func Build(s *policy.Service, pools func(name string) *Pool, templates func(name string) *policy.Steering) (*Tree, error) {
 	if s.InsideOnly() {
-		return &Tree{Root: &Node{Kind: "failover", Min: 1, ordered: -1}}, nil
+		return &Tree{Root: &Node{Kind: policy.BranchFailover, Min: 1, ordered: -1}}, nil
 	}
 
 	t := &Tree{}
@@ -156,9 +156,9 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 	switch kind {
 	case "":
 		return nil, fmt.Errorf("a branch without a kind")
-	case "template":
+	case policy.BranchTemplate:
 		return t.template(s, path, depth)
-	case "pool":
+	case policy.BranchPool:
 		n.Path = joinPath(path, "pool "+s.Pool)
 		if err := t.pool(n, s.Pool); err != nil {
 			return nil, err
@@ -172,7 +172,7 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 		if !slices.ContainsFunc(t.leaves, func(o *Node) bool { return o.Pool == n.Pool && o.Role == n.Role }) {
 			t.leaves = append(t.leaves, n)
 		}
-	case "nearest", "latency", "geo":
+	case policy.BranchNearest, policy.BranchLatency, policy.BranchGeo:
 		n.ordered = len(t.Ordered)
 		t.Ordered = append(t.Ordered, n)
 	}
@@ -188,7 +188,7 @@ func (t builder) node(s *policy.Steering, path string, depth int) (*Node, error)
 		}
 	}
 
-	if kind != "pool" {
+	if kind != policy.BranchPool {
 		n.Place = m.candidate()
 		n.groupChildren()
 		n.assignName()
@@ -273,7 +273,7 @@ func (t builder) resort(r *policy.LastResort, path string, depth int) (*Resort, 
 
 // childPath returns the path of a branch's child i.
 func childPath(path, kind string, i int, s *policy.Steering) string {
-	if kind == "geo" && i == len(s.Geo) {
+	if kind == policy.BranchGeo && i == len(s.Geo) {
 		return path + ".default"
 	}
 	return path + "[" + strconv.Itoa(i) + "]"
@@ -294,7 +294,7 @@ func (n *Node) groupChildren() {
 		c.Group = i
 		for j, other := range n.Children[:i] {
 			same := c.Place.Located && c.Place == other.Place
-			if n.Kind == "latency" {
+			if n.Kind == policy.BranchLatency {
 				same = (c.Place.Located || len(c.Regions) > 0) && c.Place == other.Place && slices.Equal(c.Regions, other.Regions)
 			}
 			if same {

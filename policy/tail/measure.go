@@ -5,8 +5,9 @@ import (
 	"fmt"
 	"math"
 	"slices"
-	"strings"
 	"time"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Lookback is how many seconds of data from before a drain [Measure] may use.
@@ -192,10 +193,7 @@ func measure(q Query, now int64, kind string, sources func(Endpoint) []*Series) 
 
 	c := &Curve{Source: kind, Start: q.Start}
 	if len(lacking) > 0 {
-		c.Problem = "no fresh data for " + strings.Join(lacking[:min(len(lacking), 3)], ", ")
-		if len(lacking) > 3 {
-			c.Problem += fmt.Sprintf(" and %d more", len(lacking)-3)
-		}
+		c.Problem = "no fresh data for " + message.List(lacking, 3)
 	}
 
 	g := fresh

@@ -4,9 +4,9 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // checkDelegationCycles warns of delegations that depend on each other (I-22). All name servers of each lie in another,
@@ -180,23 +180,12 @@ func unresolvable(needs map[dnszone.Name][]dnszone.Name) map[dnszone.Name]bool {
 	return stuck
 }
 
-// joinNames formats up to eight names as an English list.
+// joinNames lists the first few names, and counts the rest.
 func joinNames(list []dnszone.Name) string {
-	if len(list) > 8 {
-		list = list[:8]
-	}
-
-	var b strings.Builder
+	const most = 8
+	texts := make([]string, len(list))
 	for i, n := range list {
-		switch {
-		case i == 0:
-		case i == len(list)-1:
-			b.WriteString(" and ")
-		default:
-			b.WriteString(", ")
-		}
-		b.WriteString(n.String())
+		texts[i] = n.String()
 	}
-
-	return b.String()
+	return message.Series(texts, most)
 }

@@ -322,9 +322,9 @@ func serviceSteeringText(s *policy.Service) string {
 func steeringText(s *policy.Steering) string {
 	name, children := s.Kind()
 	switch name {
-	case "pool":
+	case policy.BranchPool:
 		return s.Pool
-	case "template":
+	case policy.BranchTemplate:
 		return "template " + s.Template
 	}
 
@@ -343,7 +343,7 @@ func steeringText(s *policy.Steering) string {
 		if b.Bias != 0 {
 			text += fmt.Sprintf(" bias %+d", b.Bias)
 		}
-		if name == "geo" {
+		if name == policy.BranchGeo {
 			text = matchText(b.Match) + ": " + text
 		}
 		parts = append(parts, text)

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // An ExternalDNS that reads another annotation prefix than the resources use, as after an upgrade to 0.22, asks to
@@ -91,8 +93,6 @@ func (g *removalGuard) filter(changes []*nameChange) ([]*nameChange, error) {
 
 	slices.Sort(held)
 	const shown = 20
-	if len(held) > shown {
-		held = append(held[:shown], fmt.Sprintf("and %d more", len(held)-shown))
-	}
+	held = message.Shorten(held, shown)
 	return pass, fmt.Errorf("kept %s: ExternalDNS asked to delete these names, possibly by mistake. From version 0.22, it ignores external-dns.alpha.kubernetes.io/ annotations unless you pass that as its --annotation-prefix. If the removal is intended, run this provider with --allow-removal NAME", strings.Join(held, ", "))
 }

@@ -386,7 +386,7 @@ func (r *route53Importer) treeForType(n dnszone.Name, typ string, group []*recor
 	if len(branches) == 1 && (first.Weight != nil || first.Failover != "") {
 		t.steer = branches[0].Steering
 	}
-	if kind, children := t.steer.Kind(); kind == "geo" && len(children) == 0 {
+	if kind, children := t.steer.Kind(); kind == policy.BranchGeo && len(children) == 0 {
 		r.noteSkipped(first.at, "%s %s: none of its locations can be translated", n, typ)
 		return nil
 	}

@@ -67,7 +67,7 @@ func pairPools(first, second *policy.Steering, pairs map[string]string) error {
 		return fmt.Errorf("the two record types have different last resorts (what to answer when all endpoints are down)")
 	case first.Fence != second.Fence || (first.Default == nil) != (second.Default == nil):
 		return fmt.Errorf("the name's two record types, such as A and AAAA, fall back differently: only one of them has a default answer, or only one of them fails over to other locations")
-	case kind == "pool":
+	case kind == policy.BranchPool:
 		if p, ok := pairs[second.Pool]; ok && p != first.Pool {
 			return fmt.Errorf("the name's two record types, such as A and AAAA, group their endpoints differently: one type has the single pool %s where the other has two pools, %s and %s, so the pools cannot be merged", second.Pool, p, first.Pool)
 		}

@@ -108,7 +108,7 @@ func orderAt(n, branch *steer.Node, choices []choice) []uint8 {
 		switch {
 		case int(i) == choices[at].child:
 			return 0
-		case n.Default && int(i) == len(order)-1, n.Kind != "geo" && hasPanic(n.Children[i]):
+		case n.Default && int(i) == len(order)-1, n.Kind != policy.BranchGeo && hasPanic(n.Children[i]):
 			return 1
 		}
 		return 2

@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/change"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/document"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -41,10 +42,7 @@ func Summarize(e auditlog.Entry, after map[string]json.RawMessage) string {
 	for _, edit := range edits[:min(len(edits), maxSummaryObjects)] {
 		parts = append(parts, summarizeEdit(edit, after[edit.ID()]))
 	}
-	if more := len(edits) - len(parts); more > 0 {
-		parts = append(parts, fmt.Sprintf("and %d more", more))
-	}
-	return strings.Join(parts, "; ")
+	return strings.Join(message.ShortenedOf(parts, len(edits)), "; ")
 }
 
 func editsSOA(edit auditlog.Edit) bool {

@@ -3,7 +3,6 @@
 package nameservers
 
 import (
-	"fmt"
 	"net/netip"
 	"slices"
 
@@ -12,6 +11,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -124,9 +124,5 @@ func (p *planner) finalWarnings() []string {
 	for _, f := range assess.NameserversOf(p.after).Findings() {
 		list = append(list, f.String())
 	}
-
-	if more := len(list) - maxWarnings; more > 0 {
-		list = append(list[:maxWarnings], fmt.Sprintf("and %d more", more))
-	}
-	return list
+	return message.Shorten(list, maxWarnings)
 }

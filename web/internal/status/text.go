@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
 
@@ -64,13 +65,7 @@ const maxJoined = 3
 
 // joinNames formats names as "a", "a and b" or "a, b, c and 4 more".
 func joinNames(names []string) string {
-	switch n := len(names); {
-	case n > maxJoined:
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxJoined], ", "), n-maxJoined)
-	case n > 1:
-		return strings.Join(names[:n-1], ", ") + " and " + names[n-1]
-	}
-	return strings.Join(names, "")
+	return message.Series(names, maxJoined)
 }
 
 // clockTime converts a reading of the state's clock to a time. It returns the zero time for 0.

@@ -214,10 +214,7 @@ func kindOf(id string) policy.ObjectKind {
 // brief joins the first few names, and counts the rest.
 func brief(names []string) string {
 	const most = 10
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:most], ", "), len(names)-most)
-	}
-	return strings.Join(names, ", ")
+	return message.List(names, most)
 }
 
 // distinct returns a sorted copy of a list without duplicates. It is never nil.

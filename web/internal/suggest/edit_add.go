@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -125,19 +126,19 @@ func (ed *editor) canGrow(svc *policy.Service, s *site) bool {
 	switch {
 	case svc.Inside != nil && !svc.InsideOnly():
 		why = "has inside and outside answers"
-	case kind == "template":
+	case kind == policy.BranchTemplate:
 		why = "is steered by template " + tree.Template
-	case kind == "weighted":
+	case kind == policy.BranchWeighted:
 		why = "needs a weight for it"
-	case kind == "geo":
+	case kind == policy.BranchGeo:
 		why = "needs to know which clients it is for"
 	case tree.Role != "" || slices.ContainsFunc(children, func(b policy.Branch) bool { return b.Role != "" }):
 		why = "selects database servers by their role"
 	case slices.ContainsFunc(children, func(b policy.Branch) bool { return b.Pool == "" }):
 		why = "has nested branches"
-	case ed.outline.Failover && kind != "pool" && kind != "failover":
+	case ed.outline.Failover && kind != policy.BranchPool && kind != policy.BranchFailover:
 		why = "is steered by " + kind + ", not by failover"
-	case kind == "pool" && !ed.outline.Failover:
+	case kind == policy.BranchPool && !ed.outline.Failover:
 		region := ed.next.Region(ed.pool(tree.Pool).Region)
 		if region.Place == nil {
 			ed.problems.Add("/failover", "%s cannot choose the nearest region, because region %s has no place; "+
@@ -322,8 +323,5 @@ func common[T, V any](items []T, get func(T) V) (value V, same bool) {
 
 // firstOf names the first of a list and counts the rest, so that a summary fits in a reason or a draft's title.
 func firstOf(names []string) string {
-	if len(names) > 1 {
-		return fmt.Sprintf("%s and %d more", names[0], len(names)-1)
-	}
-	return names[0]
+	return message.List(names, 1)
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 	"unicode"
 
+	policymessage "github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
@@ -160,8 +161,6 @@ func listLines(list []notification.Notice, limit int, format func(notification.N
 		lines = append(lines, format(v))
 	}
 
-	if more := len(list) - limit; more > 0 {
-		lines = append(lines, fmt.Sprintf("and %d more", more))
-	}
+	lines = policymessage.ShortenedOf(lines, len(list))
 	return slices.Compact(lines) // a warning that turned critical ends twice
 }

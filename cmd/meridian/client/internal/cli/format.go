@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 	"github.com/meridian-gtm/meridian/policy/wording"
 )
@@ -33,11 +34,7 @@ func ShortList(list []string) string { return ShortListOf(list, len(list)) }
 // ShortListOf is like ShortList for the start of a longer list of total items.
 func ShortListOf(list []string, total int) string {
 	const maxItems = 8
-	list = list[:min(len(list), maxItems)]
-	if total > len(list) {
-		return fmt.Sprintf("%s and %d more", strings.Join(list, ", "), total-len(list))
-	}
-	return strings.Join(list, ", ")
+	return message.ListOf(list[:min(len(list), maxItems)], total)
 }
 
 // TruncateLine shortens a line to width characters.

@@ -94,10 +94,10 @@ func (w *treeWalk) walk(t *policy.Steering, depth int) (place uint64) {
 	w.walkResort(t.LastResort, depth)
 	kind, children := t.Kind()
 	switch kind {
-	case "pool":
+	case policy.BranchPool:
 		w.onPool(t.Pool)
 		return poolPlace(w.state, t.Pool)
-	case "template":
+	case policy.BranchTemplate:
 		if o := w.state.Templates.Ref(t.Template); o != nil {
 			return w.walk(&o.Spec.Steer, depth+1)
 		}
@@ -135,11 +135,11 @@ func (w *treeWalk) walkResort(r *policy.LastResort, depth int) {
 func (w *treeWalk) classify(kind string, child *policy.Branch, place uint64) {
 	c := &w.classifier
 	switch m := child.Match; {
-	case kind == "nearest" || kind == "latency":
+	case kind == policy.BranchNearest || kind == policy.BranchLatency:
 		c.key = mix(mix(mix(c.key, kind), place), child.Bias)
 		c.places = min(c.places+1, maxPlaces)
-		c.byNetwork = c.byNetwork || kind == "latency"
-	case kind == "geo" && m != nil:
+		c.byNetwork = c.byNetwork || kind == policy.BranchLatency
+	case kind == policy.BranchGeo && m != nil:
 		c.key = mixList(mixList(c.key, m.CIDRs), m.ASNs)
 		c.key = mixList(mixList(mixList(c.key, m.Subdivisions), m.Countries), m.Continents)
 		c.byNetwork = c.byNetwork || len(m.CIDRs)+len(m.ASNs) > 0

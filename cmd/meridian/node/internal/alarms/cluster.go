@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
 
@@ -135,17 +136,11 @@ func describeAgents(labels []string) string {
 	if len(labels) == 1 {
 		return "agent " + labels[0] + " is"
 	}
-	return "agents " + listSome(labels) + " are"
+	return "agents " + message.List(labels, maxLabels) + " are"
 }
 
-// listSome joins up to ten labels, and counts the rest.
-func listSome(labels []string) string {
-	const most = 10
-	if more := len(labels) - most; more > 0 {
-		return fmt.Sprintf("%s and %d more", strings.Join(labels[:most], ", "), more)
-	}
-	return strings.Join(labels, ", ")
-}
+// maxLabels is how many members an alarm names.
+const maxLabels = 10
 
 // addMemberProblems adds the problems that members report about themselves, merging identical ones.
 func addMemberProblems(members []policy.MemberStatus, a *policy.Alarms) {
@@ -192,7 +187,7 @@ func addMixedVersions(c policy.ClusterStatus, a *policy.Alarms) {
 	case len(versions) > 1:
 		var parts []string
 		for _, v := range slices.Sorted(maps.Keys(versions)) {
-			parts = append(parts, v+" on "+listSome(versions[v]))
+			parts = append(parts, v+" on "+message.List(versions[v], maxLabels))
 		}
 		text := "versions are mixed: " + strings.Join(parts, "; ")
 		if len(levels) > 1 {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // Some edges are always down, so no problem of an edge is critical, and each kind is one alarm that names the edges. What
@@ -73,7 +74,7 @@ func addLostEdges(c *policy.ClusterStatus, silentDNS map[string]bool, edges int)
 	text := fmt.Sprintf("lost %d of %d edges", len(lost), edges)
 	add := func(format string, labels []string) {
 		if len(labels) > 0 {
-			text += fmt.Sprintf(format, listSome(slices.Sorted(slices.Values(labels))))
+			text += fmt.Sprintf(format, message.List(slices.Sorted(slices.Values(labels)), maxLabels))
 		}
 	}
 
@@ -116,7 +117,7 @@ func addEdgeProblems(c *policy.ClusterStatus, edges map[string]*policy.Alarms) {
 
 		alarm.Text = "edge " + alarm.Members[0] + ": " + alarm.Text
 		if others := alarm.Members[1:]; len(others) > 0 {
-			alarm.Text += ". The same goes for " + listSome(others)
+			alarm.Text += ". The same goes for " + message.List(others, maxLabels)
 		}
 		c.Raise(alarm)
 	}

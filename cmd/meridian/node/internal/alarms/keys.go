@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/raftstore/peer"
 )
 
@@ -23,14 +24,14 @@ func AddRekey(s *policy.State, clock int64, a *policy.Alarms) {
 	r := s.Cluster.Rekey
 	if !r.Running() {
 		if len(pending) > 0 {
-			a.RaiseWarning("rekey-missed", "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", listSome(pending), pending[0])
+			a.RaiseWarning("rekey-missed", "%s missed the last rekey, and will get the new keys on returning; remove any member that may be in other hands, as in meridian cluster remove %s", message.List(pending, maxLabels), pending[0])
 		}
 		return
 	}
 
 	step := fmt.Sprintf("is in the step %q", r.Step)
 	if len(pending) > 0 {
-		step += ", waiting for " + listSome(pending)
+		step += ", waiting for " + message.List(pending, maxLabels)
 	}
 
 	if time.Duration(clock-r.StartedAt) > slowRekey {

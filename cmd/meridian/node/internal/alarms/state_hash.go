@@ -8,6 +8,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // MemberHash is the state hash that one member reports at an index.
@@ -71,7 +72,7 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 			}
 		}
 
-		groups = append(groups, listSome(nodes))
+		groups = append(groups, message.List(nodes, maxLabels))
 		if 2*votes > voters {
 			hasMajority = true
 		} else {
@@ -89,7 +90,7 @@ func addHashMismatch(index uint64, byHash map[string][]MemberHash, voters int, a
 	case len(builds) > 1:
 		a.RaiseWarning("state-diverged", "%s", text+"they run different builds, which may be the cause, so no node repairs itself: upgrade all nodes to the same binary and check again")
 	case hasMajority:
-		raise("state-diverged", "%s", text+"wrong: "+listSome(diverged)+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
+		raise("state-diverged", "%s", text+"wrong: "+message.List(diverged, maxLabels)+". A diverged node rejoins automatically. If this warning lasts over a minute, stop the node, move its data directory away, and start it with cluster.join and MERIDIAN_TOKEN")
 	default:
 		a.RaiseCritical("state-diverged", "%s", text+"no state has a majority: make no changes, and compare the nodes (meridian get config, meridian audit)")
 	}

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"net"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/miekg/dns"
@@ -20,6 +19,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // CallAnswers asks a node whether a member's DNS address answers it. [Checker.HandleAnswers] serves it.
@@ -112,10 +112,10 @@ func (c *Checker) describeNS(ctx context.Context, s *policy.State, addrs []strin
 
 	text := "No NS record in your zones is known to point to it"
 	if len(pointing) > 0 {
-		text = "These records point to it, so remove them here (meridian zone nameservers) and at the parent zone: " + listSome(pointing)
+		text = "These records point to it, so remove them here (meridian zone nameservers) and at the parent zone: " + message.List(pointing, maxListed)
 	}
 	if len(unknown) > 0 {
-		text += ". These nameservers could not be resolved, and may point to it: " + listSome(unknown)
+		text += ". These nameservers could not be resolved, and may point to it: " + message.List(unknown, maxListed)
 	}
 	return text
 }
@@ -170,12 +170,4 @@ func storedAddresses(s *policy.State, host string) (list []string) {
 
 func overlap(a, b []string) bool {
 	return slices.ContainsFunc(a, func(v string) bool { return slices.Contains(b, v) })
-}
-
-// listSome joins the first maxListed items, and counts the rest.
-func listSome(items []string) string {
-	if len(items) > maxListed {
-		return fmt.Sprintf("%s and %d more", strings.Join(items[:maxListed], ", "), len(items)-maxListed)
-	}
-	return strings.Join(items, ", ")
 }

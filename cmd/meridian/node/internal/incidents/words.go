@@ -2,7 +2,6 @@ package incidents
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -12,6 +11,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // stateText says that services were in a state, as in "www.example.com was down".
@@ -55,14 +55,10 @@ func (in *incident) timeText(clock int64) string {
 
 // join formats names as "a", "a and b" or "a, b, c and 4 more".
 func join(names []string) string {
-	last := len(names) - 1
-	if last < 1 {
-		return strings.Join(names, "")
+	if len(names) == maxNamed+1 { // a name tells more than "and 1 more"
+		return message.Series(names, len(names))
 	}
-	if last > maxNamed {
-		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed)
-	}
-	return strings.Join(names[:last], ", ") + " and " + names[last]
+	return message.Series(names, maxNamed)
 }
 
 // joinKind is like join, but begins with what the names are, as in "pools a and b". It returns "" for no names.

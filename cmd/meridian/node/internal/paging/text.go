@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/notification"
 )
 
@@ -181,14 +182,12 @@ func describeServices(services []string) string {
 // Abridge lists as many names as fit into about room bytes, and counts the rest, as in "a, b and 3 more". It always
 // lists the first name, so names must not be empty.
 func Abridge(names []string, room int) string {
-	text := names[0]
-	for i := 1; i < len(names); i++ {
-		if len(text)+len(names[i]) > room {
-			return fmt.Sprintf("%s and %d more", text, len(names)-i)
-		}
-		text += ", " + names[i]
+	fit, size := 1, len(names[0])
+	for fit < len(names) && size+len(names[fit]) <= room {
+		size += len(", ") + len(names[fit])
+		fit++
 	}
-	return text
+	return message.List(names, fit)
 }
 
 // withID gives a notice an ID that its retries share, but that a notice with other news does not. Mail servers drop a

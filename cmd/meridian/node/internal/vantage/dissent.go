@@ -3,12 +3,12 @@ package vantage
 import (
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 )
 
@@ -112,10 +112,7 @@ func (g dissentGroup) describe(checks []*policy.Check) string {
 		ids = append(ids, c.ID)
 	}
 
-	names := strings.Join(ids, ", ")
-	if more := len(checks) - len(ids); more > 0 {
-		names += fmt.Sprintf(" and %d more", more)
-	}
+	names := message.ListOf(ids, len(checks))
 
 	effect := "those checks have no vote to spare"
 	if g.spare {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/notification"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/tail"
@@ -194,23 +195,16 @@ func onlySecondariesServe(w policy.Window) bool {
 // describeServers names the first server of some endpoints, and counts the others.
 func describeServers(s *policy.State, endpoints []string) string {
 	servers := wording.ServersOf(s)
-	text := "server " + servers.Of(endpoints[0]).Name
-	if n := len(servers.Names(endpoints...)); n > 1 {
-		text += fmt.Sprintf(" and %d more", n-1)
-	}
-	return text
+	first := servers.Of(endpoints[0]).Name
+	return "server " + message.ListOf([]string{first}, len(servers.Names(endpoints...)))
 }
 
 // forServices names the services that the endpoints have left. Others may still return them, as a last resort.
 func (g *decisionGroup) forServices() string {
-	switch n := len(g.query.Services); n {
-	case 0:
+	if len(g.query.Services) == 0 {
 		return ""
-	case 1:
-		return " for " + g.query.Services[0]
-	default:
-		return fmt.Sprintf(" for %s and %d more", g.query.Services[0], n-1)
 	}
+	return " for " + message.List(g.query.Services, 1)
 }
 
 // event returns the event for the group's window v.
