@@ -2,14 +2,13 @@ package web
 
 import "time"
 
-// stateClock returns the time by the cluster's clock, which dates everything in the state. The state's own reading is not
-// enough, because it stops while nothing is written.
+// stateClock returns the time by the cluster's clock, which dates everything in the state.
 func (s *server) stateClock() int64 {
-	now := s.cfg.Now()
+	var ahead time.Duration
 	if s.cfg.ClockAhead != nil {
-		now = now.Add(-s.cfg.ClockAhead())
+		ahead = s.cfg.ClockAhead()
 	}
-	return max(s.cfg.Node.State().Clock, now.UnixNano())
+	return s.cfg.Node.State().ClockAt(s.cfg.Now(), ahead)
 }
 
 // stateTime is like stateClock, but returns a [time.Time].

@@ -88,7 +88,8 @@ func (n *Node) connectCluster() {
 	n.connectIsland()
 	n.connectLinks()
 	n.losses = &losses.Watcher{
-		Dir: n.dir, State: n.State, Log: n.log, Current: func() bool { return n.freshness.Lag().For == 0 },
+		Dir: n.dir, State: n.State, Clock: n.clock, Log: n.log,
+		Current: func() bool { return n.freshness.Lag().For == 0 },
 	}
 	n.confirmer = &publish.Confirmer{
 		State: n.State, Peers: n.peers, Publisher: n.publisher, Journal: n.journal, CatchingUp: n.members.CatchingUp,
@@ -114,7 +115,7 @@ func (n *Node) connectIsland() {
 	})
 
 	n.island = island.NewWatcher(island.Deps{
-		Grace: grace, Edge: n.cfg.Edge, State: n.publisher.ServedState, Lag: n.freshness.Lag, ClockAhead: n.members.ClockAhead,
+		Grace: grace, Edge: n.cfg.Edge, State: n.publisher.ServedState, Lag: n.freshness.Lag, Clock: n.clock,
 		Others: n.members.OtherVoters, Peers: n.peers, Dir: n.dir,
 		Vantage: n.vantage, Publisher: n.publisher, Emit: n.events.Emit, Log: n.log,
 	})
@@ -144,7 +145,7 @@ func (n *Node) connectReporting() {
 	n.windows = &window.Service{
 		State: n.State, Peers: n.peers, Recorder: n.recorder, DNS: n.dns, Publisher: n.publisher,
 		ConfirmLocal: n.confirmer.ConfirmLocal, Leaderless: n.freshness.StateAge, Started: n.started,
-		ClockAhead: n.members.ClockAhead,
+		Clock: n.clock,
 	}
 	n.residual = &window.Residual{State: n.State, Peers: n.peers, Snapshot: served, Started: n.started, Clock: n.clock, Log: n.log}
 	n.residual.BaselinePath = n.dir.Path(datadir.BaselineFile)
@@ -155,14 +156,14 @@ func (n *Node) connectReporting() {
 	}, n.started)
 	n.drillEnv = &drills.ClusterEnv{
 		Windows: n.windows, State: n.State, Snapshot: served, Status: n.Cluster, Compile: n.Draft, Settle: n.confirmer.Confirm,
-		ClockAhead: n.members.ClockAhead, Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails,
+		Clock: n.clock, Evidence: n.Evidence, FindResidual: n.Residual, Tails: n.Tails,
 		CallWebhook: n.notifier.Call, PatroniChecks: n.switcher.PreflightPatroni, Logs: n.requests.Logs,
 		OutageAbstainer: n.vantage.OutageAbstainer,
 	}
 
 	n.incidents = incidents.New(incidents.Deps{
 		Node: n.cfg.Node, Dir: n.dir.Path(datadir.HistoryDir), Log: n.log, Peers: n.peers, State: n.State,
-		Snapshot: served, Yield: n.yield, ClockAhead: n.members.ClockAhead, Onset: n.failureOnset,
+		Snapshot: served, Yield: n.yield, Clock: n.clock, Onset: n.failureOnset,
 		Departures: n.drillEnv.Departures, Logs: n.requests.Logs,
 		Current: func() bool { return n.freshness.Lag().For == 0 },
 		CutOff:  func() bool { return n.freshness.Behind() > 0 && !n.cfg.Witness }, // no client gets a witness's view

@@ -51,7 +51,7 @@ func (m *Manager) renew(ctx context.Context, replaces int64) error {
 	finish := change.FinishCertificate{ID: m.want.ID, Holder: m.node.Label}
 	failure := c.hold(ctx, func(ctx context.Context) error { return m.order(ctx, c, &finish) })
 	if wait := retryAfter(failure); wait > 0 {
-		m.notBefore = m.node.Clock.Now() + int64(wait)
+		m.notBefore = m.node.Clock.Now(m.node.State()) + int64(wait)
 		failure = fmt.Errorf("the CA asks to wait until %s: %w", time.Now().Add(wait).UTC().Format(time.RFC3339), failure)
 		if m.node.State().Feature >= feature.Backoff {
 			finish.RetryAfter = wait

@@ -143,8 +143,7 @@ func (m *Manager) Problem() error {
 	}
 
 	err := cmp.Or(m.problem, errFailedElsewhere)
-	if wait := m.node.Clock.Until(stored.Until); stored.Holder == "" && wait > 0 {
-		next := time.Now().Add(wait)
+	if next := m.node.Clock.Wall(stored.Until); stored.Holder == "" && next.After(time.Now()) {
 		return fmt.Errorf("%w; the next attempt is after %s", err, next.UTC().Format(time.RFC3339))
 	}
 	return err
@@ -186,7 +185,7 @@ func (m *Manager) Run(ctx context.Context) {
 		switch err := m.LoadCertificate(s); {
 		case err != nil:
 			m.setProblem(err)
-		case s.Index > 0 && m.renewalDue(stored, max(s.Clock, m.node.Clock.Now())):
+		case s.Index > 0 && m.renewalDue(stored, m.node.Clock.Now(s)):
 			if m.readFiles != nil {
 				err = m.readFiles()
 			}

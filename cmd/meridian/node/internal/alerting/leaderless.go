@@ -99,7 +99,7 @@ func (w *Watcher) ownView(ctx context.Context) (view notify.View) {
 		return view
 	}
 
-	a := assess.WithLogs(snap, w.Clock.Now(), w.Logs())
+	a := assess.WithLogs(snap, w.Clock.Now(snap.State), w.Logs())
 	view.Findings = a.Detected()
 	if w.ProberStalled() || w.Vantage.References.Abstaining() {
 		view.Remark = "and moves no clients by its own probes, because they have stalled or its network seems broken"

@@ -93,7 +93,7 @@ func (c *Checker) IsExcused(id string) bool {
 
 // shouldAnswer reports whether a node serves DNS, and is not silent on purpose.
 func (c *Checker) shouldAnswer(s *policy.State, m policy.Member) bool {
-	return !c.IsExcused(m.ID) && dnsaddr.Of(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now())
+	return !c.IsExcused(m.ID) && dnsaddr.Of(m) != "" && s.Zones.Len() > 0 && !s.Silenced(m.Node, c.Clock.Now(s))
 }
 
 // checkAll queries each node that should be answering. One that sends no reports has an alarm of its own.

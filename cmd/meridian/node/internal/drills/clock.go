@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -14,18 +13,13 @@ import (
 // onStateClock returns a function that converts times from this node's wall clock to the state's, and keeps the zero
 // time.
 func (env *ClusterEnv) onStateClock() func(time.Time) time.Time {
-	ahead := env.clock().Lag().Round(time.Millisecond) // so that a time converts alike on each poll
+	ahead := env.Clock.Lag().Round(time.Millisecond) // so that a time converts alike on each poll
 	return func(t time.Time) time.Time {
 		if t.IsZero() {
 			return t
 		}
 		return t.Add(-ahead)
 	}
-}
-
-// clock returns the state's clock.
-func (env *ClusterEnv) clock() timing.ClusterClock {
-	return timing.ClusterClock{WallAhead: env.ClockAhead}
 }
 
 // LastPromotion is like the method of [Windows], but on the state's clock.

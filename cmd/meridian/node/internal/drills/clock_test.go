@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/policy"
 )
 
@@ -32,7 +33,7 @@ func (w windowsAt) Departures(context.Context) policy.Departures {
 func TestDeparturesIgnoreTheLeadersWallClock(t *testing.T) {
 	right := windowsAt{at: time.Unix(1000, 0)}
 	for _, ahead := range []time.Duration{7 * time.Minute, -time.Hour} {
-		env := &ClusterEnv{Windows: windowsAt{at: right.at.Add(ahead)}, ClockAhead: func() time.Duration { return ahead }}
+		env := &ClusterEnv{Windows: windowsAt{at: right.at.Add(ahead)}, Clock: timing.ClusterClock{WallAhead: func() time.Duration { return ahead }}}
 		if got := env.Departures(t.Context()); !reflect.DeepEqual(got, right.Departures(t.Context())) || !env.LastPromotion().Equal(right.at) {
 			t.Errorf("%v ahead: %+v, last at %v", ahead, got, env.LastPromotion())
 		}
@@ -43,7 +44,7 @@ func TestWaitAfterARestoreIsOnTheStateClock(t *testing.T) {
 	published := time.Now().Add(-time.Minute)
 	for _, ahead := range []time.Duration{2 * time.Hour, -2 * time.Hour} {
 		env := &ClusterEnv{
-			ClockAhead: func() time.Duration { return ahead },
+			Clock: timing.ClusterClock{WallAhead: func() time.Duration { return ahead }},
 			Settle: func(context.Context, uint64) []policy.Publication {
 				return []policy.Publication{{PublishedAt: published}}
 			},

@@ -22,8 +22,7 @@ import (
 // ClusterEnv is the [Env] of a real cluster.
 type ClusterEnv struct {
 	Windows
-	// ClockAhead returns how far this node's wall clock is ahead of the state's clock. It may be nil.
-	ClockAhead func() time.Duration
+	Clock timing.ClusterClock
 
 	State    func() *policy.State
 	Snapshot func() *snapshot.Snapshot // returns the served snapshot, or nil
@@ -79,7 +78,7 @@ func (env *ClusterEnv) windowEnd(ctx context.Context, s *policy.State, r *policy
 	for _, p := range nodes {
 		switch stop, _ := s.Stops.Get(p.ID); {
 		case !p.Reachable && stop.Confirmed != nil:
-			until = timing.Later(until, time.Now().Add(env.clock().Until(stop.Confirmed.At)))
+			until = timing.Later(until, env.Clock.Wall(stop.Confirmed.At))
 		case p.PublishedAt.After(until):
 			until = p.PublishedAt
 		case p.PublishedAt.IsZero() && p.Reachable:
@@ -108,7 +107,7 @@ func (env *ClusterEnv) callStepWebhook(ctx context.Context, r *policy.Drill, ste
 
 // residual returns the clients observed at endpoints between two times of the state's clock.
 func (env *ClusterEnv) residual(ctx context.Context, endpoints []string, from, to int64) policy.Residuals {
-	lag := env.clock().Lag() // logs use the wall clock
+	lag := env.Clock.Lag() // logs use the wall clock
 	q := policy.ResidualQuery{Since: time.Unix(0, from).Add(lag)}
 	if to != 0 {
 		q.Until = time.Unix(0, to).Add(lag)

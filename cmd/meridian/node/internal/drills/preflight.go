@@ -53,7 +53,7 @@ func (env *ClusterEnv) forecastCapacity(ctx context.Context, s *policy.State, pl
 	if err == nil {
 		var after *snapshot.Snapshot
 		if after, err = env.Compile(drill.Evacuated(s, plan)); err == nil {
-			return checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(env.clock().Now()))
+			return checkCapacity(s, after.Compare(before, env.Demand(ctx, false)).Forecast(env.Clock.Now(s)))
 		}
 	}
 	return cannotCompile(drill.CheckCapacity, err)
@@ -62,7 +62,7 @@ func (env *ClusterEnv) forecastCapacity(ctx context.Context, s *policy.State, pl
 // Preflight runs every check of a run, without starting it.
 func (env *ClusterEnv) Preflight(ctx context.Context, r *policy.Drill) []policy.DrillCheck {
 	s := env.State()
-	return append(drill.PreflightRun(s, r, env.clock().Now()), env.CheckCluster(ctx, s, r)...)
+	return append(drill.PreflightRun(s, r, env.Clock.Now(s)), env.CheckCluster(ctx, s, r)...)
 }
 
 // checkQuorum fails without a majority of reachable voters, and warns if any voter is unreachable.

@@ -148,7 +148,7 @@ func (svc *Service) ResolveNewNames(ctx context.Context, c change.Change, propos
 		return apierr.Errorf(apierr.Invalid, "this adds %d hostnames to resolve, but the limit is %d per change: add them in batches", len(names), maxResolved)
 	}
 
-	list := svc.changedResolutions(ctx, s, names, max(s.Clock, svc.Clock.Now()))
+	list := svc.changedResolutions(ctx, s, names, svc.Clock.Now(s))
 	var p apierr.Problems
 	for _, name := range names {
 		i := slices.IndexFunc(list, func(r policy.Resolution) bool { return r.Name == name })
@@ -178,7 +178,7 @@ func (svc *Service) WithResolutions(s *policy.State) *policy.State {
 		return s
 	}
 	s = s.Clone()
-	for _, r := range svc.changedResolutions(context.Background(), s, names[:min(len(names), maxResolved)], max(s.Clock, svc.Clock.Now())) {
+	for _, r := range svc.changedResolutions(context.Background(), s, names[:min(len(names), maxResolved)], svc.Clock.Now(s)) {
 		s.Resolutions.Set(r.Name.Key(), r)
 	}
 	return s

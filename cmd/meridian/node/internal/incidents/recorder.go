@@ -52,8 +52,7 @@ type Deps struct {
 	Onset func(ctx context.Context, endpoint string, decided int64) (first int64, why string)
 	// Departures asks all nodes which endpoints have left their answers. The times are on the state's clock.
 	Departures func(context.Context) policy.Departures
-	// ClockAhead returns how far the wall clock is ahead of the state's clock, or 0 if that is unknown.
-	ClockAhead func() time.Duration
+	Clock      timing.ClusterClock
 
 	Current func() bool // reports whether the node serves what the cluster has committed
 	CutOff  func() bool // reports whether the node has been behind the cluster for more than a few seconds
@@ -69,7 +68,7 @@ type Recorder struct {
 	archive    *archive
 	states     *history.StateLog // every service's state over time, for availability
 	suspension suspension
-	ahead      atomic.Int64              // the last known result of ClockAhead
+	ahead      atomic.Int64              // the last known lag of Clock
 	directory  atomic.Pointer[directory] // the cache of directoryOf
 	loggedAt   atomic.Int64              // when logFailure last logged
 	reportAt   atomic.Pointer[time.Time] // until when Reports rests
@@ -136,7 +135,7 @@ func (r *Recorder) Steps() []timing.Step {
 // now returns the time on the state's clock. A node that starts without a leader does not know how far that clock is
 // from its wall clock, and uses the difference that it last stored.
 func (r *Recorder) now() int64 {
-	if ahead := r.ClockAhead(); ahead != 0 || r.Current() {
+	if ahead := r.Clock.Lag(); ahead != 0 || r.Current() {
 		r.ahead.Store(int64(ahead.Round(time.Millisecond)))
 	}
 	return time.Now().UnixNano() - r.ahead.Load()

@@ -14,6 +14,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/publish"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/window"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/geo"
@@ -55,7 +56,7 @@ type world struct {
 	cutOff     map[string]bool      // the nodes that are behind, and reach no peer
 	island     map[string]bool      // the checks that are down in island mode
 	frozen     map[string]bool      // the endpoints whose verdicts are frozen
-	clockAhead time.Duration        // the result of Deps.ClockAhead
+	clockAhead time.Duration        // the lag of Deps.Clock
 	departures []policy.Departure   // the result of Deps.Departures
 }
 
@@ -142,7 +143,7 @@ func (w *world) start(node, dir string) *Recorder {
 			return decided - detection*second, "status 503"
 		},
 		Departures: func(context.Context) policy.Departures { return policy.Departures{Items: w.departures} },
-		ClockAhead: func() time.Duration { return w.clockAhead },
+		Clock:      timing.ClusterClock{WallAhead: func() time.Duration { return w.clockAhead }},
 		Current:    func() bool { return !w.cutOff[node] },
 		CutOff:     func() bool { return w.cutOff[node] },
 	})

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/datadir"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/freshness"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/rpc"
+	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/vantage"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/notification"
@@ -34,18 +35,18 @@ type Watcher struct {
 
 // Deps holds the dependencies of a Watcher.
 type Deps struct {
-	Grace      time.Duration // of being behind, before island mode starts
-	Edge       bool          // the node is an edge
-	State      func() *policy.State
-	Lag        func() freshness.Lag
-	ClockAhead func() time.Duration   // returns how far the wall clock is ahead of the state's
-	Others     func() []policy.Member // returns the other voters
-	Peers      *rpc.Client
-	Dir        *datadir.Dir
-	Vantage    *vantage.Vantage
-	Publisher  Publisher
-	Emit       func(notification.Event)
-	Log        *slog.Logger
+	Grace     time.Duration // of being behind, before island mode starts
+	Edge      bool          // the node is an edge
+	State     func() *policy.State
+	Lag       func() freshness.Lag
+	Clock     timing.ClusterClock
+	Others    func() []policy.Member // returns the other voters
+	Peers     *rpc.Client
+	Dir       *datadir.Dir
+	Vantage   *vantage.Vantage
+	Publisher Publisher
+	Emit      func(notification.Event)
+	Log       *slog.Logger
 }
 
 // Publisher publishes a node's local inputs.
@@ -112,7 +113,7 @@ func (w *Watcher) update() {
 		return
 	}
 
-	in.clock = max(in.state.Clock, in.now.Add(-w.ClockAhead()).UnixNano())
+	in.clock = w.Clock.At(in.state, in.now)
 	in.list = w.Vantage.Checks(in.state)
 	if !w.Edge && w.countdown.step(in.state, in.list, w.Vantage.Reports, in.lag.For == 0, in.now) {
 		w.Publisher.SetCountdowns(w.countdown.remaining)

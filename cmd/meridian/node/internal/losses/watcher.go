@@ -67,6 +67,7 @@ func (r *report) describe(kept *datadir.Dir, limit int) string {
 
 // A Watcher raises an alarm for each report in a data directory, until its losses are settled.
 type Watcher struct {
+	Clock   timing.ClusterClock
 	Dir     *datadir.Dir
 	State   func() *policy.State
 	Current func() bool // reports whether the node is up to date
@@ -145,7 +146,7 @@ func (w *Watcher) review(kept *datadir.Dir, r *report, now time.Time) {
 		r.Losses, r.ComparedAt = confirm(r.Losses, s), now
 	}
 
-	clock := max(s.Clock, now.UnixNano()) // an idle state's clock stands still
+	clock := w.Clock.At(s, now)
 	r.Losses = slices.DeleteFunc(r.Losses, func(l loss) bool { return l.settled(s, clock) })
 	if first {
 		w.Log.Error("this node " + r.describe(kept, len(r.Losses)))

@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/trust"
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -17,7 +16,7 @@ import (
 func (m *Manager) joinKeys() [][]byte {
 	var keys [][]byte
 	s := m.State()
-	now := max(s.Clock, timing.ClusterClock{WallAhead: m.ClockAhead}.Now())
+	now := s.ClockAt(time.Now(), m.ClockAhead())
 	for id, sealed := range s.Cluster.JoinKeys {
 		if t, ok := s.Tokens.Get(id); !ok || t.Expired(now) || !t.AllowsJoin() {
 			continue

@@ -16,7 +16,7 @@ func TestDrillEndsByTheClusterClock(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			clock := timing.ClusterClock{WallAhead: func() time.Duration { return ahead }}
 			s := nodetest.State(1).Clone()
-			s.Clock = clock.Now()
+			s.Clock = clock.Now(s)
 
 			expires := s.Clock + int64(time.Hour)
 			s.Drills.Set("d1", policy.Drill{ID: "d1", ExpiresAt: expires})

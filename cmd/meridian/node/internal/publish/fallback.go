@@ -256,7 +256,7 @@ func (p *Publisher) narrowFault(ctx context.Context, f *fault, local snapshot.Lo
 func (p *Publisher) tryCompile(s *policy.State, local snapshot.Local) (err error) {
 	defer recoverAs(&err)
 
-	s, _ = new(change.CanaryCache).ServedState(s, p.node, p.clock.Now()) // s itself after an error
+	s, _ = new(change.CanaryCache).ServedState(s, p.node, p.clock.Now(s)) // s itself after an error
 	_, err = compileEagerly(nil, s, local)
 	return err
 }

@@ -361,7 +361,7 @@ func (p *Publisher) compileView(old *dnsserver.View, state *policy.State, local 
 	defer p.compiling.begin("compiling the change at index %d", state.Index)()
 	defer recoverAs(&err)
 
-	now := p.clock.Now()
+	now := p.clock.Now(state)
 	if p.canaryTimer != nil {
 		p.canaryTimer.Stop()
 	}

@@ -22,7 +22,7 @@ type sighting struct {
 // findReporters returns the sidecars and logs that s remembers. logs has the logs that are reporting, and sidecars the
 // latest check-ins by server.
 func (w *Watcher) findReporters(s *policy.State, logs *assess.Logs, sidecars map[string]checkIn, now time.Time) (list []assess.Reporter) {
-	byName, clock := w.endpointsByName(s), w.Clock.Now()
+	byName, clock := w.endpointsByName(s), w.Clock.Now(s)
 	sightings := make(map[string]sighting, len(w.sightings))
 	for id, source := range s.Sources.All {
 		if source.Load {

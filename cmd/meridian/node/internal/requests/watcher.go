@@ -263,7 +263,7 @@ func usedBy(s *policy.State, service string, endpoints []string) (used []string)
 // judge finds the endpoints in logs that fail most of their requests. It continues from the earliest such result on any
 // node, so that all nodes agree.
 func (w *Watcher) judge(snap *snapshot.Snapshot, logs *assess.Logs) {
-	a, before := assess.Of(snap, w.Clock.Now()), w.Logs()
+	a, before := assess.Of(snap, w.Clock.Now(snap.State)), w.Logs()
 	for id, l := range logs.Endpoints {
 		previous := before.Endpoints[id]
 		for _, r := range w.replies {

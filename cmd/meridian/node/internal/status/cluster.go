@@ -236,7 +236,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	}
 
 	if snap := svc.Publisher.Snapshot(); snap != nil && !brief {
-		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, svc.Clock.Now(), svc.Logs()))
+		alarms.PrependFindings(&c.Amiss, assess.WithLogs(snap, svc.Clock.Now(snap.State), svc.Logs()))
 		alarms.AddNameservers(s, &c.Amiss)
 	}
 
@@ -251,7 +251,7 @@ func (svc *Service) addAlarms(c *policy.ClusterStatus, s *policy.State, found su
 	alarms.AddNameserverAlarms(c, dns.Coded, svc.withholding(found.replies), time.Now())
 	pathmtu.AddAlarm(found.replies, svc.Peers.Silence, &c.Amiss)
 	svc.Members.AddSplitAlarms(&c.Amiss)
-	alarms.AddRekey(s, svc.Clock.Now(), &c.Amiss)
+	alarms.AddRekey(s, svc.Clock.Now(s), &c.Amiss)
 	svc.Admission.AddAlarm(&c.Amiss)
 	alarms.AddSecondaryZones(s, &c.Amiss)
 	transfers.AddExpiredSignatures(s, svc.DNS.SigningTime(), &c.Amiss)

@@ -76,7 +76,10 @@ func (svc *Service) RegisterMetrics(registry prometheus.Registerer) {
 	gauge("dns_silent_peers", "Running voters whose DNS address has stopped answering this node.",
 		func() float64 { return float64(svc.DNSReach.CountSilent()) })
 	gauge("stale_signals", "How many signals have not been sent again within their maximum age. The monitors that use them follow their `whenStale`.",
-		func() float64 { return float64(svc.State().StaleSignals(svc.Clock.Now())) })
+		func() float64 {
+			s := svc.State()
+			return float64(s.StaleSignals(svc.Clock.Now(s)))
+		})
 	gauge("edge", "1 on an edge, which has no vote.", func() float64 {
 		if svc.Config.Edge {
 			return 1

@@ -114,7 +114,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 	svc.Members.AddRefusalAlarm(&a)
 	svc.Losses.AddAlarms(&a)
 	if !svc.Config.Edge { // a removed edge calls the others in turn, and the voters report it
-		alarms.AddRemovedCallers(svc.State(), svc.Clock.Now(), svc.Port.RemovedCallers(), &a)
+		alarms.AddRemovedCallers(svc.State(), svc.Clock.Now(svc.State()), svc.Port.RemovedCallers(), &a)
 	}
 
 	stalls := svc.Stalls()
@@ -161,7 +161,7 @@ func (svc *Service) localAlarms(now time.Time) (a policy.Alarms) {
 		a.RaiseWarning("break-glass", "%s", text)
 	}
 	if snap := svc.Publisher.Snapshot(); snap != nil && len(svc.BreakGlass.Controls()) > 0 {
-		alarms.AddBreakGlassOutage(&a, assess.Of(snap, svc.Clock.Now()).SteeringOutages())
+		alarms.AddBreakGlassOutage(&a, assess.Of(snap, svc.Clock.Now(snap.State)).SteeringOutages())
 	}
 	for _, text := range svc.Backups.Warnings() {
 		a.RaiseWarning("backup", "%s", text)

@@ -77,7 +77,7 @@ func (svc *Service) Of(id string) *policy.Stop {
 // heardSince reports whether a node has sent this one a report after its stop.
 func (svc *Service) heardSince(id string, stop *policy.Stop) bool {
 	age, ok := svc.Ages()[id]
-	return ok && svc.Clock.Now()-int64(age) > offSince(stop)
+	return ok && svc.Clock.Now(svc.State())-int64(age) > offSince(stop)
 }
 
 // offSince returns the time of the state's clock after which any sign of life contradicts a stop.
@@ -109,7 +109,7 @@ func (svc *Service) endAnswering(ctx context.Context) {
 
 	s := svc.State()
 	for _, m := range find.Nameservers(s, svc.Peers.Self()) {
-		if stop := s.Stops.Ref(m.ID); stop != nil && svc.Clock.Now() > offSince(stop) {
+		if stop := s.Stops.Ref(m.ID); stop != nil && svc.Clock.Now(s) > offSince(stop) {
 			all.Go(func() {
 				if isConflict(svc.CheckStopped(ctx, m)) {
 					svc.end(ctx, m.ID, stop, m.Node+" answers DNS queries again")

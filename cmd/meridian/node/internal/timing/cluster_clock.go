@@ -1,6 +1,10 @@
 package timing
 
-import "time"
+import (
+	"time"
+
+	"github.com/meridian-gtm/meridian/policy"
+)
 
 // A ClusterClock tells the time by the cluster's clock, which dates everything in the state. That clock can be hours from
 // the wall clock, and the state's own reading of it stops while nothing is written. The zero value follows the wall clock.
@@ -17,8 +21,11 @@ func (c ClusterClock) Lag() time.Duration {
 	return c.WallAhead()
 }
 
-// Now returns the current time, in the form that the state uses.
-func (c ClusterClock) Now() int64 { return time.Now().Add(-c.Lag()).UnixNano() }
+// Now returns the current time, in the form that the state uses. It is never before the last change of s.
+func (c ClusterClock) Now(s *policy.State) int64 { return c.At(s, time.Now()) }
 
-// Until returns how long it is until a time of the cluster's clock.
-func (c ClusterClock) Until(at int64) time.Duration { return time.Duration(at - c.Now()) }
+// At is like Now for a given time of the wall clock.
+func (c ClusterClock) At(s *policy.State, wall time.Time) int64 { return s.ClockAt(wall, c.Lag()) }
+
+// Wall returns the time of the wall clock at a time of the cluster's clock.
+func (c ClusterClock) Wall(at int64) time.Time { return time.Unix(0, at).Add(c.Lag()) }

@@ -149,7 +149,7 @@ func (a *BeaconAggregator) flush(ctx context.Context) {
 	}
 
 	s := a.State()
-	m := changedLatencies(s, max(s.Clock, a.Clock.Now()), cells) // on a follower, s.Clock is the time of the last change
+	m := changedLatencies(s, a.Clock.Now(s), cells)
 	a.requeue(m.deferred)
 	if m.dropped > 0 {
 		a.Log.Warn("the latency table is full, so beacons from new networks are dropped; delete some entries, or use wider networks", "most", feed.MaxLatencies, "left out", m.dropped)

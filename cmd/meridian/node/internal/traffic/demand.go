@@ -101,7 +101,8 @@ func (svc *Demand) Run(ctx context.Context) {
 	var loadsSum, retractionsSum uint64
 	var hour int64
 	collect := func() {
-		s, now, clock := svc.State(), time.Now(), svc.Clock.Now()
+		s, now := svc.State(), time.Now()
+		clock := svc.Clock.At(s, now)
 		svc.drills.record(s, clock)
 		c := svc.census.at(now)
 		defer c.mu.Unlock()

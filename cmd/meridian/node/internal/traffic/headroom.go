@@ -78,7 +78,7 @@ func (svc *Demand) watchHeadroom(ctx context.Context) {
 		}
 
 		began := time.Now()
-		report, _ = snap.Compare(snap, demand).Losses(snapshot.LossQuery{Now: svc.Clock.Now()}) // only bad arguments fail
+		report, _ = snap.Compare(snap, demand).Losses(snapshot.LossQuery{Now: svc.Clock.Now(snap.State)}) // only bad arguments fail
 		loadsDue = time.Now().Add(min(loadRestFactor*time.Since(began), refreshInterval))
 		return true
 	})

@@ -158,8 +158,9 @@ func (in *Incoming) RunRelay(ctx context.Context) error {
 // RunExpiry expires secondary zones locally while there is no leader to do so. It continues the state's clock by
 // monotonic time, and uses the wall clock only for the time that the process was not running.
 func (in *Incoming) RunExpiry(ctx context.Context) error {
-	seen, seenAt := in.State().Clock, time.Now()
-	clock := max(seen, in.Wall().Add(-in.Clock.Lag()).UnixNano())
+	first := in.State()
+	seen, seenAt := first.Clock, time.Now()
+	clock := in.Clock.At(first, in.Wall())
 	var published []string
 	return timing.Every(ctx, leader.SlowTick, func() {
 		s := in.State()

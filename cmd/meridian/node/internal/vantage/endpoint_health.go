@@ -87,7 +87,7 @@ func (svc *Inspector) view() *healthView {
 	checks := svc.Vantage.Checks(s)
 	local := svc.Local()
 	return &healthView{
-		state: s, snap: svc.Snapshot(), forces: local.Apply(s).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: max(s.Clock, svc.Clock.Now()),
+		state: s, snap: svc.Snapshot(), forces: local.Apply(s).ActiveControls(""), checks: checks, prober: svc.Vantage.Prober, now: svc.Clock.Now(s),
 		opinions: sync.OnceValue(func() []health.VantageReport {
 			return slices.DeleteFunc(svc.Vantage.Reports.Opinions(s, checks), func(v health.VantageReport) bool {
 				m, _ := s.Members.Get(v.Vantage)

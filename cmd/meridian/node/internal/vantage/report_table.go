@@ -182,7 +182,7 @@ func (t *ReportTable) Opinions(s *policy.State, checks *CheckList) []health.Vant
 	list := make([]health.VantageReport, 0, len(t.last))
 	var ignored []string
 	if s.Drills.Len() > 0 {
-		ignored = s.IgnoredVantages(t.Clock.Now())
+		ignored = s.IgnoredVantages(t.Clock.Now(s))
 	}
 
 	for id, v := range t.last {
@@ -237,7 +237,7 @@ func (t *ReportTable) Silence(id string) time.Duration {
 func (t *ReportTable) present(s *policy.State) (list []health.VantageReport) {
 	var ignored []string
 	if s.Drills.Len() > 0 {
-		ignored = s.IgnoredVantages(t.Clock.Now())
+		ignored = s.IgnoredVantages(t.Clock.Now(s))
 	}
 
 	t.mu.Lock()

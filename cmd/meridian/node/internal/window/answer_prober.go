@@ -94,7 +94,7 @@ func (p *answerProber) watchDrills() {
 			continue
 		}
 		for id := range s.Services.All { // any service shows whether a node answers
-			p.enqueue(&answerWatch{AnswerObservation: policy.AnswerObservation{Service: id, By: by}, until: time.Now().Add(p.clock.Until(r.ExpiresAt))})
+			p.enqueue(&answerWatch{AnswerObservation: policy.AnswerObservation{Service: id, By: by}, until: p.clock.Wall(r.ExpiresAt)})
 			break
 		}
 	}
@@ -156,12 +156,13 @@ func (p *answerProber) runWatch(ctx context.Context, l *answerWatch) {
 	l.before = nil // release the snapshot, which is large
 	began := time.Now()
 	var all sync.WaitGroup
-	for _, m := range find.Nameservers(p.state(), "") {
+	s := p.state()
+	for _, m := range find.Nameservers(s, "") {
 		addr := dnsaddr.Of(m)
 		if m.Node == p.node {
 			addr = dnsaddr.Local(m)
 		}
-		if addr == "" || (m.Edge && !p.state().Silenced(m.Node, p.clock.Now())) {
+		if addr == "" || (m.Edge && !s.Silenced(m.Node, p.clock.Now(s))) {
 			continue
 		}
 

@@ -34,10 +34,7 @@ type departureReply struct {
 // LocalDepartures returns the endpoints that recently left this node's answers, oldest first.
 func (svc *Service) LocalDepartures() []departureReply {
 	latest, now := svc.Recorder.Tracker.latest(), time.Now()
-	var ahead time.Duration
-	if svc.ClockAhead != nil {
-		ahead = svc.ClockAhead()
-	}
+	ahead := svc.Clock.Lag()
 
 	list := make([]departureReply, 0, len(latest))
 	for _, e := range latest {

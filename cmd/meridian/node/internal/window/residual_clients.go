@@ -112,7 +112,7 @@ func (svc *Residual) Find(ctx context.Context, q policy.ResidualQuery) (out poli
 func (svc *Residual) nodesSince(since time.Time) []policy.Member {
 	return slices.DeleteFunc(find.Voters(svc.State(), ""), func(m policy.Member) bool {
 		stop := svc.Stops.of(m.ID)
-		return stop != nil && stop.Confirmed != nil && time.Unix(0, stop.Confirmed.At).Add(svc.Clock.Lag()).Before(since)
+		return stop != nil && stop.Confirmed != nil && svc.Clock.Wall(stop.Confirmed.At).Before(since)
 	})
 }
 

@@ -34,13 +34,13 @@ func TestTailsWithWrongClusterClock(t *testing.T) {
 						log.Samples = append(log.Samples, tail.Sample{From: began, To: began + 1, Total: rate, Exact: true})
 						log.Expires = began + 10
 					})
-					s.Loads.Set("endpoint/web/b", feed.Load{Target: "endpoint/web/b", Value: rate, At: svc.Clock.Now(), MaxAge: units.Duration(time.Minute)})
+					s.Loads.Set("endpoint/web/b", feed.Load{Target: "endpoint/web/b", Value: rate, At: svc.Clock.Now(s), MaxAge: units.Duration(time.Minute)})
 					svc.rates.addLoads(s)
 				}
 			}
 
 			serve(100)
-			q, _ := s.TailOf(policy.Control{Target: "pool/web", Action: policy.Drain, CreatedAt: svc.Clock.Now()})
+			q, _ := s.TailOf(policy.Control{Target: "pool/web", Action: policy.Drain, CreatedAt: svc.Clock.Now(s)})
 			serve(0)
 
 			v := tail.Judge(q, svc.Tails(t.Context(), []tail.Query{q})[0], tail.Limit{Share: 0.1}, tail.Facts{})

@@ -49,8 +49,7 @@ type Reply struct {
 
 // Service answers questions about TTL windows and departures, for this node and for the whole cluster.
 type Service struct {
-	// ClockAhead returns how far this node's wall clock is ahead of the state's clock. It may be nil.
-	ClockAhead func() time.Duration
+	Clock timing.ClusterClock
 
 	State     func() *policy.State
 	Peers     *rpc.Client

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 	"sync"
-	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/stops"
 	"github.com/meridian-gtm/meridian/cmd/meridian/node/internal/timing"
@@ -41,7 +40,7 @@ func (svc *Service) byReport(stop *policy.Stop, q policy.WindowQuery, n policy.N
 		return n, false
 	}
 
-	w, ok := reportedWindow(svc.State(), stop.Shutdown, svc.wallTime(stop.Shutdown.At), q)
+	w, ok := reportedWindow(svc.State(), stop.Shutdown, svc.Clock.Wall(stop.Shutdown.At), q)
 	if !ok {
 		return n, false
 	}
@@ -59,12 +58,12 @@ func (svc *Service) byConfirmation(stop *policy.Stop, q policy.WindowQuery, n po
 		return n
 	}
 
-	at := svc.wallTime(stop.Confirmed.At)
+	at := svc.Clock.Wall(stop.Confirmed.At)
 	ttl := svc.ttls.get(snap, n.ID, stop.Confirmed).longest(snap.State, svc.Recorder.Tracker.withRemoved(q))
 	n.PublishedAt, n.JournalledAt, n.ClosesAt = at, at, expiryFrom(at, ttl).closesAt()
 
 	// Answers that had expired before the change would only raise the window's TTL.
-	if q.DecidedAt.IsZero() || n.ClosesAt.After(svc.wallTime(q.DecidedAt.UnixNano())) {
+	if q.DecidedAt.IsZero() || n.ClosesAt.After(svc.Clock.Wall(q.DecidedAt.UnixNano())) {
 		n.MaxTTL = ttl
 	}
 
@@ -112,11 +111,6 @@ func (svc *Service) addStopped(list []policy.Departure, m policy.Member) {
 		})
 		slices.SortFunc(d.Nodes, byNode)
 	}
-}
-
-// wallTime converts a time of the state's clock to this node's.
-func (svc *Service) wallTime(clock int64) time.Time {
-	return time.Unix(0, clock).Add(timing.ClusterClock{WallAhead: svc.ClockAhead}.Lag())
 }
 
 // staleTTLs holds the longest TTLs with which a node may have answered until its stop was confirmed. It may have been cut
