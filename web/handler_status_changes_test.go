@@ -65,6 +65,23 @@ func TestStatusDoesNotAdviseUndoingARepair(t *testing.T) {
 	}
 }
 
+// The reason of such an undo is the draft's title, so only a field of the audit entry marks it.
+func TestStatusDoesNotAdviseUndoingADraftedUndo(t *testing.T) {
+	r := newStatusRig(t)
+	r.merge("monitors: [{name: web, http: {port: 8080, path: /helthz}}]")
+
+	body := fmt.Sprintf(`{"title": "back", "undo": %d}`, r.node.State().Revision)
+	r.send("POST", "/drafts", body).wantStatus(201)
+	for id := range r.node.State().Drafts.All {
+		r.call("POST", "/drafts/"+id+"/publish", "").wantStatus(200)
+	}
+	r.failAll()
+
+	if p := r.status().Problems[0]; p.Kind != "outage" || p.Revision != 0 {
+		t.Errorf("want an outage without a revision, got %+v", p)
+	}
+}
+
 // failIn marks the checks whose IDs have a prefix as down, from some time after the last change.
 func (r *rig) failIn(d time.Duration, prefix string) {
 	s := r.node.State()

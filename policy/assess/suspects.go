@@ -31,12 +31,31 @@ func SuspectsIn(s *policy.State) *Suspects {
 	}
 }
 
-// Before returns the latest revision that came shortly before the trouble of a target, and a sentence that names it. The
-// target is a region, pool, endpoint or service, or "" for the services. The revision is 0 unless undoing it could help:
-// it must have changed what has failed or its monitor, sent clients there, hidden the name, or removed a working
-// destination or capacity. A revision after began counts only if it took down a pool or stranded clients. A repair is
-// never named.
+// A Suspect is a revision that may have caused some trouble. The zero Suspect stands for none.
+type Suspect struct {
+	Revision uint64
+	Edit     string // who changed what: "alice changed pool web in revision 7"
+}
+
+// String returns a sentence that names the suspect, without a period, or "" if there is none.
+func (s Suspect) String() string {
+	if s.Revision == 0 {
+		return ""
+	}
+	return "It began soon after " + s.Edit
+}
+
+// Before is like [Suspects.Find], but returns the revision and the sentence that names it.
 func (x *Suspects) Before(began time.Time, target string, services []string) (revision uint64, text string) {
+	found := x.Find(began, target, services)
+	return found.Revision, found.String()
+}
+
+// Find returns the latest revision that came shortly before the trouble of a target. The target is a region, pool,
+// endpoint or service, or "" for the services. There is no suspect unless undoing it could help: it must have changed
+// what has failed or its monitor, sent clients there, hidden the name, or removed a working destination or capacity. A
+// revision after began counts only if it took down a pool or stranded clients. A repair is never named.
+func (x *Suspects) Find(began time.Time, target string, services []string) Suspect {
 	q := search{x, began, services, map[uint64]suspect{}}
 	switch kind, name, _ := strings.Cut(target, "/"); kind {
 	case "pool", "endpoint":
@@ -52,21 +71,20 @@ func (x *Suspects) Before(began time.Time, target string, services []string) (re
 
 	maps.DeleteFunc(q.found, func(number uint64, _ suspect) bool { return x.isRepair(number) })
 	if len(q.found) == 0 {
-		return 0, ""
+		return Suspect{}
 	}
 
-	revision = slices.MaxFunc(slices.Collect(maps.Keys(q.found)), x.compareSuspects)
+	revision := slices.MaxFunc(slices.Collect(maps.Keys(q.found)), x.compareSuspects)
 	actor := wording.Actor(x.state, x.find(revision).Actor)
-	text = fmt.Sprintf("It began soon after %s changed %s in revision %d", actor, q.found[revision].what, revision)
+	edit := fmt.Sprintf("%s changed %s in revision %d", actor, q.found[revision].what, revision)
 	if again := q.found[revision].again; again != 0 {
-		text += fmt.Sprintf(" (edited again in revision %d)", again)
+		edit += fmt.Sprintf(" (edited again in revision %d)", again)
 	}
-	return revision, text
+	return Suspect{Revision: revision, Edit: edit}
 }
 
-// isRepair reports whether a revision is an undo, a rollback or the removal of a dead endpoint. The audit log marks an
-// undo only by its reason.
+// isRepair reports whether a revision is an undo, a rollback or the removal of a dead endpoint.
 func (x *Suspects) isRepair(revision uint64) bool {
 	r := x.find(revision)
-	return r.Kind == "revision.rollback" || r.Kind == "endpoint.expire" || strings.HasPrefix(r.Reason, "undo revision ")
+	return r.Undoes != 0 || r.Kind == "revision.rollback" || r.Kind == "endpoint.expire" || isLegacyUndo(&r.Entry)
 }

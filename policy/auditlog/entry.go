@@ -68,6 +68,7 @@ type Entry struct {
 	Reason   string   `json:"reason,omitempty"`   // given by the caller
 	Override []string `json:"override,omitempty"` // names of the safety rules that the change was allowed to break
 	Revision uint64   `json:"revision,omitempty"` // the revision created; 0 if none
+	Undoes   uint64   `json:"undoes,omitempty"`   // the revision that it undid, from feature.Undos
 	Refused  string   `json:"refused,omitempty"`  // why nothing changed; from feature.Codes, only the kind and the broken rules
 	Code     string   `json:"code,omitempty"`     // the kind of refusal, from feature.Codes
 	Note     string   `json:"-"`                  // Record.Note

@@ -48,6 +48,9 @@ func recordAudit(was, is *policy.State, c *Change, body Body, byEndpoint map[str
 	if is.Revision != was.Revision {
 		e.Revision = is.Revision
 	}
+	if e.Revision != 0 && was.Feature >= feature.Undos {
+		e.Undoes = c.Undoes
+	}
 
 	switch {
 	case refused == nil:

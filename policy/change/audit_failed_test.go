@@ -23,3 +23,29 @@ func TestAuditListsWhatFailedAnEditedMonitor(t *testing.T) {
 		mustEqual(t, fmt.Sprint("the failed endpoints at level ", level), fmt.Sprint(last.Down), want)
 	}
 }
+
+func TestAuditSaysWhatWasUndone(t *testing.T) {
+	for level, recorded := range map[int]bool{feature.Undos - 1: false, feature.Undos: true} {
+		for _, asDraft := range []bool{false, true} {
+			cl := databaseCluster(t, "").withLevel(level)
+			cl.accept(PutObject{Config: policy.Config{Regions: []policy.Region{{Name: "spare"}}}})
+
+			undone := cl.s.Revision
+			inverse, _ := noCache.Inverse(cl.s, undone, true)
+			undo := Change{Body: inverse, Undoes: undone}
+			if asDraft {
+				body, _ := Encode(undo)
+				undo = Change{Body: PublishDraft{cl.accept(PutDraft{Title: "back", Body: body}).Made}}
+			}
+			cl.acceptChange(undo)
+
+			var last auditlog.Entry
+			for _, record := range cl.s.Audit.All {
+				last, _ = record.Decode()
+			}
+			if (last.Undoes == undone) != recorded {
+				t.Errorf("level %d, as a draft %t: Undoes = %d after undoing revision %d", level, asDraft, last.Undoes, undone)
+			}
+		}
+	}
+}

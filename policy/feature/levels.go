@@ -130,6 +130,8 @@ const (
 	MonitorScopes = 17 // a scope can cover monitors
 
 	Edges = 17 // a member can be an edge
+
+	Undos = 17 // an audit entry says which revision its change undid
 )
 
 // Latest is the highest level that this version can apply. A new cluster starts at level 1.

@@ -28,6 +28,9 @@ type Notice struct {
 	Text     string    `json:"text"` // one line for a person
 	At       time.Time `json:"at"`
 	Index    uint64    `json:"index"` // log index of the change that caused it
+
+	// Suspect is the sentence in Text that names a revision as the possible cause, or "" if there is none.
+	Suspect string `json:"-"`
 }
 
 // The values of Delivery.Status.

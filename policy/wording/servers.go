@@ -19,6 +19,7 @@ type Server struct {
 	Region    string
 	Address   string   // its lowest address, or its hostname; "" if it has only records
 	Name      string   // such as "192.0.2.1", or "db1 (192.0.2.1)" if somebody named it
+	Label     string   // "db1" in that name; "" if nobody named it
 	Endpoints []string // IDs
 }
 
@@ -68,6 +69,9 @@ func indexServers(s *policy.State) *serverIndex {
 			}
 			if server.Name == "" || server.Name == server.Address {
 				server.Name = ServerName(pool, e)
+				if at.address != "" && isChosen(e.Name, at.address) {
+					server.Label = e.Name
+				}
 			}
 
 			id := policy.EndpointID(pool, e.Name)

@@ -69,15 +69,17 @@ func withSuspects(s *policy.State, list []notification.Notice) []notification.No
 		if !v.Firing {
 			continue
 		}
-		if text := describeSuspect(suspects, v); text != "" {
-			list[i].Text = strings.TrimSuffix(v.Text, ".") + ". " + text
+		if advice, suspect := describeSuspect(suspects, v); advice != "" {
+			list[i].Text = strings.TrimSuffix(v.Text, ".") + ". " + advice
+			list[i].Suspect = suspect
 		}
 	}
 	return list
 }
 
 // describeSuspect returns a problem's ordinary remedy and the change that came shortly before it, or "" if none did.
-func describeSuspect(suspects *assess.Suspects, v notification.Notice) string {
+// suspect is the sentence in that advice which names the change.
+func describeSuspect(suspects *assess.Suspects, v notification.Notice) (advice, suspect string) {
 	target, remedy := v.Key, "Repair it"
 	if v.Event == "service" { // one key may stand for several services
 		target, remedy = "", "Bring a server back"
@@ -86,9 +88,9 @@ func describeSuspect(suspects *assess.Suspects, v notification.Notice) string {
 		remedy = "Delete those records, or the service"
 	}
 
-	revision, text := suspects.Before(v.At, target, v.Services[:min(len(v.Services), maxSuspectServices)])
+	revision, suspect := suspects.Before(v.At, target, v.Services[:min(len(v.Services), maxSuspectServices)])
 	if revision == 0 {
-		return ""
+		return "", ""
 	}
-	return fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", remedy, text, revision)
+	return fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", remedy, suspect, revision), suspect
 }

@@ -41,8 +41,12 @@ func (n *Notifier) emailMessages(r *notification.Receiver, list []notification.N
 
 // emailSubject names the most urgent notice, so that a recovery never hides a new problem from a mail filter.
 func emailSubject(list []notification.Notice) string {
-	text, _, _ := strings.Cut(plainLine(sortedByUrgency(list)[0]), ". It began soon after ") // an undo must not crowd out the error
-	text = shorten(text, maxSubject) + countOthers(list)
+	first := sortedByUrgency(list)[0]
+	if first.Suspect != "" { // an undo must not crowd out the error
+		first.Text, _, _ = strings.Cut(first.Text, ". "+first.Suspect)
+	}
+
+	text := shorten(plainLine(first), maxSubject) + countOthers(list)
 
 	// The library leaves ASCII alone, and a reader would decode what follows "=?" (RFC 2047).
 	return "[Meridian] " + strings.ReplaceAll(text, "=?", "= ?")

@@ -266,3 +266,13 @@ func TestBrokenMailServerFailsOneAttempt(t *testing.T) {
 		})
 	}
 }
+
+func TestEmailSubjectLeavesOutTheSuspect(t *testing.T) {
+	v := notification.Notice{
+		Severity: notification.Critical, Suspect: "Revision 7 came first",
+		Text: "region eu is down. Repair it. Revision 7 came first. If that is the cause: meridian undo 7",
+	}
+	if got, want := emailSubject([]notification.Notice{v}), "[Meridian] CRITICAL: region eu is down. Repair it"; got != want {
+		t.Errorf("subject = %q, want %q", got, want)
+	}
+}

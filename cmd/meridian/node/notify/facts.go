@@ -80,15 +80,15 @@ func (f facts) harmed(place string) []string {
 	return f.evaluation.harm()[place]
 }
 
-func (f facts) Suspect(problems []notification.Notice) string {
+func (f facts) Suspect(problems []notification.Notice) (advice, suspect string) {
 	suspects := assess.SuspectsIn(f.state)
 	for _, v := range problems[:min(len(problems), maxPageSuspects)] {
 		if !f.conds[v.Key].down {
 			continue // it has ended, and its text names its suspect
 		}
-		if text := describeSuspect(suspects, v); text != "" {
-			return text
+		if advice, suspect = describeSuspect(suspects, v); advice != "" {
+			break
 		}
 	}
-	return ""
+	return advice, suspect
 }

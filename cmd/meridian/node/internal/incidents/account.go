@@ -30,12 +30,12 @@ type failure struct {
 	cause
 	span
 	target    string
-	server    string   // the name that the target's server had at the time
-	machine   *machine // nil unless the target is an endpoint or an address
-	last      *period  // the period that ends last
-	relapse   bool     // the target has failed before in this incident
-	confirmed bool     // a node that was up to date saw the failure
-	foreign   bool     // the failure belongs to another incident
+	server    serverRef // the target's server at the time
+	machine   *machine  // nil unless the target is an endpoint or an address
+	last      *period   // the period that ends last
+	relapse   bool      // the target has failed before in this incident
+	confirmed bool      // a node that was up to date saw the failure
+	foreign   bool      // the failure belongs to another incident
 }
 
 // account returns the account of an incident as of the time now.
@@ -83,7 +83,7 @@ func failuresIn(periods []*period) (list []*failure) {
 		for _, target := range p.Targets {
 			f := latest[target]
 			name := p.Servers[target]
-			if f != nil && f.server != "" && name != "" && name != f.server && p.Since != f.Since {
+			if f != nil && f.server.name != "" && name != "" && name != f.server.name && p.Since != f.Since {
 				f = nil // the endpoint has another server, so this is no relapse
 			}
 			if f == nil || !f.last.isContinuedBy(p) {
@@ -130,7 +130,7 @@ func (f *failure) include(p *period) {
 
 	f.Why = cmp.Or(f.Why, p.Why)
 	f.Rate = max(f.Rate, p.Rate)
-	f.server = cmp.Or(f.server, p.Servers[f.target])
+	f.server = cmp.Or(f.server, p.server(f.target))
 	f.Partly = f.Partly && p.Partly
 	f.confirmed = f.confirmed || !p.Behind
 }

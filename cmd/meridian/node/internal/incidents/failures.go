@@ -147,7 +147,7 @@ func (t *tracker) beginFailures(o *observation, v *survey) (fresh []*entry) {
 
 		if policy.IsEndpointID(target) {
 			e.server = o.servers.Of(withoutAddress(target))
-			e.name = serverName(o.servers, target)
+			e.ref = serverOf(o.servers, target)
 			e.Partly = !policy.IsAddressCheck(target)
 		}
 

@@ -56,12 +56,13 @@ func (o *observation) servicesOf(r *window.Removal) []string {
 
 // changeBefore returns the revision that may have caused the trouble of a target, or of the services if target is "".
 // The result's Text is "" if no revision is suspect.
-func (o *observation) changeBefore(began int64, target string, services []string) (r revision) {
+func (o *observation) changeBefore(began int64, target string, services []string) revision {
 	if o.suspects == nil {
 		o.suspects = assess.SuspectsIn(o.snap.State)
 	}
-	r.Number, r.Text = o.suspects.Before(clockTime(began), target, services[:min(len(services), maxNamed)])
-	return r
+
+	found := o.suspects.Find(clockTime(began), target, services[:min(len(services), maxNamed)])
+	return revision{Number: found.Revision, Text: found.String(), Edit: found.Edit}
 }
 
 // changeBehind is like changeBefore for an impact. For a mere failover, it suspects only revisions that concern the

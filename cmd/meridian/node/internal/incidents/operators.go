@@ -34,7 +34,7 @@ func (a *account) operatorEvents(s *policy.State) (list []api.IncidentEvent) {
 		e := event(a.From, "change", c.Text)
 		i := slices.IndexFunc(entries, func(e auditlog.Entry) bool { return e.Revision == c.Number })
 		if i >= 0 && c.Number != 0 {
-			e = event(entries[i].Clock, "change", strings.TrimPrefix(c.Text, "It began soon after "))
+			e = event(entries[i].Clock, "change", cmp.Or(c.Edit, legacyEdit(c.Text)))
 		}
 
 		e.Revision = int64(c.Number)
@@ -185,7 +185,7 @@ func (a *account) scope(s *policy.State) func(id string) bool {
 	known := map[string]bool{}
 	for _, f := range a.causes {
 		known[poolOf(f.target)] = true
-		known["address/"+addressIn(f.server)] = true // the server may have been removed since
+		known["address/"+f.server.address] = true // the server may have been removed since
 	}
 	for _, service := range a.services(severity...) {
 		known["service/"+service] = true

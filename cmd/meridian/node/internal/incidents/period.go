@@ -45,6 +45,8 @@ type period struct {
 	// Servers holds, by target, the name of the server behind an endpoint or address, for kindFailure. Older releases
 	// did not record the names.
 	Servers map[string]string `json:"servers,omitempty"`
+	// Addresses holds the address or hostname of each of those servers. Releases up to 0.7.0 did not record them.
+	Addresses map[string]string `json:"addresses,omitempty"`
 
 	node string // the node that recorded the period, which merge takes from the segment
 }
@@ -122,6 +124,7 @@ func isFailover(reason string) bool {
 type revision struct {
 	Number uint64 `json:"number,omitempty"`
 	Text   string `json:"text"`
+	Edit   string `json:"edit,omitempty"` // as in assess.Suspect; releases up to 0.7.0 did not record it
 }
 
 // A watch is a time in which a node was recording without a gap, and was either up to date or behind throughout.

@@ -138,7 +138,7 @@ func isMalformed(p *period) bool {
 func (seg *segment) measure(data []byte) {
 	seg.data = data
 	for _, p := range seg.Periods {
-		seg.size += 100 + len(p.Moves)/4 + 8*(len(p.Services)+len(p.Targets)+len(p.Servers))
+		seg.size += 100 + len(p.Moves)/4 + 8*(len(p.Services)+len(p.Targets)+len(p.Servers)+len(p.Addresses))
 		seg.end = max(seg.end, p.To)
 		seg.gravity = max(seg.gravity, gravity(p.State))
 	}

@@ -6,7 +6,6 @@ import (
 	"maps"
 	"net/netip"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -14,25 +13,33 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// serverName returns the name of the server behind an endpoint. For one of an endpoint's addresses, the name has that
-// address in place of the endpoint's.
-func serverName(servers wording.Servers, target string) string {
+// A serverRef says which server was behind a target. The zero serverRef stands for none.
+type serverRef struct {
+	name    string // such as "big (192.0.2.1)"
+	address string // its address or hostname, or its name if it has only records
+}
+
+// serverOf returns the server behind an endpoint. For one of an endpoint's addresses, it has that address in place of
+// the endpoint's.
+func serverOf(servers wording.Servers, target string) serverRef {
 	endpoint, address := policy.SplitCheckID(target)
 	server := servers.Of(endpoint)
 	if !address.IsValid() {
-		return server.Name
+		return serverRef{server.Name, cmp.Or(server.Address, server.Name)}
 	}
 
-	label := strings.TrimSuffix(server.Name, " ("+server.Address+")")
-	if _, err := netip.ParseAddr(label); err == nil || server.Address == "" {
-		return address.String()
+	one := serverRef{address.String(), address.String()}
+	label := cmp.Or(server.Label, server.Address)
+	if _, err := netip.ParseAddr(label); err != nil && label != "" {
+		one.name = label + " (" + one.address + ")"
 	}
-	return label + " (" + address.String() + ")"
+	return one
 }
 
-// addressIn returns the address or hostname in the name of a server, such as "192.0.2.1" for "big (192.0.2.1)".
-func addressIn(name string) string {
-	return strings.TrimSuffix(name[strings.LastIndex(name, "(")+1:], ")")
+// server returns the server that the period recorded for a target.
+func (p *period) server(target string) serverRef {
+	name := p.Servers[target]
+	return serverRef{name, cmp.Or(p.Addresses[target], legacyAddress(name))}
 }
 
 // A machine is a server that failed in an incident. It may be an endpoint of several pools, and is still named only
@@ -48,27 +55,27 @@ type machine struct {
 func (a *account) findMachines() {
 	type key struct{ region, address string }
 
-	names := map[string]string{} // by target
+	servers := map[string]serverRef{} // by target
 	for _, f := range a.causes {
-		if f.server == "" && policy.IsEndpointID(f.target) {
+		if f.server.name == "" && policy.IsEndpointID(f.target) {
 			f.lookUpServer(a.directory)
 		}
-		names[f.target] = f.server
+		servers[f.target] = f.server
 	}
 
 	known := map[key]*machine{}
 	for _, f := range a.causes {
-		name := f.server
+		server := f.server
 		if policy.IsAddressCheck(f.target) {
-			name = cmp.Or(names[withoutAddress(f.target)], name)
+			server = cmp.Or(servers[withoutAddress(f.target)], server)
 		}
-		if name == "" {
+		if server.name == "" {
 			continue
 		}
 
-		k := key{f.Region, addressIn(name)}
+		k := key{f.Region, server.address}
 		if known[k] == nil {
-			known[k] = &machine{name: name, pools: map[string]bool{}, partly: true}
+			known[k] = &machine{name: server.name, pools: map[string]bool{}, partly: true}
 		}
 		f.machine = known[k]
 		f.machine.pools[poolName(f.target)] = true
@@ -76,13 +83,13 @@ func (a *account) findMachines() {
 	}
 }
 
-// lookUpServer finds the name of the server for a failure that an older release recorded without it. Older releases
+// lookUpServer finds the server for a failure that an older release recorded without it. Older releases
 // also took the replacement of a server for a recovery, which lookUpServer corrects.
 func (f *failure) lookUpServer(d *directory) {
 	endpoint := withoutAddress(f.target)
 	then := d.at(endpoint, f.From)
 
-	f.server = serverName(then, f.target)
+	f.server = serverOf(then, f.target)
 	f.Recovered = f.Recovered && then.Of(endpoint).Address == d.at(endpoint, f.To).Of(endpoint).Address
 }
 

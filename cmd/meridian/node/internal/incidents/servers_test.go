@@ -128,7 +128,7 @@ func TestDirectoryKnowsFormerServers(t *testing.T) {
 		span:   span{edit.Clock - 1, edit.Clock + 1},
 		cause:  cause{Recovered: true},
 	}
-	if f.lookUpServer(newDirectory(s)); f.server != "192.0.2.1" || f.Recovered {
+	if f.lookUpServer(newDirectory(s)); f.server.name != "192.0.2.1" || f.Recovered {
 		t.Errorf("an old record has the server %q and recovered=%v, want 192.0.2.1 without a recovery",
 			f.server, f.Recovered)
 	}

@@ -25,7 +25,7 @@ type entry struct {
 	facts
 	target     string          // "" for an effect
 	server     *wording.Server // the server behind a failed endpoint or address, as it was when it failed
-	name       string          // that server's name; see serverName
+	ref        serverRef       // what is recorded of that server
 	services   [][]string      // lists of the services concerned, which other entries share
 	lastAnswer int64           // see period.LastAnswer
 	change     revision        // the revision that may have caused the trouble
@@ -225,7 +225,7 @@ func pack(entries []*entry) (list []*period) {
 	}
 
 	for f, group := range alike {
-		p := &period{facts: f, Servers: map[string]string{}}
+		p := &period{facts: f, Servers: map[string]string{}, Addresses: map[string]string{}}
 		var services [][]string
 		for _, e := range group {
 			services = append(services, e.services...)
@@ -233,8 +233,9 @@ func pack(entries []*entry) (list []*period) {
 			if e.target != "" {
 				p.Targets = append(p.Targets, e.target)
 			}
-			if e.name != "" {
-				p.Servers[e.target] = e.name
+			if e.ref.name != "" {
+				p.Servers[e.target] = e.ref.name
+				p.Addresses[e.target] = e.ref.address
 			}
 			if e.change.Text != "" {
 				p.Changes = append(p.Changes, e.change)

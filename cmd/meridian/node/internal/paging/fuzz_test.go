@@ -13,11 +13,11 @@ import (
 // noFacts is a Facts for which every place has clients, and that knows nothing else.
 type noFacts struct{}
 
-func (noFacts) HasClients(notification.Notice) bool       { return true }
-func (noFacts) Name(key string) string                    { return key }
-func (noFacts) Destinations([]notification.Notice) string { return "" }
-func (noFacts) Plan([]notification.Notice) string         { return "" }
-func (noFacts) Suspect([]notification.Notice) string      { return "" }
+func (noFacts) HasClients(notification.Notice) bool         { return true }
+func (noFacts) Name(key string) string                      { return key }
+func (noFacts) Destinations([]notification.Notice) string   { return "" }
+func (noFacts) Plan([]notification.Notice) string           { return "" }
+func (noFacts) Suspect([]notification.Notice) (_, _ string) { return "", "" }
 
 // FuzzPageRecords checks that whatever records a leader inherits, it resolves each of their pages once nothing fires.
 func FuzzPageRecords(f *testing.F) {

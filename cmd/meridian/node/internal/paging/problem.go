@@ -54,8 +54,9 @@ type Facts interface {
 	HasClients(place notification.Notice) bool
 	// Destinations lists where the clients of some places went, or returns "".
 	Destinations(places []notification.Notice) string
-	// Suspect returns the sentences about a revision that may have caused any of the problems, or "".
-	Suspect(problems []notification.Notice) string
+	// Suspect returns the sentences about a revision that may have caused any of the problems, or "". suspect is
+	// the one among them that names the revision.
+	Suspect(problems []notification.Notice) (advice, suspect string)
 	// Plan returns the sentences about a stored plan that would fail over any of the problems, or "".
 	Plan(problems []notification.Notice) string
 }

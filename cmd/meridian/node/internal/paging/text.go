@@ -57,7 +57,10 @@ func (p *Pager) Notice(key string, facts Facts, now time.Time) notification.Noti
 	v.Key = pg.key
 	v.Severity = pg.severity
 	v.Services = pg.offered.Services
-	v.Text = active.describe(v.Services, facts)
+
+	text, suspect := active.describe(v.Services, facts)
+	v.Text = text
+	v.Suspect = cmp.Or(v.Suspect, suspect)
 	return withID(v, pg.staleSince, pg.offered)
 }
 
@@ -96,9 +99,9 @@ func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 }
 
 // describe returns the text of a page. It begins with the text of the first problem, and adds what else is failing,
-// where the clients went, whose clients are harmed, which services are affected, and any suspect revision. affected lists the services of the
-// whole page, of which some may have recovered.
-func (b batch) describe(affected []string, facts Facts) string {
+// where the clients went, whose clients are harmed, which services are affected, and any suspect revision. affected
+// lists the services of the whole page, of which some may have recovered. suspect is the sentence that names the revision.
+func (b batch) describe(affected []string, facts Facts) (text, suspect string) {
 	first := b[0]
 	sentences := []string{strings.TrimSuffix(first.Text, ".")}
 
@@ -145,10 +148,11 @@ func (b batch) describe(affected []string, facts Facts) string {
 	if plan := facts.Plan(alike); plan != "" {
 		sentences = append(sentences, plan)
 	}
-	if suspect := facts.Suspect(alike); suspect != "" {
-		sentences = append(sentences, suspect)
+	advice, suspect := facts.Suspect(alike)
+	if advice != "" {
+		sentences = append(sentences, advice)
 	}
-	return strings.Join(sentences, ". ")
+	return strings.Join(sentences, ". "), suspect
 }
 
 // whoMoved returns the subject of the sentence that says where clients went. That is "Clients", or "Clients of" and
