@@ -12,7 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/web/internal/suggest"
 )
 
-// ListServers responds with the endpoints, grouped by address and region.
+// ListServers responds with the servers behind the endpoints.
 func (s *server) ListServers(c *gin.Context, params api.ListServersParams) {
 	health := map[string]suggest.Health{}
 	s.cfg.Node.Health(func(h *policy.EndpointHealth) bool {

@@ -442,11 +442,14 @@ paths:
       operationId: listServers
       tags: [seeing]
       summary: List servers, with their health and services
-      description: A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+      description: |
+        A server is the endpoints that have the same region and the same lowest address or hostname. Send `merged=true` to get each server once.
+        Without it, a server has one item for each set of addresses that its endpoints have. Sorted by region, then by address.
       parameters:
         - {name: service, in: query, description: 'List only the servers of this service, with their endpoints and health in it.', schema: {type: string}, example: www.example.com}
         - {name: address, in: query, description: List only the servers with this IP address or hostname., schema: {type: string}, example: 192.0.2.10}
         - {name: brief, in: query, description: 'Leave each server''s `services` empty, which is much quicker if thousands of services share servers.', schema: {type: boolean}}
+        - {name: merged, in: query, description: 'List each server once, with all its addresses and one state, as the CLI and the UI show it. An endpoint that has only records is then listed too, with an empty `address`.', schema: {type: boolean}}
       responses:
         '200':
           description: The servers.
@@ -8716,9 +8719,11 @@ components:
       examples: [{"items": []}]
     ServerSummary:
       type: object
-      description: The endpoints that have the same addresses and region.
+      description: A server, or without `merged` those of its endpoints that have the same addresses.
       required: [address, region, state, endpoints, services]
       properties:
+        name: {type: string, description: 'What messages call the server, such as `192.0.2.1` or `db1 (192.0.2.1)`. It is POOL/NAME if the server has only records.'}
+        addresses: {type: array, description: 'Its addresses, lowest first, or its hostname.', items: {type: string}}
         address: {type: string, description: 'Its hostname, or its addresses joined by `+`.'}
         region: {type: string, description: 'Its region, which may be empty.'}
         state: {$ref: '#/components/schemas/EndpointState', description: 'The state of its endpoints together. It is `degraded` if only some of the undrained ones are down, and not `up` while a monitored one is `unknown`.'}
@@ -8728,7 +8733,7 @@ components:
         controls: {type: array, description: The IDs of the controls on its endpoints., items: {type: string}}
         owners: {type: array, description: Who manages its endpoints or their pools., items: {type: string}}
         jobs: {$ref: '#/components/schemas/ServerJobs'}
-      examples: [{"address": "192.0.2.10", "region": "us-east", "state": "up", "endpoints": ["endpoint/www-us-east/server-1"], "services": ["www.example.com"]}]
+      examples: [{"name": "192.0.2.10", "address": "192.0.2.10", "addresses": ["192.0.2.10"], "region": "us-east", "state": "up", "endpoints": ["endpoint/www-us-east/server-1"], "services": ["www.example.com"]}]
     ServiceSuggestion:
       type: object
       description: Everything that a new service needs.

@@ -79,7 +79,7 @@ var queryParameters = map[string][]string{
 	"POST /capacity":                {"lose", "at", "assume"},
 	"GET /answers":                  {"service", "type", "inside", "assume", "draft"},
 	"GET /health":                   {"state", "pool", "region", "monitor", "q", "after", "limit"},
-	"GET /servers":                  {"service", "address", "brief"},
+	"GET /servers":                  {"service", "address", "brief", "merged"},
 	"GET /certificates":             {"limit"},
 	"GET /status":                   {"byService"},
 	"GET /health/:endpoint/history": {"from", "to", "step"},

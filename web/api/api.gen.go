@@ -8884,12 +8884,15 @@ type ServerOutline struct {
 	Region string `json:"region"`
 }
 
-// ServerSummary The endpoints that have the same addresses and region.
+// ServerSummary A server, or without `merged` those of its endpoints that have the same addresses.
 //
-// Examples: {"address":"192.0.2.10","endpoints":["endpoint/www-us-east/server-1"],"region":"us-east","services":["www.example.com"],"state":"up"}
+// Examples: {"address":"192.0.2.10","addresses":["192.0.2.10"],"endpoints":["endpoint/www-us-east/server-1"],"name":"192.0.2.10","region":"us-east","services":["www.example.com"],"state":"up"}
 type ServerSummary struct {
 	// Address Its hostname, or its addresses joined by `+`.
 	Address string `json:"address"`
+
+	// Addresses Its addresses, lowest first, or its hostname.
+	Addresses []string `json:"addresses,omitempty,omitzero"`
 
 	// Controls The IDs of the controls on its endpoints.
 	Controls []string `json:"controls,omitempty,omitzero"`
@@ -8901,6 +8904,9 @@ type ServerSummary struct {
 	//
 	// Examples: {"names":["logs","close"],"state":"working"}
 	Jobs *ServerJobs `json:"jobs,omitempty"`
+
+	// Name What messages call the server, such as `192.0.2.1` or `db1 (192.0.2.1)`. It is POOL/NAME if the server has only records.
+	Name string `json:"name,omitempty,omitzero"`
 
 	// Owners Who manages its endpoints or their pools.
 	Owners []string `json:"owners,omitempty,omitzero"`
@@ -12826,6 +12832,9 @@ type ListServersParams struct {
 
 	// Brief Leave each server's `services` empty, which is much quicker if thousands of services share servers.
 	Brief bool `form:"brief,omitempty" json:"brief,omitempty,omitzero"`
+
+	// Merged List each server once, with all its addresses and one state, as the CLI and the UI show it. An endpoint that has only records is then listed too, with an empty `address`.
+	Merged bool `form:"merged,omitempty" json:"merged,omitempty,omitzero"`
 }
 
 // DeleteServiceParams defines parameters for DeleteService.
@@ -15481,7 +15490,8 @@ type ClientInterface interface {
 
 	// ListServers List servers, with their health and services
 	//
-	// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+	// A server is the endpoints that have the same region and the same lowest address or hostname. Send `merged=true` to get each server once.
+	// Without it, a server has one item for each set of addresses that its endpoints have. Sorted by region, then by address.
 	//
 	// Corresponds with GET /servers (the `ListServers` operationId).
 	ListServers(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*http.Response, error)
@@ -20210,7 +20220,8 @@ func (c *Client) BindSecret(ctx context.Context, name Name, params *BindSecretPa
 
 // ListServers List servers, with their health and services
 //
-// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+// A server is the endpoints that have the same region and the same lowest address or hostname. Send `merged=true` to get each server once.
+// Without it, a server has one item for each set of addresses that its endpoints have. Sorted by region, then by address.
 //
 // Corresponds with GET /servers (the `ListServers` operationId).
 func (c *Client) ListServers(ctx context.Context, params *ListServersParams, reqEditors ...RequestEditorFn) (*http.Response, error) {
@@ -31750,6 +31761,14 @@ func NewListServersRequest(server string, params *ListServersParams) (*http.Requ
 		}
 
 		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "brief", params.Brief, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+			return nil, err
+		} else {
+			for _, qp := range strings.Split(queryFrag, "&") {
+				rawQueryFragments = append(rawQueryFragments, qp)
+			}
+		}
+
+		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "merged", params.Merged, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
 			return nil, err
 		} else {
 			for _, qp := range strings.Split(queryFrag, "&") {

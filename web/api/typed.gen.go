@@ -3194,7 +3194,8 @@ type ClientWithResponsesInterface interface {
 
 	// ListServersWithResponse List servers, with their health and services
 	//
-	// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+	// A server is the endpoints that have the same region and the same lowest address or hostname. Send `merged=true` to get each server once.
+	// Without it, a server has one item for each set of addresses that its endpoints have. Sorted by region, then by address.
 	//
 	// Returns a wrapper object for the known response body format(s).
 	//
@@ -20301,7 +20302,8 @@ func (c *ClientWithResponses) BindSecretWithResponse(ctx context.Context, name N
 
 // ListServersWithResponse List servers, with their health and services
 //
-// A server is the endpoints that have the same addresses and region. Sorted by region, then by address.
+// A server is the endpoints that have the same region and the same lowest address or hostname. Send `merged=true` to get each server once.
+// Without it, a server has one item for each set of addresses that its endpoints have. Sorted by region, then by address.
 //
 // Returns a wrapper object for the known response body format(s).
 //

@@ -5338,6 +5338,14 @@ func (siw *ServerInterfaceWrapper) ListServers(c *gin.Context) {
 		return
 	}
 
+	// ------------- Optional query parameter "merged" -------------
+
+	err = runtime.BindQueryParameterWithOptions("form", true, false, "merged", c.Request.URL.Query(), &params.Merged, runtime.BindQueryParameterOptions{Type: "boolean", Format: ""})
+	if err != nil {
+		siw.ErrorHandler(c, fmt.Errorf("Invalid format for parameter merged: %w", err), http.StatusBadRequest)
+		return
+	}
+
 	for _, middleware := range siw.HandlerMiddlewares {
 		middleware(c)
 		if c.IsAborted() {

@@ -45,9 +45,7 @@ sidecar does, and whether it is silent or failing.`,
 		Args:    cobra.MaximumNArgs(1), ValidArgsFunction: cli.CompleteArgs(g, serverAddresses),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			filter.Address = cmp.Or(args...)
-			return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
-				return conn.ListServers(ctx, &filter)
-			}, printServers)
+			return listServers(cmd, g, filter)
 		},
 	}
 
@@ -56,8 +54,41 @@ sidecar does, and whether it is silent or failing.`,
 	return c
 }
 
-func printServers(w io.Writer, list api.ServerList) {
-	servers := mergeFamilies(list.Items)
+// listServers prints the servers that pass a filter. Programs get the list that is not merged, which they rely on.
+func listServers(cmd *cobra.Command, g *cli.GlobalFlags, filter api.ListServersParams) error {
+	if g.Output == "json" || g.Output == "yaml" {
+		return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
+			return conn.ListServers(ctx, &filter)
+		}, func(io.Writer, api.ServerList) {})
+	}
+
+	conn, err := g.Connect()
+	if err != nil {
+		return err
+	}
+
+	servers, err := mergedServers(cmd.Context(), conn, filter)
+	if err != nil {
+		return err
+	}
+
+	printServers(cmd.OutOrStdout(), servers)
+	return nil
+}
+
+// mergedServers returns each server that passes a filter and has an address or a hostname.
+func mergedServers(ctx context.Context, conn *cli.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {
+	merged := filter
+	merged.Merged = true
+
+	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &merged)))
+	if refusal, ok := errors.AsType[*cli.APIError](err); ok && refusal.Status == http.StatusBadRequest {
+		return legacyServers(ctx, conn, filter)
+	}
+	return slices.DeleteFunc(list.Items, func(s api.ServerSummary) bool { return s.Address == "" }), err
+}
+
+func printServers(w io.Writer, servers []api.ServerSummary) {
 	hasJobs := slices.ContainsFunc(servers, func(s api.ServerSummary) bool { return s.Jobs != nil })
 
 	heading := []string{"SERVER", "REGION", "HEALTH", "SERVICES", "WHY"}

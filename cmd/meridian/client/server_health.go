@@ -64,7 +64,12 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 		return err
 	}
 
-	printServers(out, servers)
+	merged, err := mergedServers(ctx, conn, api.ListServersParams{Address: address})
+	if err != nil {
+		return err
+	}
+
+	printServers(out, merged)
 	for _, listed := range all[:min(len(all), maxHealthPools)] {
 		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(ctx, policy.EndpointPath(listed.Endpoint))))
 		if err != nil {

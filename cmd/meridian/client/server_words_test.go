@@ -1,6 +1,7 @@
 package client
 
 import (
+	"encoding/json"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
@@ -119,6 +120,46 @@ func TestDualStackServerIsListedOnce(t *testing.T) {
 	out := s.reads("server list 192.0.2.71", "192.0.2.71+2001:db8::71  us-east  up", "drained in pool two-us-east")
 	if rows := strings.Count(out, "\n") - 1; rows != 1 {
 		t.Errorf("got %d rows, want 1:\n%s", rows, out)
+	}
+}
+
+// The node applies one rule to all of a server's endpoints, whichever of its addresses they have.
+func TestNodeDecidesStateOfDualStackServer(t *testing.T) {
+	t.Parallel()
+	s := newSmallTeam(t)
+	s.reads("server add us-east=192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
+	s.node.SetVerdict("one-us-east/server-1@one", policy.Unknown)
+	s.fail("two-us-east/server-1@two")
+
+	for _, line := range []string{"server list", "server list 2001:db8::71", "get health 192.0.2.71"} {
+		out, _ := runLine(t, s.addr, line, "")
+		if want := regexp.MustCompile(`192.0.2.71\+2001:db8::71 +us-east +degraded`); !want.MatchString(out) {
+			t.Errorf("%s: want %s in\n%s", line, want, out)
+		}
+	}
+
+	var list api.ServerList
+	out, _ := runLine(t, s.addr, "server list 192.0.2.71 -o json", "")
+	if err := json.Unmarshal([]byte(out), &list); err != nil || len(list.Items) != 2 {
+		t.Errorf("got %s (%v), want one item for each set of addresses", out, err)
+	}
+}
+
+func TestServersOfOlderNodeAreMerged(t *testing.T) {
+	t.Parallel()
+	s := newSmallTeam(t)
+	s.reads("server add us-east=192.0.2.71+2001:db8::71 --service one.example.com --no-probe", "Applied")
+
+	handler := web.New(web.Config{Node: s.node, Log: slog.New(slog.DiscardHandler)})
+	older := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		r.URL.RawQuery = strings.ReplaceAll(r.URL.RawQuery, "merged", "unknown")
+		handler.ServeHTTP(w, r)
+	}))
+	defer older.Close()
+
+	out, code := runLine(t, older.URL, "server list 192.0.2.71", "")
+	if rows := strings.Count(out, "\n") - 1; code != 0 || rows != 1 || !strings.Contains(out, "192.0.2.71+2001:db8::71") {
+		t.Errorf("got exit code %d and %d rows, want 0 and one with both addresses:\n%s", code, rows, out)
 	}
 }
 

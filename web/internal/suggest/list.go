@@ -2,6 +2,7 @@ package suggest
 
 import (
 	"cmp"
+	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -11,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/assess"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
+	"github.com/meridian-gtm/meridian/policy/wording"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -21,84 +23,147 @@ type Health struct {
 	Unmonitored bool
 }
 
-// Servers groups the endpoints that pass a filter by address and region. health holds them by ID.
+// Servers lists the servers whose endpoints pass a filter. health holds the endpoints by ID.
 func Servers(s *policy.State, filter api.ListServersParams, health map[string]Health) ([]api.ServerSummary, error) {
 	users := s.ServicesByPool()
-	selects, err := parseFilter(s, filter, users)
+	rows, err := serverRows(s, filter, users)
 	if err != nil {
 		return nil, err
 	}
 
-	if filter.Brief {
-		users = nil
+	poolsAt := map[string][]string{} // by address or hostname
+	if !filter.Brief {
+		poolsAt = poolsByAddress(s)
 	}
 
-	type key struct {
-		region, address string
-		first           netip.Addr
-	}
-
-	groups, poolsAt := map[key]*api.ServerSummary{}, map[string][]string{}
-	for name, o := range s.Pools.Refs {
-		for _, e := range o.Spec.Endpoints {
-			for _, host := range snapshot.EndpointAddresses(&e) {
-				poolsAt[host] = append(poolsAt[host], name)
-			}
-
-			setAddresses(&e, slices.SortedFunc(slices.Values(e.Addrs()), netip.Addr.Compare))
-			k := key{e.RegionOr(&o.Spec), addressOf(&e), cmp.Or(e.Addrs()...)}
-			if k.address == "" || !selects(name, &e) {
-				continue
-			}
-
-			if groups[k] == nil {
-				groups[k] = &api.ServerSummary{Region: k.region, Address: k.address}
-			}
-
-			server := groups[k]
-			server.Endpoints = append(server.Endpoints, policy.EndpointID(name, e.Name))
-			if owner := cmp.Or(e.Owner, o.Spec.Owner); owner != nil {
-				server.Owners = append(server.Owners, *owner)
-			}
+	list := make([]api.ServerSummary, len(rows))
+	for i, row := range rows {
+		item := api.ServerSummary{
+			Name: row.server.Name, Region: row.server.Region, Addresses: row.hosts(), Endpoints: row.endpoints,
+			Owners: distinct(row.owners),
 		}
-	}
+		item.Address = strings.Join(item.Addresses, "+")
 
-	order := func(a, b key) int {
-		return cmp.Or(cmp.Compare(a.region, b.region), a.first.Compare(b.first), cmp.Compare(a.address, b.address))
-	}
-
-	list := []api.ServerSummary{}
-	for _, k := range slices.SortedFunc(maps.Keys(groups), order) {
-		server := groups[k]
-		for host := range strings.SplitSeq(k.address, "+") {
-			for _, pool := range poolsAt[host] {
-				server.Services = append(server.Services, users[pool]...)
-			}
+		var pools []string
+		for _, host := range item.Addresses {
+			pools = append(pools, poolsAt[host]...)
+		}
+		if item.Address == "" && !filter.Brief {
+			pools = []string{policy.PoolOf(row.endpoints[0])}
 		}
 
-		server.Services, server.Owners = distinct(server.Services), distinct(server.Owners)
-		addHealth(server, health)
-		list = append(list, *server)
+		for _, pool := range distinct(pools) {
+			item.Services = append(item.Services, users[pool]...)
+		}
+		item.Services = distinct(item.Services)
+
+		addHealth(&item, health)
+		list[i] = item
 	}
 	return list, nil
 }
 
-// parseFilter returns a function that reports whether an endpoint of a pool passes a filter.
-func parseFilter(s *policy.State, filter api.ListServersParams, users map[string][]string) (func(string, *policy.Endpoint) bool, error) {
-	server, err := parseServer(filter.Address)
+// A serverRow is a server in a list, or the part of one whose endpoints have the same addresses.
+type serverRow struct {
+	server    *wording.Server
+	addrs     []netip.Addr // sorted and distinct; empty if it has a hostname or only records
+	endpoints []string
+	owners    []string
+	wanted    bool // one of its endpoints has the address that was asked for
+}
+
+// hosts returns the row's addresses or its hostname.
+func (r *serverRow) hosts() (list []string) {
+	for _, a := range r.addrs {
+		list = append(list, a.String())
+	}
+	if list == nil && r.server.Address != "" {
+		return []string{r.server.Address}
+	}
+	return list
+}
+
+// add adds an endpoint of a pool to the row.
+func (r *serverRow) add(pool *policy.Pool, e *policy.Endpoint) {
+	r.endpoints = append(r.endpoints, policy.EndpointID(pool.Name, e.Name))
+	r.addrs = append(r.addrs, e.Addrs()...)
+	slices.SortFunc(r.addrs, netip.Addr.Compare)
+	r.addrs = slices.Compact(r.addrs)
+
+	if owner := cmp.Or(e.Owner, pool.Owner); owner != nil {
+		r.owners = append(r.owners, *owner)
+	}
+}
+
+// compareRows orders rows by region, and then by address. Hostnames come before addresses.
+func compareRows(a, b *serverRow) int {
+	return cmp.Or(
+		cmp.Compare(a.server.Region, b.server.Region),
+		slices.CompareFunc(a.addrs, b.addrs, netip.Addr.Compare),
+		cmp.Compare(a.server.Address, b.server.Address),
+		cmp.Compare(a.server.Name, b.server.Name),
+	)
+}
+
+// serverRows returns the sorted rows that pass a filter. users holds the services of each pool.
+func serverRows(s *policy.State, filter api.ListServersParams, users map[string][]string) ([]*serverRow, error) {
+	asked, err := parseServer(filter.Address)
 	if err != nil && filter.Address != "" {
 		return nil, apierr.Errorf(apierr.Invalid, "%v", err)
 	}
 
-	id, err := findService(s, filter.Service)
+	service, err := findService(s, filter.Service)
 	if err != nil && filter.Service != "" {
 		return nil, err
 	}
 
-	return func(pool string, e *policy.Endpoint) bool {
-		_, used := slices.BinarySearch(users[pool], id)
-		return (filter.Service == "" || used) && (filter.Address == "" || overlap(e, &server))
-	}, nil
+	type key struct {
+		server    *wording.Server
+		addresses string // "" in a merged list
+	}
+
+	servers := wording.ServersOf(s)
+	rows := map[key]*serverRow{}
+	for name, o := range s.Pools.Refs {
+		if _, used := slices.BinarySearch(users[name], service); !used && filter.Service != "" {
+			continue
+		}
+
+		for i := range o.Spec.Endpoints {
+			e := &o.Spec.Endpoints[i]
+			k := key{server: servers.Of(policy.EndpointID(name, e.Name))}
+			wanted := filter.Address == "" || overlap(e, &asked)
+			if !filter.Merged {
+				if !wanted || k.server.Address == "" {
+					continue
+				}
+				k.addresses = fmt.Sprint(slices.SortedFunc(slices.Values(e.Addrs()), netip.Addr.Compare))
+			}
+
+			if rows[k] == nil {
+				rows[k] = &serverRow{server: k.server}
+			}
+
+			rows[k].add(&o.Spec, e)
+			rows[k].wanted = rows[k].wanted || wanted
+		}
+	}
+
+	maps.DeleteFunc(rows, func(_ key, r *serverRow) bool { return !r.wanted })
+	return slices.SortedFunc(maps.Values(rows), compareRows), nil
+}
+
+// poolsByAddress returns the pools that have each address or hostname.
+func poolsByAddress(s *policy.State) map[string][]string {
+	pools := map[string][]string{}
+	for name, o := range s.Pools.Refs {
+		for i := range o.Spec.Endpoints {
+			for _, host := range snapshot.EndpointAddresses(&o.Spec.Endpoints[i]) {
+				pools[host] = append(pools[host], name)
+			}
+		}
+	}
+	return pools
 }
 
 // addHealth sets a server's state from those of its endpoints, by the rule for a region. Unlike a region, a server

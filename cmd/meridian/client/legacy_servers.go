@@ -2,6 +2,7 @@ package client
 
 import (
 	"cmp"
+	"context"
 	"slices"
 	"strings"
 
@@ -10,8 +11,14 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
-// mergeFamilies returns one entry for each machine. The API has several, one after another, if only some pools list its
-// further addresses.
+// legacyServers is like mergedServers for a node of release 0.7.0 or earlier, which cannot merge them.
+func legacyServers(ctx context.Context, conn *cli.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {
+	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &filter)))
+	return mergeFamilies(list.Items), err
+}
+
+// mergeFamilies returns one entry for each server. Such a node lists several, one after another, if only some pools
+// have the server's further addresses.
 func mergeFamilies(list []api.ServerSummary) (merged []api.ServerSummary) {
 	place := func(s api.ServerSummary) [2]string {
 		lowest, _, _ := strings.Cut(s.Address, "+")
