@@ -1,6 +1,6 @@
 // Package window follows what happens after an endpoint has left a node's answers: how long resolvers may still cache
-// it, and which traffic still reaches it. It only observes, and never affects answers. Start with [Tracker], then
-// [Service] and [Residual].
+// it, and which traffic still reaches it. It only observes, and never affects answers. DESIGN.md has a map of
+// the package.
 //
 // Each node records when it stopped serving an address, and for how long its answers with that address may still be
 // cached, under any service or former endpoint name. Nodes report these times as ages, so their clocks need not agree.
