@@ -2,18 +2,12 @@ import IconSearch from '@tabler/icons-react/dist/esm/icons/IconSearch.mjs'
 import { type KeyboardEvent, useLayoutEffect, useRef, useState } from 'react'
 
 import { later } from '../shared/later'
+import type { Typed } from './PaletteResults'
 
 const Results = later(
   () => import('./PaletteResults'),
   () => <p>Loading…</p>,
 )
-
-/** What the user has done in the search field. `moves` counts arrow keys, down as +1. */
-export interface Typed {
-  text: string
-  moves: number
-  entered: boolean
-}
 
 /** Ctrl-K. The field is part of the first load and takes keys at once, Enter included. Only the results load later. */
 export function Palette({ close }: { close: () => void }) {

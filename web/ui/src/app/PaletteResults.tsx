@@ -3,8 +3,14 @@ import { useEffect, useEffectEvent } from 'react'
 
 import { manualSearch } from '../shared/manual'
 import { ManualLink } from '../shared/ManualLink'
-import type { Typed } from './Palette'
 import { useMatches } from './search'
+
+/** What the user has done in the search field. `moves` counts arrow keys, down as +1. */
+export interface Typed {
+  text: string
+  moves: number
+  entered: boolean
+}
 
 interface Props extends Typed {
   close: () => void

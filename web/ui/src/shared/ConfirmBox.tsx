@@ -1,13 +1,25 @@
 import { Button, Group, Modal, Stack, Text, TextInput } from '@mantine/core'
-import { useEffect, useState } from 'react'
+import { type ReactNode, useEffect, useState } from 'react'
 
-import type { ConfirmProps } from './ConfirmAction'
-import { CopyAs } from './CopyAs'
+import { type Copyable, CopyAs } from './CopyAs'
 import { ErrorBox } from './ErrorBox'
 import { ReasonInput } from './ReasonInput'
 import { useRun } from './useRun'
 
-interface Props extends Omit<ConfirmProps, 'onOpen' | 'button' | 'needs'> {
+export interface Confirmation {
+  label: string // of the button that opens it
+  title: string // a question that names the thing: "Drain region/us-east?"
+  submit?: string // of the button that confirms it, if that is not `label`
+  incomplete?: boolean // the box cannot be confirmed yet, and its children say why
+  children?: ReactNode // what it moves: clients, services, shares
+  reason?: 'required' | 'optional' | 'none'
+  type?: string // a word to type, for what cannot be undone
+  does?: (reason: string) => Copyable // the same as curl and as a command
+  run: (reason: string) => Promise<unknown>
+  danger?: boolean
+}
+
+interface Props extends Confirmation {
   opened: boolean
   close: () => void
   forbidden?: string

@@ -2,7 +2,8 @@ import { Button } from '@mantine/core'
 import { useClipboard } from '@mantine/hooks'
 import IconCopy from '@tabler/icons-react/dist/esm/icons/IconCopy.mjs'
 
-import { type Item, MenuButton } from './MenuButton'
+import { MenuButton } from './MenuButton'
+import type { Item } from './MenuOpened'
 
 export interface Copyable {
   curl?: { method?: string; path: string; body?: unknown; reason?: string } // path below /api/v1

@@ -1,14 +1,9 @@
-import { type MouseEvent, type ReactElement, type ReactNode, cloneElement, useState } from 'react'
+import { type MouseEvent, type ReactElement, cloneElement, useState } from 'react'
 
 import { later } from './later'
+import type { Item } from './MenuOpened'
 
 export const Opened = later(() => import('./MenuOpened'), ({ children }) => children)
-
-export type Item =
-  | { label: ReactNode; do: () => void; left?: ReactNode; on?: boolean; stay?: boolean } // on: it is chosen; stay: the menu stays open
-  | { label: ReactNode; href: string }
-  | { heading: ReactNode }
-  | 'line'
 
 type Target = ReactElement<{ onClick?: (e: MouseEvent) => void; 'aria-haspopup'?: 'menu' }>
 

@@ -1,7 +1,11 @@
 import { Menu } from '@mantine/core'
-import type { ReactElement } from 'react'
+import type { ReactElement, ReactNode } from 'react'
 
-import type { Item } from './MenuButton'
+export type Item =
+  | { label: ReactNode; do: () => void; left?: ReactNode; on?: boolean; stay?: boolean } // on: it is chosen; stay: the menu stays open
+  | { label: ReactNode; href: string }
+  | { heading: ReactNode }
+  | 'line'
 
 /** The menu of a MenuButton, open at first. */
 export default function MenuOpened({ items, children, width }: { items: Item[]; children: ReactElement; width?: number }) {

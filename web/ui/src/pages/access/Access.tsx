@@ -6,7 +6,7 @@ import { useSession } from '../../api/guard'
 import { Actor } from '../../shared/Actor'
 import { Page } from '../../shared/Page'
 import { Time } from '../../shared/Time'
-import type { Tab } from './route'
+import type { Tab } from './search'
 
 const route = getRouteApi('/app/access')
 

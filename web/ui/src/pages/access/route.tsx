@@ -1,11 +1,9 @@
 import { createRoute, lazyRouteComponent, redirect } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
+import { type Tab, tabs } from './search'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
-
-export const tabs = ['users', 'tokens', 'roles', 'sign-on', 'geo'] as const
-export type Tab = (typeof tabs)[number]
 
 const index = createRoute({
   getParentRoute: () => appRoute,

@@ -16,7 +16,7 @@ import { percent } from '../../shared/Share'
 import { weightedBy } from '../../shared/sources'
 import { Time } from '../../shared/Time'
 import { Moves, distanceText } from './Moves'
-import type { CapacitySearch } from './route'
+import type { CapacitySearch } from './search'
 
 const route = getRouteApi('/app/capacity')
 

@@ -18,7 +18,7 @@ import { Time } from '../../shared/Time'
 import { Practice } from '../drills/Result'
 import css from './Changes.module.css'
 import { Diff } from './Diff'
-import type { AuditSearch } from './route'
+import type { AuditSearch } from './search'
 import { Tabs } from './Tabs'
 
 const route = getRouteApi('/app/changes/audit')

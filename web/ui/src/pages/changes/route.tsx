@@ -1,6 +1,7 @@
 import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
+import type { AuditSearch } from './search'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : typeof v === 'number' ? String(v) : undefined)
 
@@ -33,8 +34,6 @@ const revision = createRoute({
   validateSearch: (s: Record<string, unknown>): { from?: string } => ({ from: text(s.from) }),
   component: lazyRouteComponent(() => import('./Revision')),
 })
-
-export interface AuditSearch { actor?: string; object?: string; kind?: string; request?: string; since?: string; until?: string; refused?: string; before?: string }
 
 const audit = createRoute({
   getParentRoute: () => appRoute,

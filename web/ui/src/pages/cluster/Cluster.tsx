@@ -23,12 +23,9 @@ import { edgeProblem } from './edges'
 import { NodeAudit } from './NodeAudit'
 import { NodeDetail } from './NodeDetail'
 import { Certificates, Until } from './Certificates'
-import { type Cluster, type Member, clockText, clusterState, lag, memberState, quorum, roleOf, toleranceText, urgency } from './members'
+import { type Cluster, type Member, clockText, clusterState, lag, memberState, quorum, rate, roleOf, toleranceText, urgency } from './members'
 
 const route = getRouteApi('/app/cluster')
-
-/** Queries a second for people. */
-export const rate = (n: number) => (n >= 10_000 ? `${Math.round(n / 1000)} k/s` : n >= 10 ? `${Math.round(n)}/s` : `${n.toFixed(n > 0 ? 1 : 0)}/s`)
 
 export default function ClusterPage() {
   const { q, node } = route.useSearch()

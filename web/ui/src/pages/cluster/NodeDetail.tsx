@@ -11,10 +11,9 @@ import { Panel } from '../../shared/Panel'
 import { StatusBadge } from '../../shared/Status'
 import { parseDuration, span } from '../../shared/Time'
 import { Until } from './Certificates'
-import { rate } from './Cluster'
 import { edgeProblem } from './edges'
 import { StepDown } from './StepDown'
-import { type Cluster, type Member, clockText, lag, memberState, quorum, roleOf } from './members'
+import { type Cluster, type Member, clockText, lag, memberState, quorum, roleOf, rate } from './members'
 
 const route = getRouteApi('/app/cluster')
 

@@ -68,3 +68,6 @@ export function clusterState(c: Cluster): { state: State; word: string } {
   if (edges > 0) return { state: 'degraded', word: edges === 1 ? '1 edge needs attention' : `${edges} edges need attention` }
   return { state: 'up', word: 'up' }
 }
+
+/** Queries a second for people. */
+export const rate = (n: number) => (n >= 10_000 ? `${Math.round(n / 1000)} k/s` : n >= 10 ? `${Math.round(n)}/s` : `${n.toFixed(n > 0 ? 1 : 0)}/s`)

@@ -9,7 +9,7 @@ import { Related } from '../edit/forms/Related'
 import { type Json, valueAt } from '../edit/model/json'
 import { kindOfList } from '../edit/model/objects'
 import { Preview } from './Preview'
-import type { Scope } from './route'
+import type { Scope } from './search'
 import { type Plan, assumptions } from './words'
 
 const route = getRouteApi('/app/drills/new')

@@ -1,6 +1,7 @@
 import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
+import type { Scope } from './search'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
 const list = (v: unknown) => {
@@ -14,9 +15,6 @@ const index = createRoute({
   validateSearch: (s: Record<string, unknown>): { q?: string; plan?: string } => ({ q: text(s.q), plan: text(s.plan) }),
   component: lazyRouteComponent(() => import('./Drills')),
 })
-
-/** What a plan that is being made is about: in the URL, so that it can be sent to who is to look at it. */
-export interface Scope { what?: string; targets?: string[]; node?: string; service?: string; from?: string }
 
 const fresh = createRoute({
   getParentRoute: () => appRoute,

@@ -11,7 +11,7 @@ import { offer } from '../../shared/offer'
 import { Panel } from '../../shared/Panel'
 import { hostIn } from '../../shared/pasted'
 import { type Verb, assumptionText, targets, verbText, verbs, writeAssumption } from './assume'
-import type { Question } from './route'
+import type { Question } from './search'
 
 const types = ['A', 'AAAA', 'CNAME', 'HTTPS', 'SVCB', 'MX', 'TXT', 'NS', 'SOA', 'CAA', 'SRV']
 

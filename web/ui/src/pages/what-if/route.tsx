@@ -1,22 +1,12 @@
 import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
+import type { Question } from './search'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : undefined)
 const texts = (v: unknown) => {
   const list = (Array.isArray(v) ? v : [v]).filter((t): t is string => typeof t === 'string' && t !== '').slice(0, 32)
   return list.length > 0 ? list : undefined
-}
-
-export type Show = 'then' | 'now' | 'moved'
-
-export interface Question {
-  name?: string
-  type?: string
-  client?: string
-  assume?: string[]
-  draft?: string
-  show?: Show // what the map is coloured by
 }
 
 const index = createRoute({

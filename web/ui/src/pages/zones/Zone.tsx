@@ -23,7 +23,7 @@ import { Secondaries, Source } from './Transfers'
 import { Warnings, type Written } from './Warnings'
 import { saveZone, zoneText } from './files'
 import { type RRset, absolute, page, pageSize, relative, types, serialOf, withSerial } from './records'
-import type { Browse } from './route'
+import type { Browse } from './search'
 
 const route = getRouteApi('/app/zones/$zone')
 

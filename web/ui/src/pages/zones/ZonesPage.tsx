@@ -4,7 +4,7 @@ import type { ReactNode } from 'react'
 import { Page } from '../../shared/Page'
 import css from '../changes/Changes.module.css'
 import { Saved } from '../edit/Saved'
-import type { Tab } from './route'
+import type { Tab } from './search'
 
 const tabs: { tab?: Tab; label: string; title: string }[] = [
   { label: 'Zones', title: 'Zones' },

@@ -1,13 +1,9 @@
 import { createRoute, lazyRouteComponent } from '@tanstack/react-router'
 
 import { appRoute } from '../../app/routes'
+import { type Browse, type Tab, tabs } from './search'
 
 const text = (v: unknown) => (typeof v === 'string' && v ? v : typeof v === 'number' ? String(v) : undefined)
-
-export interface Browse { name?: string; type?: string; after?: string }
-
-const tabs = ['secondary', 'transfers', 'keys'] as const
-export type Tab = (typeof tabs)[number]
 
 const index = createRoute({
   getParentRoute: () => appRoute, path: '/zones', validateSearch: (s: Record<string, unknown>): { q?: string; tab?: Tab } => ({ q: text(s.q), tab: tabs.find((t) => t === s.tab) }),

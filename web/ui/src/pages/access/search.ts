@@ -1,0 +1,2 @@
+export const tabs = ['users', 'tokens', 'roles', 'sign-on', 'geo'] as const
+export type Tab = (typeof tabs)[number]
