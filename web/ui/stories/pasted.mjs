@@ -21,8 +21,8 @@ export default {
     await s.step('a hostname may have capitals, umlauts and a final dot, but no space', async () => {
       await s.go(page, '/new/service')
       await f.button('Full form').click()
-      await f.pick('Pool', 'web-us', f.group('branch 1'))
-      await f.pick('Pool', 'web-eu', f.group('branch 2'))
+      await f.pick('Pool', 'web-us', f.group('child 1'))
+      await f.pick('Pool', 'web-eu', f.group('child 2'))
       await f.fill({ Hostname: 'my shop.example.com' })
       await f.error('Hostname', /no spaces/)
       await f.fill({ Hostname: ' Bücher.Example.com. ', TTL: '1,5 Min' })

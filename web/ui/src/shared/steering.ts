@@ -7,7 +7,7 @@ export const kinds = ['failover', 'weighted', 'nearest', 'latency', 'geo'] as co
 
 /** What each kind does, in a few words. */
 export const kindWord: Record<string, string> = {
-  failover: 'first available branch', weighted: 'split by weight', nearest: 'closest to the client', latency: 'lowest latency',
+  failover: 'first available', weighted: 'split by weight', nearest: 'closest to the client', latency: 'lowest latency',
   geo: 'by client location', pool: 'servers by weight', template: 'a template',
 }
 

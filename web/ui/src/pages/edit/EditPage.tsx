@@ -79,7 +79,7 @@ const forms: Form[] = [
   },
   {
     list: 'templates',
-    lead: 'A template is a reusable set of rules for choosing which pool a client is sent to. Changing a template changes every service that uses it.',
+    lead: 'A template is a steering tree that several services can share. Changing a template changes every service that uses it.',
     start: () => ({ templates: [{ name: '', steer: { failover: [{ pool: '' }, { pool: '' }] } }] }),
     fields: <TemplateForm />,
   },

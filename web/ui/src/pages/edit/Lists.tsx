@@ -270,10 +270,10 @@ export function Templates() {
     <List
       kind="template"
       title="Templates"
-      lead="Reusable rules for choosing which pool a client is sent to"
+      lead="Steering trees that several services can share"
       query={query}
       columns={columns}
-      empty="If several services choose their pools by the same rules, put those rules in a template. You can then change the rules for all of these services in one place."
+      empty="If several services choose their pools in the same way, put that steering in a template. You can then change it for all of them in one place."
     />
   )
 }

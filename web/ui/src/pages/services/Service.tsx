@@ -131,7 +131,7 @@ function Facts({ service, ttl }: { service: Schemas['Service']; ttl?: number }) 
     ['Each answer has', `${service.answers ?? 1} server${(service.answers ?? 1) === 1 ? '' : 's'}`],
     ['Sticky', service.sticky ? (typeof service.sticky === 'string' ? 'by client network' : `/${service.sticky.ipv4 ?? 24}, /${service.sticky.ipv6 ?? 56}`) : 'no'],
     ['IPv4 and IPv6', service.families === 'independent' ? 'steered independently' : 'steered together'],
-    ['Last resort', typeof last === 'object' ? 'a separate branch' : { all: 'all servers', responsive: 'slow servers before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
+    ['Last resort', typeof last === 'object' ? 'a separate pool or branch' : { all: 'all servers', responsive: 'slow servers before dead ones', lastGood: 'last good answer', nodata: 'no records' }[last ?? 'all']],
   ]
   if (ownerOf(service)) facts.push(['Managed by', ownerOf(service)])
   return <dl className="facts">{facts.map(([k, v]) => <div key={k}><dt>{k}</dt><dd>{v}</dd></div>)}</dl>

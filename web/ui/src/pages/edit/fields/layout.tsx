@@ -92,7 +92,7 @@ export function More({
       <button type="button" className="edit-more" aria-expanded={open} onClick={toggle}>
         <IconChevron size={14} />
         {label}
-        {!open && inUse.length > 0 && <small>In use: {inUse.join(', ')}</small>}
+        {!open && inUse.length > 0 && <small>Set: {inUse.join(', ')}</small>}
       </button>
       {open && (
         <>

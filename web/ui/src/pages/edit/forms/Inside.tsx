@@ -49,7 +49,7 @@ export function InsideSection({ at }: { at: string }) {
           <LastResort at={inside} name="the inside" />
           <Checkbox
             label="Give no addresses to other networks"
-            description="If you select this, only clients in your own networks get addresses. This service’s routing rules for other clients are removed. Other clients get an empty answer (NODATA), which still reveals that the hostname exists."
+            description="If you select this, only clients in your own networks get addresses. This service’s steering for other clients is removed. Other clients get an empty answer (NODATA), which still reveals that the hostname exists."
             checked={isInsideOnly(doc, at)}
             onChange={({ currentTarget: { checked } }) => edit((d) => answerOutside(d, !checked))}
           />

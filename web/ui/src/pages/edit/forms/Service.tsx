@@ -102,7 +102,7 @@ export function ServiceForm() {
       </Section>
       <Section
         title="Steering"
-        about="Choose how clients are sent to pools. A rule, such as Failover, chooses between several branches. Each branch is either a pool or another rule, depending on the type that you give it."
+        about="Choose how clients are sent to pools. A branch, such as Failover or Nearest, chooses between the pools or further branches below it."
       >
         {isInsideOnly(doc, at) ? (
           <p className="edit-note">Queries from outside your networks get no records.</p>

@@ -14,7 +14,7 @@ import { type BranchKind, branchKind, branchKinds, isLeaf, withKind } from '../m
 import { place } from './Region'
 
 export const lastResort: VariantSpec = {
-  label: 'If nothing is available',
+  label: 'Last resort',
   keys: ['lastResort'],
   variants: [
     {
@@ -34,7 +34,7 @@ export const lastResort: VariantSpec = {
       start: () => ({ lastResort: value }),
     })),
     {
-      label: 'Use a last-resort branch',
+      label: 'Use a separate pool or branch',
       is: (o) => isObject(o.lastResort),
       start: () => ({ lastResort: { pool: '' } }),
     },
@@ -63,11 +63,11 @@ const distance: Spec[] = [
     label: 'Bias',
     type: 'number',
     hint: '0',
-    help: 'Enter -99 to 99. A higher value makes Meridian treat this branch as closer to clients, so the branch gets more of them.',
+    help: 'Enter -99 to 99. A higher value makes Meridian treat this pool or branch as closer to clients, so it gets more of them.',
   },
   {
     ...weight,
-    help: 'If several branches have the same location, their weights decide how clients are split between them',
+    help: 'If several pools or branches have the same location, their weights decide how clients are split between them',
   },
   { ...place, hint: 'Same as its region' },
 ]
@@ -99,7 +99,7 @@ const ownOptions: Spec[] = [
   },
   {
     key: 'minAvailable',
-    label: 'Minimum available branches',
+    label: 'Minimum available pools or branches',
     type: 'number',
     hint: '1',
     when: (o) => !isLeaf(branchKind(o)),
@@ -107,7 +107,7 @@ const ownOptions: Spec[] = [
   lastResort,
   {
     key: 'fence',
-    label: 'Keep clients on the branch for their location, even if that branch is down',
+    label: 'Keep clients on the pool or branch for their location, even if it is down',
     type: 'flag',
     when: (o) => branchKind(o) === 'geo',
   },
@@ -117,7 +117,7 @@ const kindOptions = Object.entries(branchKinds).map(([value, { label }]) => ({ v
 
 interface BranchProps {
   at: string
-  name: string // for screen readers: "branch 2.1"
+  name: string // for screen readers: "child 2.1"
   caption?: string
   parent?: BranchKind
   share?: string
@@ -177,7 +177,7 @@ export function Branch({ at, name, caption, parent, share, tools }: BranchProps)
             <Grid at={body} specs={ownOptions} />
           </div>
         )}
-        {!more.open && more.inUse.length > 0 && <p className="edit-note">Options set: {more.inUse.join(', ')}</p>}
+        {!more.open && more.inUse.length > 0 && <p className="edit-note">Set: {more.inUse.join(', ')}</p>}
         <Errors at={at} />
       </div>
       {!isLeaf(kind) && <Children at={body} kind={kind} name={name} />}
@@ -209,7 +209,7 @@ function Children({ at, kind, name }: { at: string; kind: BranchKind; name: stri
   return (
     <div className="edit-children">
       {weights.map((w, i) => {
-        const child = name === 'steering' ? `branch ${i + 1}` : `${name}.${i + 1}`
+        const child = name === 'steering' ? `child ${i + 1}` : `${name}.${i + 1}`
         const caption = kind === 'failover' ? (i ? `Fallback ${i}` : 'First choice') : undefined
         const tools = (
           <>
@@ -238,8 +238,8 @@ function Children({ at, kind, name }: { at: string; kind: BranchKind; name: stri
         />
       )}
       <Group gap="xs">
-        <Add aria-label={`Add branch to ${name}`} onClick={() => edit((d) => withItem(d, list, { pool: '' }))}>
-          Add branch
+        <Add aria-label={`Add pool or branch to ${name}`} onClick={() => edit((d) => withItem(d, list, { pool: '' }))}>
+          Add pool or branch
         </Add>
         {kind === 'geo' && !hasDefault && (
           <Add onClick={() => edit((d) => withValue(d, fallback, { pool: '' }))}>Add a default</Add>

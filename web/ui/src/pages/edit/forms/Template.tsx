@@ -13,7 +13,7 @@ export function TemplateForm() {
       </Section>
       <Section
         title="Steering"
-        about="To use these rules in a service, edit that service. Under Steering, choose Template as the type, and then choose this template."
+        about="To use this steering in a service, edit that service. Under Steering, choose Template as the type, and then choose this template."
       >
         <Branch at={`${at}/steer`} name="steering" />
       </Section>

@@ -4,22 +4,22 @@ export const branchKinds = {
   pool: { label: 'Pool', about: '' },
   failover: {
     label: 'Failover',
-    about: 'Clients go to the first branch (pool or rule) in the list below that has available servers.',
+    about: 'Clients go to the first pool or branch in the list below that has available servers.',
   },
   weighted: {
     label: 'Weighted',
-    about: 'Clients are split between the available branches (pools or rules) in proportion to their weights.',
+    about: 'Clients are split between the available pools or branches in proportion to their weights.',
   },
-  nearest: { label: 'Nearest', about: 'Clients go to the nearest branch (pool or rule) that has available servers.' },
+  nearest: { label: 'Nearest', about: 'Clients go to the nearest pool or branch that has available servers.' },
   latency: {
     label: 'Lowest latency',
     about:
-      'Clients go to the branch (pool or rule) with the lowest measured latency. If there are no measurements, they go to the nearest branch.',
+      'Clients go to the pool or branch with the lowest measured latency. If there are no measurements, they go to the nearest one.',
   },
   geo: {
     label: 'By location',
     about:
-      'Clients go to the branch (pool or rule) that best matches their location. For example, a branch for their country is preferred to a branch for their continent.',
+      'Clients go to the pool or branch that best matches their location. For example, one for their country is preferred to one for their continent.',
   },
   template: { label: 'Template', about: '' },
 }
