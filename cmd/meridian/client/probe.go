@@ -30,7 +30,7 @@ Exits with 2 if the probe fails.`,
 		ValidArgsFunction: cli.CompleteArgs(g, endpointNames),
 		Args: func(_ *cobra.Command, args []string) error {
 			if len(args) != 1 {
-				return fmt.Errorf("probe needs one POOL/ENDPOINT; meridian get health lists them")
+				return fmt.Errorf("probe needs one address or POOL/ENDPOINT; meridian server list shows the servers")
 			}
 			return nil
 		},

@@ -41,6 +41,7 @@ Exit codes:
   1  no node answers
   2  clients get errors or are away from their first choice (also because of a drain),
      the health of a monitored service is unknown, a database has competing primaries,
+     a scheduled drain was refused or gives way, a real failover is paused,
      or the cluster has a critical problem`,
 		Example: `  meridian status
   meridian status -w
