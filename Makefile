@@ -147,12 +147,13 @@ BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging
 BURST = ./cmd/meridian/test/bench
 
 # Each of these black-box tests takes minutes, or compiles or computes so much that other tests' nodes time out.
-SLOW_TESTS = -run 'TestE2EPanic|TestE2EChangeForSmallestNode|TestE2ECrashLoopOfChecks|TestSidecarsOfAFleet|TestRandomEdits|TestReferenceExamples|TestProductionPageFrom|TestReplaceEveryMachine|TestPrometheusWatches'
+SLOW_TESTS = TestE2EPanic TestE2EChangeForSmallestNode TestE2ECrashLoopOfChecks TestSidecarsOfAFleet TestRandomEdits
+SLOW_TESTS += TestReferenceExamples TestProductionPageFrom TestReplaceEveryMachine TestPrometheusWatches
 
 # Two packages at once make two tests for each core. A test's nodes use the CPU while they wait too, so with more
 # tests the run gets no shorter, and probes and elections time out.
 test-black-box: peers compile-black-box ## the tests that start the built program
-	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m $(SLOW_TESTS:-run=-skip) $(BLACK_BOX); first=$$?; \
+	$(GO) test $(LAZY_GC) -vet off -p 2 -timeout 60m -skip $(call any_of,$(SLOW_TESTS)) $(BLACK_BOX); first=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 30m $(BURST) && exit $$first
 
 # These mostly compute, and take minutes each under the race detector. The tests of ./cmd/meridian/node run much of their
@@ -162,18 +163,27 @@ SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents wi
 SLOW_TO_RACE += ./policy/capacity ./policy/geo
 CONFORMANCE = ./cmd/meridian/test/conformance
 
+# Each of these takes a minute or more under the race detector, which runs the rest of their packages in test-race.
+SLOW_RACED_TESTS = TestSimulation TestSystemdUnit TestRandomNamesDoNotGrowHeap TestReportsAtAConstantRate TestBigWriteAcrossLeaders
+SLOW_RACED_TESTS += TestOthersJoinWhatWasRecovered TestOneDamagedFile TestRekeyWithoutSomeMembers TestRecoverDuringRekey
+SLOW_RACED_TESTS += TestAllKnownNodesAreReplaced TestClientsLeaveABrownoutInTime TestConfirmSurvivesPacketLoss
+SLOW_RACED_TESTS += TestConfirmFindsFailuresQuickly TestHostileResponses TestAgreesWithCurl
+
+# any_of turns a list of tests into a pattern for -run or -skip.
+any_of = '$(subst $() ,|,$(strip $1))'
+
 RACED = $(filter-out $(shell $(GO) list $(BLACK_BOX) $(BURST) $(PURE) $(SLOW_TO_RACE)),$(WITH_TESTS)) $(CONCURRENT)
 
 test-race: peers ## the tests that run Meridian's goroutines in their own process, most with the race detector
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SIMULATIONS:-run=-skip) $(filter-out $(SLOW_TO_RACE),$(LONGEST)) $(RACED); first=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -skip $(call any_of,$(SLOW_RACED_TESTS)) $(filter-out $(SLOW_TO_RACE),$(LONGEST)) $(RACED); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS); second=$$?; \
 	$(GO) test $(TEST_FLAGS) -timeout 60m $(call shortened,$(SLOW_TO_RACE)) $(CONFORMANCE) && exit $$((first || second))
 
 test-slow: peers compile-black-box ## the longest black-box tests, and the race detector on the tests that mostly compute
-	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m $(SLOW_TESTS) $(BLACK_BOX); first=$$?; \
+	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m -run $(call any_of,$(SLOW_TESTS)) $(BLACK_BOX); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE); second=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SIMULATIONS) ./cmd/meridian/node && exit $$((first || second))
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_RACED_TESTS)) $(RACED) && exit $$((first || second))
 
 # These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
 # on compile-black-box, because a compiler beside them would starve their nodes.

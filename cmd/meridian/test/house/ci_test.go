@@ -49,11 +49,17 @@ func TestMakefileNamesExistingTests(t *testing.T) {
 	tests = regexp.MustCompile(`(?m)^func |\(.*`).ReplaceAllString(tests, "")
 
 	makefile := strings.ReplaceAll(harness.ReadRepoFile(t, "Makefile"), "$$", "$")
-	for _, flag := range regexp.MustCompile(`-run '?([^'"\s]+)`).FindAllStringSubmatch(makefile, -1) {
-		for pattern := range strings.SplitSeq(flag[1], "|") {
-			if pattern != "^$" && !regexp.MustCompile("(?m)"+pattern).MatchString(tests) {
-				t.Errorf("the Makefile has -run %s, but no test matches %s", flag[1], pattern)
-			}
+	var patterns []string
+	for _, flag := range regexp.MustCompile(`-run '?([^'"\s$][^'"\s]*)`).FindAllStringSubmatch(makefile, -1) {
+		patterns = append(patterns, strings.Split(flag[1], "|")...)
+	}
+	for _, list := range regexp.MustCompile(`(?m)^SLOW_\w*TESTS \+?= (.*)`).FindAllStringSubmatch(makefile, -1) {
+		patterns = append(patterns, strings.Fields(list[1])...)
+	}
+
+	for _, pattern := range patterns {
+		if pattern != "^$" && !regexp.MustCompile("(?m)"+pattern).MatchString(tests) {
+			t.Errorf("the Makefile names %s, but no test matches it", pattern)
 		}
 	}
 }
