@@ -449,7 +449,7 @@ paths:
         - {name: service, in: query, description: 'List only the servers of this service, with their endpoints and health in it.', schema: {type: string}, example: www.example.com}
         - {name: address, in: query, description: List only the servers with this IP address or hostname., schema: {type: string}, example: 192.0.2.10}
         - {name: brief, in: query, description: 'Leave each server''s `services` empty, which is much quicker if thousands of services share servers.', schema: {type: boolean}}
-        - {name: merged, in: query, description: 'List each server once, with all its addresses and one state, as the CLI and the UI show it. An endpoint that has only records is then listed too, with an empty `address`.', schema: {type: boolean}}
+        - {name: merged, in: query, description: 'List each server once, with all its addresses and one state, as the CLI and the UI show it. An endpoint that has only records is then listed too, with an empty `address`.', schema: {type: boolean, x-go-type-skip-optional-pointer: false}}
       responses:
         '200':
           description: The servers.

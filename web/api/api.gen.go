@@ -12834,7 +12834,7 @@ type ListServersParams struct {
 	Brief bool `form:"brief,omitempty" json:"brief,omitempty,omitzero"`
 
 	// Merged List each server once, with all its addresses and one state, as the CLI and the UI show it. An endpoint that has only records is then listed too, with an empty `address`.
-	Merged bool `form:"merged,omitempty" json:"merged,omitempty,omitzero"`
+	Merged *bool `form:"merged,omitempty" json:"merged,omitempty"`
 }
 
 // DeleteServiceParams defines parameters for DeleteService.
@@ -31768,12 +31768,16 @@ func NewListServersRequest(server string, params *ListServersParams) (*http.Requ
 			}
 		}
 
-		if queryFrag, err := runtime.StyleParamWithOptions("form", true, "merged", params.Merged, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
-			return nil, err
-		} else {
-			for _, qp := range strings.Split(queryFrag, "&") {
-				rawQueryFragments = append(rawQueryFragments, qp)
+		if params.Merged != nil {
+
+			if queryFrag, err := runtime.StyleParamWithOptions("form", true, "merged", *params.Merged, runtime.StyleParamOptions{ParamLocation: runtime.ParamLocationQuery, Type: "boolean", Format: ""}); err != nil {
+				return nil, err
+			} else {
+				for _, qp := range strings.Split(queryFrag, "&") {
+					rawQueryFragments = append(rawQueryFragments, qp)
+				}
 			}
+
 		}
 
 		if encoded := queryValues.Encode(); encoded != "" {

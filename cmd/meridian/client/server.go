@@ -79,7 +79,7 @@ func listServers(cmd *cobra.Command, g *cli.GlobalFlags, filter api.ListServersP
 // mergedServers returns each server that passes a filter and has an address or a hostname.
 func mergedServers(ctx context.Context, conn *cli.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {
 	merged := filter
-	merged.Merged = true
+	merged.Merged = new(true)
 
 	list, _, err := cli.Decode[api.ServerList](cli.ReadResponse(conn.ListServers(ctx, &merged)))
 	if refusal, ok := errors.AsType[*cli.APIError](err); ok && refusal.Status == http.StatusBadRequest {

@@ -131,9 +131,10 @@ func TestNodeDecidesStateOfDualStackServer(t *testing.T) {
 	s.node.SetVerdict("one-us-east/server-1@one", policy.Unknown)
 	s.fail("two-us-east/server-1@two")
 
+	want := regexp.MustCompile(`192.0.2.71\+2001:db8::71 +us-east +down .* down in pool two-us-east, unknown in pool one-us-east\n`)
 	for _, line := range []string{"server list", "server list 2001:db8::71", "get health 192.0.2.71"} {
 		out, _ := runLine(t, s.addr, line, "")
-		if want := regexp.MustCompile(`192.0.2.71\+2001:db8::71 +us-east +degraded`); !want.MatchString(out) {
+		if !want.MatchString(out) {
 			t.Errorf("%s: want %s in\n%s", line, want, out)
 		}
 	}

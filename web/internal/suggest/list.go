@@ -122,6 +122,7 @@ func serverRows(s *policy.State, filter api.ListServersParams, users map[string]
 		addresses string // "" in a merged list
 	}
 
+	merged := filter.Merged != nil && *filter.Merged
 	servers := wording.ServersOf(s)
 	rows := map[key]*serverRow{}
 	for name, o := range s.Pools.Refs {
@@ -133,7 +134,7 @@ func serverRows(s *policy.State, filter api.ListServersParams, users map[string]
 			e := &o.Spec.Endpoints[i]
 			k := key{server: servers.Of(policy.EndpointID(name, e.Name))}
 			wanted := filter.Address == "" || overlap(e, &asked)
-			if !filter.Merged {
+			if !merged {
 				if !wanted || k.server.Address == "" {
 					continue
 				}

@@ -72,7 +72,7 @@ var libraryImports = importRules{
 	"web/api":                   {},
 	"web/api/gen":               {},
 	"web/internal/status":       {"policy/health", "policy/assess", "policy/wording", "policy", "policy/drill", "policy/safety", "policy/snapshot", "policy/steer", "web/api", "web/internal/async"},
-	"web/internal/suggest":      {"policy", "policy/assess", "policy/geo", "policy/impact", "policy/snapshot", "web/api"},
+	"web/internal/suggest":      {"policy", "policy/assess", "policy/geo", "policy/impact", "policy/snapshot", "policy/wording", "web/api"},
 	"web/internal/nameservers":  {"policy", "policy/assess", "policy/zonefile", "web/api"},
 	"web/internal/async":        {},
 	"web/internal/queue":        {},

@@ -36,7 +36,7 @@ var nodeImports = importRules{
 	component + "freshness":       {"policy", component + "rpc"},
 	component + "hostnames":       {"policy", "policy/change", "policy/health", "cmd/meridian/internal/resolver", component + "find", component + "leader", component + "rpc", component + "timing", component + "vantage"},
 	component + "incidents":       {"policy", "policy/assess", "policy/drill", "policy/snapshot", "policy/steer", "policy/wording", "web/api", "cmd/meridian/internal/atomicfile", "cmd/meridian/node/history", component + "find", component + "rpc", component + "timing", component + "window"},
-	component + "island":          {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "datadir", component + "find", component + "freshness", component + "rpc", component + "vantage"},
+	component + "island":          {"policy", "policy/health", "policy/snapshot", "policy/steer", component + "datadir", component + "find", component + "freshness", component + "rpc", component + "timing", component + "vantage"},
 	component + "trust":           {"policy", "raftstore/peer", "cmd/meridian/node/cadence", component + "datadir", component + "rpc", component + "timing"},
 	component + "rekey":           {"policy", "policy/change", "raftstore/peer", "cmd/meridian/node/cadence", component + "datadir", component + "find", component + "leader", component + "timing", component + "trust"},
 	component + "leader":          {"dnsserver", "policy", "policy/change", "policy/health", "policy/shed", "policy/snapshot", "probes", "cmd/meridian/node/cadence", component + "datadir", component + "find", component + "timing", component + "vantage"},
