@@ -53,7 +53,7 @@ export default {
       await s.sees(box.getByText('7 more'))
       await s.field(box, 'Password').fill('dora-has-a-password')
       await s.axe(page, 'new user')
-      await box.getByRole('button', { name: 'Create' }).click()
+      await s.field(box, 'Password').press('Control+Enter')
       await s.gone(box)
       const dora = await s.login({ user: 'dora', password: 'dora-has-a-password' })
       await s.go(dora, '/', 'Overview')

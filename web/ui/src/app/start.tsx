@@ -10,6 +10,7 @@ import { takeNext } from '../pages/login/next'
 import { router } from '../router'
 import { cache } from './cache'
 import { schemeKey } from './scheme'
+import { submitOnCtrlEnter } from './submit'
 import { theme } from './theme'
 
 // The page's policy takes only styles that carry the nonce of this very load.
@@ -17,6 +18,8 @@ const nonce = document.querySelector<HTMLMetaElement>('meta[name="csp-nonce"]')?
 setNonce(nonce)
 
 export async function start() {
+  window.addEventListener('keydown', submitOnCtrlEnter)
+
   const next = takeNext()
   if (next && location.pathname === '/') router.history.replace(next)
 

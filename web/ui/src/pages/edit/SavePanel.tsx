@@ -1,5 +1,4 @@
 import { Button, Checkbox, Group, Modal, Text, TextInput } from '@mantine/core'
-import { useHotkeys } from '@mantine/hooks'
 import { useState } from 'react'
 
 import { Guarded } from '../../shared/Guarded'
@@ -20,13 +19,12 @@ export function SavePanel({ editor, label, proposal }: { editor: EditorState; la
   const main = proposal || rule ? 'draft' : 'apply'
   const save = (how: typeof main, anyway?: boolean) =>
     void editor.save(how, anyway).then((ok) => ok || requestAnimationFrame(focusFirstError))
-  const choosing = (e: KeyboardEvent) => e.defaultPrevented || document.querySelector('[aria-modal="true"]')
-  useHotkeys([['mod+Enter', (e) => choosing(e) || save(main), { preventDefault: false }]], [])
   const button = (how: typeof main, text: string) => (
     <Guarded why={blocked}>
       <Button
         px="sm"
         variant={how === main ? 'filled' : 'default'}
+        data-save={how === main || undefined}
         disabled={!!blocked}
         loading={saving === how}
         onClick={() => save(how)}
