@@ -1,6 +1,8 @@
 import { useQuery } from '@tanstack/react-query'
 import type { ReactNode } from 'react'
 
+import type { Control } from '../../api/controls'
+import { useStale } from '../../api/guard'
 import { bare } from '../../api/names'
 import { get } from '../../api/queries'
 import { useServers } from '../../api/servers'
@@ -14,7 +16,7 @@ import { RowName } from '../../shared/rowName'
 import { machineEndpoints } from '../../shared/targets'
 import { Time } from '../../shared/Time'
 import { commandLink } from './commandLink'
-import type { Trouble } from './troubles'
+import { type Trouble, controlToEnd } from './troubles'
 
 const StartFailover = later<{ plan: string }>(() =>
   import('../drills/StartFailover').then((m) => ({ default: m.StartFailover })),
@@ -34,6 +36,16 @@ const endpointStates: Record<string, string> = {
 export function Remedy({ trouble }: { trouble: Trouble }) {
   const { cause, since, services = [], serviceCount = 0, next, command, manual } = trouble
   const link = commandLink(command)
+  const control = useControlToEnd(trouble)
+
+  // A page that is read-only shows the command, which can work without a leader.
+  const readOnly = !!useStale()
+  const lift = control && !control.local && !control.drill && !readOnly && (
+    <RowName value={trouble.summary}>
+      <LiftAction id={control.id} what={control.target} button={{ size: 'compact-xs' }} />
+    </RowName>
+  )
+
   return (
     <dl className="remedy">
       {cause && <Fact name="Cause">{cause}</Fact>}
@@ -62,11 +74,11 @@ export function Remedy({ trouble }: { trouble: Trouble }) {
       <Fact name="What to do">
         <div>
           {next}
-          {command ? <>: {link ?? <code>{command}</code>}</> : '.'}
+          {command ? <>: {lift || link || <code>{command}</code>}</> : '.'}
         </div>
         <span className="spaced">
           <RowName value={trouble.summary}>
-            <Actions trouble={trouble} linked={!!link} />
+            <Actions trouble={trouble} control={control} linked={!!link} />
           </RowName>
           {trouble.revision && (
             <Go to="/changes/history/$revision" params={{ revision: String(trouble.revision) }}>
@@ -89,6 +101,11 @@ export function Remedy({ trouble }: { trouble: Trouble }) {
       )}
     </dl>
   )
+}
+
+function useControlToEnd(trouble: Trouble): Control | undefined {
+  const id = useQuery({ ...get('/status'), select: ({ body }) => controlToEnd(trouble, body.work) }).data
+  return useQuery(get('/controls')).data?.body.items.find((c) => c.id === id)
 }
 
 function Fact({ name, children }: { name: string; children: ReactNode }) {
@@ -138,22 +155,22 @@ function DrainFailed({ target }: { target: string }) {
   return <DrainOrLift target={failed} narrow={partial} button={{}} />
 }
 
+interface ActionsProps {
+  trouble: Trouble
+  control?: Control // that the next step ends
+  linked: boolean
+}
+
 /** The button that deals with a problem, or a link to the page that does, unless the advice is already linked. */
-function Actions({ trouble: { kind, target, command, control: id }, linked }: { trouble: Trouble; linked: boolean }) {
-  const control = useQuery(get('/controls')).data?.body.items.find((c) => c.id === id)
+function Actions({ trouble: { kind, target }, control, linked }: ActionsProps) {
+  // A Drain button would contradict the advice to end a control.
   if (control) {
     return (
-      <>
-        {!control.local && !control.drill && <LiftAction id={control.id} what={control.target} />}
-        <Go to="/controls/$id" params={{ id: control.id }}>
-          Details
-        </Go>
-      </>
+      <Go to="/controls/$id" params={{ id: control.id }}>
+        Details
+      </Go>
     )
   }
-
-  // The next step is to end another control, so a Drain button would contradict it.
-  if (/^meridian (undrain|lift|drill abort) /.test(command ?? '')) return <Go to="/controls">Drains</Go>
 
   if (['down', 'unreliable', 'failing-requests'].includes(kind)) {
     return target && <DrainFailed target={target} />
@@ -168,6 +185,9 @@ function Actions({ trouble: { kind, target, command, control: id }, linked }: { 
           Health
         </Go>
       )
+    case 'control-refused':
+    case 'no-destination':
+      return <Go to="/controls">Drains</Go>
     case 'cluster':
       return <Go to="/cluster">Cluster</Go>
     default:

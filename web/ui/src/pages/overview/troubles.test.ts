@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest'
 
 import type { Schemas } from '../../api/client'
-import { type Trouble, arrange, failureBeside } from './troubles'
+import { type Trouble, arrange, controlToEnd, failureBeside } from './troubles'
 
 const problem = (summary: string, more?: Partial<Trouble>): Trouble => ({
   kind: 'down',
@@ -49,4 +49,19 @@ test('a failure concerns a drain unless their services are known to differ', () 
   expect(failureBeside([failure], 'c1')).toBe(failure)
   expect(failureBeside([wider, drain], 'c1')).toBe(wider)
   expect(failureBeside([failure, { ...drain, serviceCount: 9 }], 'c1')).toBe(failure)
+})
+
+test('a problem leads to the control that its command ends', () => {
+  const work = [
+    { kind: 'drill', id: 'd1', command: 'abort' },
+    { kind: 'drain', id: 'c1', target: 'region/us', command: 'end us' },
+    { kind: 'drain', id: 'c2', target: 'region/eu', command: 'end eu' },
+  ] as Schemas['StatusWork'][]
+  const ended = (more: Partial<Trouble>) => controlToEnd(problem('', more), work)
+
+  expect(ended({ control: 'c9' })).toBe('c9')
+  expect(ended({ target: 'control/c8' })).toBe('c8')
+  expect(ended({ target: 'region/us', command: 'end eu' })).toBe('c2')
+  expect(ended({ target: 'region/us', command: 'repair us' })).toBeUndefined()
+  expect(ended({ command: 'abort' })).toBeUndefined()
 })

@@ -2,6 +2,7 @@ import { useQuery } from '@tanstack/react-query'
 
 import type { Schemas } from '../../api/client'
 import { useOutOfDate } from '../../api/guard'
+import { bare } from '../../api/names'
 import type { State } from '../../shared/Status'
 import { statusQuery } from './ask'
 
@@ -34,6 +35,14 @@ export function arrange(report: Schemas['StatusReport'], stale: boolean): Troubl
     lead,
     others: report.problems.filter((p) => p !== lead),
   }
+}
+
+/** The ID of the control that a problem's command ends, if it ends one. `work` has the command that ends each. */
+export function controlToEnd({ control, target, command }: Trouble, work: Schemas['StatusWork'][]): string | undefined {
+  if (control) return control
+  if (target?.startsWith('control/')) return bare(target)
+
+  return work.find((w) => w.target && w.command === command)?.id
 }
 
 const listsAllServices = (p: Trouble) => (p.serviceCount ?? 0) <= (p.services?.length ?? 0)
