@@ -78,16 +78,16 @@ function Shown({ report }: { report: Report }) {
         {!report.outage && <div><dt>Plan and run</dt><dd>{report.plan ? <PlanName name={report.plan} /> : report.kind}{report.drill && <> <Go to="/drills/$id" params={{ id: report.drill }} className="mono">{report.drill}</Go></>}</dd></div>}
         {!report.outage && <div><dt>Started by</dt><dd><Actor id={report.actor} name={report.actorName} /></dd></div>}
         {report.reason && <div><dt>Reason</dt><dd>{report.reason}</dd></div>}
+        <NotChecked checks={report.checks} />
       </dl>
       <Bypass checks={report.checks} />
-      <NotChecked checks={report.checks} />
       {report.missing?.length ? <Alert variant="light" color="yellow" title="Incomplete data"><Text size="sm"><span className="mono">{report.missing.join(', ')}</span> did not confirm that the servers were removed from DNS answers, and may have kept serving the old answers. Meridian therefore cannot tell when the last old answer expired, or how long recovery took.</Text></Alert> : null}
       {report.cut && <Alert variant="light" color="yellow" title="Report truncated"><Text size="sm">Reports are limited to 64 KiB. Some steps, checks, nodes or timeline entries are omitted.</Text></Alert>}
       {!report.practice && report.code !== 'outage' && <Panel title="Milestones" note={report.drill ? undefined : failoverText(report.at)}><Times at={report.at} drill={report.drill} real={report.real} /></Panel>}
+      {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} outage={report.drill && report.at.first} /></Panel> : null}
       <div className={css.two}>
         <div>
           {report.steps?.length ? <Panel title="Steps" note={report.practice && 'when each step would run'}><Steps steps={report.steps} /></Panel> : null}
-          {report.nodes?.length ? <Panel title="Nodes" note="when each node stopped returning the old answer"><Nodes nodes={report.nodes} at={report.at} outage={report.drill && report.at.first} /></Panel> : null}
           {report.tail && <TailPanel tail={report.tail} />}
           {report.verdict && <VerdictPanel verdict={report.verdict} />}
           {report.residual && <Panel title="Traffic after cached answers expired" actions={<ManualLink href={manualOn('connections')}>Open connections</ManualLink>} note={report.residual.clients ? `${report.residual.clients} network${report.residual.clients === 1 ? '' : 's'}, ${report.residual.count} requests` : undefined}><Residual of={report.residual} /></Panel>}

@@ -1,5 +1,6 @@
 import { Alert, Stack, Text } from '@mantine/core'
 
+import css from './Drills.module.css'
 import { type Check, bypassOf, hasPassed, isUnchecked } from './findings'
 import { Checks } from './Steps'
 
@@ -25,15 +26,16 @@ export function RunChecks({ checks = [] }: Props) {
   )
 }
 
-/** The row of a report that says what the drill could not see. */
+/** The row of a report's summary that says what the drill could not see. */
 export function NotChecked({ checks = [] }: Props) {
   const texts = checks.filter(isUnchecked).map((c) => c.text)
   if (texts.length === 0) return null
 
   return (
-    <Text size="sm">
-      <b>Not checked:</b> {texts.join('; ')}.
-    </Text>
+    <div className={css.unchecked} data-long>
+      <dt>Not checked</dt>
+      <dd>{texts.join('; ')}</dd>
+    </div>
   )
 }
 
