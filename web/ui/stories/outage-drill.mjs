@@ -1,3 +1,5 @@
+import assert from 'node:assert/strict'
+
 export default {
   title: 'an outage drill from the button on a region to its report',
   order: 8,
@@ -7,6 +9,7 @@ export default {
     await s.step('the button shows the preflight, and asks first', async () => {
       await s.go(page, '/regions', 'Regions')
       await s.look(page, 'regions')
+      await s.go(page, '/', 'Overview')
       await page.getByRole('button', { name: /outage of region\/us-east/ }).click()
 
       const box = page.getByRole('dialog')
@@ -26,7 +29,14 @@ export default {
       await s.put('GET', `/drills/${id}?until=finished`)
       await s.go(page, `/drills/reports/${id}`, 'Outage of region/us-east')
       await s.sees(page.getByText('outage began'))
+      await s.sees(page.getByRole('term').getByText('Not checked'))
       await s.look(page, 'outage report')
+    })
+
+    await s.step("the report's table of nodes fits a laptop", async () => {
+      await page.setViewportSize({ width: 1360, height: s.variant.height })
+      const table = page.getByRole('table', { name: 'Nodes' })
+      assert.equal(await table.evaluate((el) => el.scrollWidth - el.clientWidth), 0)
     })
   },
 }

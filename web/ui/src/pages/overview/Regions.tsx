@@ -1,4 +1,4 @@
-import { Group, Text } from '@mantine/core'
+import { type ButtonProps, Group, Text } from '@mantine/core'
 import { useMediaQuery } from '@mantine/hooks'
 import { memo, useMemo, useState } from 'react'
 
@@ -10,7 +10,10 @@ import { colors } from '../../shared/map/colors'
 import { StatusBadge, urgency } from '../../shared/Status'
 import { Time } from '../../shared/Time'
 import { Go } from '../../shared/Go'
+import { later } from '../../shared/later'
 import { movingText } from './world'
+
+const SimulateOutage = later<{ target: string; button: ButtonProps }>(() => import('../drills/SimulateOutage').then((m) => ({ default: m.SimulateOutage })))
 
 const notStarted = ['planned', 'near', 'refused']
 
@@ -24,13 +27,16 @@ export interface RegionRow {
   color: string
 }
 
+/** Reports whether the overview's side column is beside the table, in a window of at most `em`. */
+const useCramped = (em: number) => useMediaQuery(`(min-width: 75em) and (max-width: ${em}em)`, false, { getInitialValueInEffect: false })
+
 /** Each region in words and numbers: what the map shows, for who does not see it. */
 export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[]; loads: boolean }) {
   const [q, setQ] = useState('')
   const many = rows.length > 2 * colors
   const moving = rows.some((r) => r.moving)
-  const cramped = useMediaQuery('(min-width: 75em) and (max-width: 86em)', false, { getInitialValueInEffect: false }) // by the overview's side column
-  const providers = !cramped && rows.some((r) => r.region.provider)
+  const providers = !useCramped(97) && rows.some((r) => r.region.provider)
+  const since = !useCramped(89)
   const columns = useMemo<Column<RegionRow>[]>(() => [
     { key: 'region', title: 'Region', width: 'minmax(130px, 1.4fr)', sort: (r) => r.region.name, text: (r) => `${r.region.name} ${r.region.provider ?? ''}`,
       cell: (r) => <Group gap={8} wrap="nowrap" component="span" display="inline-flex"><i className="swatch" style={r.share > 0 || loads ? { background: r.color } : { border: '1px solid var(--m-line)' }} /><Go to="/health" search={{ q: r.region.name }} size="sm" fw={600} className="mono">{r.region.name}</Go></Group> },
@@ -40,9 +46,19 @@ export const Regions = memo(function Regions({ rows, loads }: { rows: RegionRow[
     { key: 'share', title: loads ? 'Load' : 'Clients', width: loads ? '132px' : many ? '112px' : 'minmax(120px, 1fr)', sort: (r) => -r.share,
       cell: (r) => <Group gap={8} wrap="nowrap"><span className={loads ? 'num' : 'num sharecell'}>{r.shareText}</span>{!many && !loads && <span className="bar-track sharebar" aria-hidden="true"><i style={{ width: `${r.share * 100}%`, background: r.color }} /></span>}</Group> },
     { key: 'provider', title: 'Provider', width: 'minmax(70px, .9fr)', sort: (r) => r.region.provider ?? '', cell: (r) => <span title={r.region.provider}>{r.region.provider}</span> },
-    { key: 'act', title: '', width: '70px', align: 'right', cell: (r) => <DrainOrLift target={`region/${r.region.name}`} /> },
+    { key: 'act', title: '', width: 'minmax(132px, 190px)', align: 'right', wrap: true, cell: (r) => <Actions row={r} /> },
   ], [many, moving, loads])
-  const shown = useMemo(() => columns.filter((c) => providers || c.key !== 'provider'), [columns, providers])
+  const shown = useMemo(() => columns.filter((c) => (providers || c.key !== 'provider') && (since || c.key !== 'since')), [columns, providers, since])
   return <DataTable label="Regions" rows={rows} columns={shown} id={(r) => r.region.name} none="No regions found." height="420px"
     {...(rows.length > 12 ? { sortBy: { key: 'state' }, filter: { value: q, set: setQ, placeholder: 'Region, provider' } } : {})} />
 })
+
+function Actions({ row }: { row: RegionRow }) {
+  const target = `region/${row.region.name}`
+  return (
+    <Group gap={4} justify="flex-end">
+      {row.standing && <SimulateOutage target={target} button={{ size: 'compact-xs' }} />}
+      <DrainOrLift target={target} />
+    </Group>
+  )
+}
