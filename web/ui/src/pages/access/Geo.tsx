@@ -46,7 +46,7 @@ export default function Geo() {
               {[body.database, body.asnDatabase].map((d) => d && (
                 <Text key={d.name} size="sm"><b>{d.name}</b> ({d.type}, {d.kind}), built <Time at={d.built} />, {d.networks.toLocaleString('en')} networks. <Anchor href={d.link} target="_blank" rel="noreferrer" size="sm" underline="always">{d.attribution}</Anchor></Text>
               ))}
-              <Text size="sm" mt={4}>Map: Natural Earth, in the public domain. Country and city locations: <Anchor href="https://www.geonames.org" target="_blank" rel="noreferrer" size="sm" underline="always">GeoNames</Anchor> (CC BY 4.0).</Text>
+              <Text size="sm" mt={4}>Map: Natural Earth, in the public domain. Country and city locations: <Anchor href="https://www.geonames.org" target="_blank" rel="noreferrer" size="sm" underline="always">GeoNames</Anchor> (CC BY 4.0). Population: World Bank, via Gapminder (CC BY 4.0).</Text>
               <Text size="xs" c="dimmed" mt={6}>Each node loads its own geolocation databases (<span className="mono">geo.database</span> and <span className="mono">geo.asn</span> in its settings).</Text>
             </>
           )}
