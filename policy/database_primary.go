@@ -394,22 +394,67 @@ func decidedBy(claims []claimant, at int) string {
 	return by
 }
 
-// outranks reports whether p stays the primary against claimant c, even while p itself is briefly not seen. That is so
-// if c was promoted earlier, if a manager named p but does not name c, or if c has already lost against p.
+// outranks reports whether p stays the primary against claimant c, even while p itself is briefly not seen.
 //
-// A promotion can fail, though. Then p becomes a replica (follows), or is down or a replica (gone) while the manager
-// names c again.
+// A promotion can fail, so p's present condition counts too: follows is true if p has become a replica, and gone is true
+// if it has become a replica or is down.
 func (p *Primary) outranks(c claimant, gone, follows bool) bool {
 	if p.Endpoint == "" {
 		return false
 	}
-	if p.MultiPrimary && c.MultiPrimary && !p.Alarmed && !c.diverged { // c may have been the first to report that p has left
+
+	// In a multi-primary cluster, c may have been the first to report that p has left.
+	if p.MultiPrimary && c.MultiPrimary && !p.Alarmed && !c.diverged {
 		return false
 	}
-	if p.Term != 0 && c.Term != 0 && p.Cluster != 0 && p.Cluster == c.Cluster && p.Term != c.Term {
-		return c.Term < p.Term && !follows && !(c.Decided && gone)
+
+	// Terms tell who was promoted last, but only within one cluster.
+	sameCluster := p.Cluster != 0 && p.Cluster == c.Cluster
+	if sameCluster && p.Term != 0 && c.Term != 0 && p.Term != c.Term {
+		return p.outranksByTerm(c, gone, follows)
 	}
-	return !c.Decided && (p.Decided || (c.diverged && !follows) || (!gone && slices.Contains(p.Rivals, c.name)))
+
+	// The cluster manager names c, and may know of a failover that the probes have not seen.
+	if c.Decided {
+		return false
+	}
+
+	// The manager named p, and a server's own claim does not overrule it.
+	if p.Decided {
+		return true
+	}
+
+	// c lacks some of p's writes, so it must not take over when p fails. If p replicates, somebody has given those up.
+	if c.diverged && !follows {
+		return true
+	}
+
+	// c has already lost against p, and a moment in which p is not seen must not reverse that.
+	if slices.Contains(p.Rivals, c.name) && !gone {
+		return true
+	}
+
+	return false
+}
+
+// outranksByTerm is like [Primary.outranks] for a claimant with another term of the same cluster.
+func (p *Primary) outranksByTerm(c claimant, gone, follows bool) bool {
+	// c was promoted after p.
+	if c.Term > p.Term {
+		return false
+	}
+
+	// p was promoted later, but has become a replica, so its promotion has failed.
+	if follows {
+		return false
+	}
+
+	// Its promotion has also failed if p is down, and the manager names c again.
+	if gone && c.Decided {
+		return false
+	}
+
+	return true
 }
 
 // conflictAlarmDue is like [Primary.AlarmDue], but gives a promotion time to finish. A promoted server takes writes
