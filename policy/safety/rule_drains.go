@@ -19,9 +19,11 @@ type measure struct {
 	text      message.Text // describes the requirement and the value after a change
 	finding   string       // the same for the present state; it is never stored
 	service   *policy.Service
+
+	countsHealth bool // endpoints that are down or unreliable count as missing too
 }
 
-// limitBreaches describes the atLeastMeasures, atMost and neverTogether clauses that the change breaks, or breaks further than
+// limitBreaches describes the atLeast, atMost and neverTogether clauses that the change breaks, or breaks further than
 // before.
 func (ck checker) limitBreaches(rule *policy.SafetyRule) (texts []message.Text) {
 	var now, formerly []string // the services that may be below the rule's minimum
@@ -91,19 +93,15 @@ func (ck checker) formerKey(m measure) string {
 	return m.key
 }
 
-// measures evaluates a rule's atLeastMeasures, atMost and neverTogether clauses. A per-service minimum is evaluated only for
+// measures evaluates a rule's atLeast, atMost and neverTogether clauses. A per-service minimum is evaluated only for
 // the given services.
 func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []measure) {
 	if rule.CountsHealth() {
 		list = s.healthyMeasures(rule, of)
 	} else if a := rule.AtLeast; a != nil && rule.Overall {
-		var pools []string
-		for _, o := range s.Services.Refs {
-			pools = slices.AppendSeq(pools, s.PoolsOf(&o.Spec))
-		}
 		out := steer.ExcludedFunc(s.State, "")
-		r := steer.CoverageOf(s.State, pools, func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) })
-		list = append(list, atLeastMeasures(a, r, "all services together", nil)...)
+		r := steer.CoverageOf(s.State, s.poolsInUse(), func(p *policy.Pool, e *policy.Endpoint) bool { return !out(p, e) })
+		list = append(list, atLeastMeasures(a, r, allServices, nil)...)
 	} else if a != nil {
 		for id, o := range of {
 			if rule.CoversService(&o.Spec) {
@@ -122,9 +120,17 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			}
 			return nil
 		})
-		list = append(list, measure{"drained", float64(max(0, len(out)-a.Drained)), float64(max(0, a.Drained-len(out))),
-			message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)", a.Drained, a.OfOrRegion(), ofService(svc), len(out), summarize(out)),
-			fmt.Sprintf("allows at most %d %s(s) to be drained at once%s; drained now: %s", a.Drained, a.OfOrRegion(), ofService(svc), summarize(out)), svc})
+
+		limit := fmt.Sprintf("allows at most %d %s(s) to be drained at once%s", a.Drained, a.OfOrRegion(), ofService(svc))
+		list = append(list, measure{
+			key:       "drained",
+			shortfall: float64(max(0, len(out)-a.Drained)),
+			headroom:  float64(max(0, a.Drained-len(out))),
+			text: message.Sprintf("allows at most %d %s(s) to be drained at once%s; %d would be drained (%s)",
+				a.Drained, a.OfOrRegion(), ofService(svc), len(out), summarize(out)),
+			finding: limit + "; drained now: " + summarize(out),
+			service: svc,
+		})
 	}
 
 	if len(rule.NeverTogether) > 0 {
@@ -137,9 +143,17 @@ func (s stateView) measures(rule *policy.SafetyRule, of serviceSeq) (list []meas
 			return in
 		})
 
-		list = append(list, measure{"together", float64(max(0, len(out)-1)), float64(max(0, 1-len(out))),
-			message.Sprintf("does not allow %s%s to be drained together; %s would be drained", strings.Join(rule.NeverTogether, " and "), ofService(svc), strings.Join(out, " and ")),
-			fmt.Sprintf("does not allow %s%s to be drained together; drained now: %s", strings.Join(rule.NeverTogether, " and "), ofService(svc), summarize(out)), svc})
+		targets := strings.Join(rule.NeverTogether, " and ")
+		list = append(list, measure{
+			key:       "together",
+			shortfall: float64(max(0, len(out)-1)),
+			headroom:  float64(max(0, 1-len(out))),
+			text: message.Sprintf("does not allow %s%s to be drained together; %s would be drained",
+				targets, ofService(svc), strings.Join(out, " and ")),
+			finding: fmt.Sprintf("does not allow %s%s to be drained together; drained now: %s",
+				targets, ofService(svc), summarize(out)),
+			service: svc,
+		})
 	}
 
 	return list
@@ -171,58 +185,6 @@ func ofService(svc *policy.Service) string {
 		return ""
 	}
 	return " of service " + svc.ID()
-}
-
-// atLeastMeasures returns a measure for each minimum that is set in a, given what remains undrained. subject names the
-// measured services in messages.
-func atLeastMeasures(a *policy.AtLeast, r steer.Coverage, subject string, svc *policy.Service) (list []measure) {
-	for _, c := range []struct {
-		what string
-		want int
-		have []string
-	}{{"region", a.Regions, r.Regions}, {"provider", a.Providers, r.Providers}} {
-		if n := len(c.have); c.want > 0 && n > c.want { // only a limit that is reached needs its texts
-			list = append(list, measure{key: c.what + " " + subject, headroom: float64(n - c.want), service: svc})
-		} else if c.want > 0 {
-			text := message.Sprintf("requires %d undrained %ss for %s; %d would be left (%s)", c.want, c.what, subject, n, summarize(c.have))
-			if c.want == 1 {
-				text = message.Sprintf("requires 1 undrained %s for %s; %d would be left (%s)", c.what, subject, n, summarize(c.have))
-			}
-
-			what := c.what
-			if c.want > 1 {
-				what += "s"
-			}
-			finding := fmt.Sprintf("requires %d undrained %s for %s, and has %s", c.want, what, subject, countAndList(c.have))
-			list = append(list, measure{c.what + " " + subject, float64(max(0, c.want-n)), float64(max(0, n-c.want)), text, finding, svc})
-		}
-	}
-
-	if want := float64(a.Capacity); want > 0 {
-		by := message.Sprintf("measured by endpoint weights, because some pools or regions have no capacity set")
-		if r.Declared {
-			by = message.Sprintf("measured by the capacity of its pools and regions")
-		}
-
-		short := want - r.Capacity
-		if short < 1e-6 {
-			short = 0
-		}
-
-		list = append(list, measure{"capacity " + subject, short, max(0, r.Capacity-want),
-			message.Sprintf("requires %v of the capacity of %s to stay undrained; %.4g%% would be left, %s", a.Capacity, subject, r.Capacity, by),
-			fmt.Sprintf("requires %v of the capacity of %s to stay undrained, and has %.4g%%, %s", a.Capacity, subject, r.Capacity, by), svc})
-	}
-
-	return list
-}
-
-// countAndList formats a list as "2 (a, b)", or as "none".
-func countAndList(list []string) string {
-	if len(list) == 0 {
-		return "none"
-	}
-	return fmt.Sprintf("%d (%s)", len(list), summarize(list))
 }
 
 // domainOf returns the ID of the pool, region, provider or availability zone that an endpoint is in, according to kind,

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -44,7 +43,7 @@ func RuleStatuses(s *policy.State, now int64, up func(pool, endpoint string) boo
 		slices.SortStableFunc(measures, func(a, b measure) int { return cmp.Compare(b.shortfall, a.shortfall) }) // violations first
 		for _, m := range measures {
 			switch {
-			case m.shortfall > 0 && rule.CountsHealth() && strings.HasPrefix(m.key, healthyPrefix):
+			case m.shortfall > 0 && m.countsHealth:
 				report(Unhealthy, "it %s", m.finding)
 			case m.shortfall > 0:
 				report(Broken, "it %s", m.finding)
@@ -112,7 +111,7 @@ func (s stateView) unhealthyShortfalls(rule *policy.SafetyRule, up func(pool, en
 	}
 
 	if rule.Overall {
-		note(all, "all services together", nil)
+		note(all, allServices, nil)
 	}
 	return texts
 }
