@@ -25,12 +25,13 @@ type Destination struct {
 
 // Destinations returns the pools in any of the conditions that have the clients of some drained endpoints, sorted.
 func (a *Assessment) Destinations(endpoints []string, conditions ...Code) []Destination {
-	d := drainSurvey{Assessment: a, conditions: conditions, cautious: true, drained: map[string]bool{}, found: map[[2]string]Destination{}}
+	d := a.newDrainSurvey(endpoints, conditions)
+	d.cautious = true
+
 	pools := map[string]bool{}
 	for _, id := range endpoints {
 		pool := policy.PoolOf(id)
 		pools[pool] = true
-		d.drained[id] = true
 	}
 
 	seen := map[*atomic.Value]bool{} // identically steered services share it
@@ -40,10 +41,7 @@ func (a *Assessment) Destinations(endpoints []string, conditions ...Code) []Dest
 			d.addService(svc)
 		}
 	}
-
-	return slices.SortedFunc(maps.Values(d.found), func(x, y Destination) int {
-		return cmp.Or(cmp.Compare(x.Pool, y.Pool), cmp.Compare(x.Condition, y.Condition))
-	})
+	return d.destinations()
 }
 
 // A drainSurvey finds the destinations of a drain.
@@ -53,6 +51,22 @@ type drainSurvey struct {
 	cautious   bool // errors in logs count before they have lasted, because a server may be powered off meanwhile
 	drained    map[string]bool
 	found      map[[2]string]Destination // by pool and condition
+}
+
+// newDrainSurvey returns an empty survey of the destinations that are in any of the conditions.
+func (a *Assessment) newDrainSurvey(endpoints []string, conditions []Code) *drainSurvey {
+	d := &drainSurvey{Assessment: a, conditions: conditions, drained: map[string]bool{}, found: map[[2]string]Destination{}}
+	for _, id := range endpoints {
+		d.drained[id] = true
+	}
+	return d
+}
+
+// destinations returns the destinations of the services that have been added, sorted by pool and condition.
+func (d *drainSurvey) destinations() []Destination {
+	return slices.SortedFunc(maps.Values(d.found), func(x, y Destination) int {
+		return cmp.Or(cmp.Compare(x.Pool, y.Pool), cmp.Compare(x.Condition, y.Condition))
+	})
 }
 
 // addService examines the sites that have taken over a service's clients from the drained endpoints.

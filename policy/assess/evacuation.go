@@ -1,8 +1,6 @@
 package assess
 
 import (
-	"cmp"
-	"maps"
 	"slices"
 	"sync/atomic"
 
@@ -26,95 +24,116 @@ type Evacuation struct {
 // Evacuation assesses the services whose clients have to leave some endpoints. With everywhere, its Failures cover all
 // other services too.
 func (a *Assessment) Evacuation(endpoints []string, everywhere bool) (ev Evacuation) {
-	troubles := slices.DeleteFunc(destinationCodes(), func(c Code) bool { return c.Kind().IsOutage() }) // those are Stranded
-	d := drainSurvey{
-		Assessment: a, drained: map[string]bool{}, found: map[[2]string]Destination{},
-		conditions: append(troubles, Working),
-	}
-	for _, id := range endpoints {
-		d.drained[id] = true
-	}
+	d := a.newDrainSurvey(endpoints, evacuationCodes())
 
-	moves := map[*atomic.Value]bool{} // identically steered services share it
-	moved := map[string]bool{}
-	for _, svc := range a.snap.Services.All() {
-		if _, seen := moves[svc.Common]; !seen {
-			moves[svc.Common] = d.moves(svc)
-			if moves[svc.Common] {
-				d.addService(svc)
-			}
-			if moves[svc.Common] || everywhere {
-				ev.Failures = append(ev.Failures, d.abandoned(svc)...)
+	evacuated := map[string]bool{} // by service ID
+	for _, group := range a.serviceGroups() {
+		mustLeave := d.clientsMustLeave(group.first)
+		if mustLeave {
+			d.addService(group.first)
+			for _, id := range group.ids {
+				evacuated[id] = true
 			}
 		}
-		moved[svc.ID] = moves[svc.Common]
+		if mustLeave || everywhere {
+			ev.Failures = append(ev.Failures, d.failuresElsewhere(group.first)...)
+		}
 	}
 
-	for _, o := range a.SteeringOutages() {
+	for _, outage := range a.SteeringOutages() {
+		service := outage.Detail.Service
 		switch {
-		case moved[o.Detail.Service] && (o.Down() || o.Code == OnDrained):
-			ev.Stranded = append(ev.Stranded, o.Detail.Service)
-		case everywhere && o.Down() && !o.Planned:
-			ev.Failures = append(ev.Failures, o.Finding)
+		case evacuated[service] && (outage.Down() || outage.Code == OnDrained):
+			ev.Stranded = append(ev.Stranded, service)
+		case everywhere && outage.Down() && !outage.Planned:
+			ev.Failures = append(ev.Failures, outage.Finding)
 		}
 	}
 
-	ev.Destinations = slices.SortedFunc(maps.Values(d.found), func(x, y Destination) int {
-		return cmp.Or(cmp.Compare(x.Pool, y.Pool), cmp.Compare(x.Condition, y.Condition))
-	})
-	ev.Unreported = d.unreported(ev.Destinations)
-	ev.Logged = slices.ContainsFunc(ev.Destinations, d.hasLog)
+	ev.Destinations = d.destinations()
+	ev.Unreported = d.unreportedPools(ev.Destinations)
+	ev.Logged = slices.ContainsFunc(ev.Destinations, d.hasAccessLog)
 	ev.Own = d.ownFailures()
 	return ev
 }
 
-// hasLog reports whether an endpoint in a destination's pool has an access log that is reporting.
-func (d *drainSurvey) hasLog(to Destination) bool {
-	return slices.ContainsFunc(d.state.Pools.Ref(to.Pool).Spec.Endpoints, func(e policy.Endpoint) bool {
-		l, ok := d.logs.Endpoints[policy.EndpointID(to.Pool, e.Name)]
-		return ok && !l.Silent
-	})
+// evacuationCodes returns the conditions in which an evacuation lists a destination. They include Working, because a
+// drill must also show where all went well. They exclude outages, whose services are listed as stranded.
+func evacuationCodes() []Code {
+	isOutage := func(c Code) bool { return c.Kind().IsOutage() }
+	return append(slices.DeleteFunc(destinationCodes(), isOutage), Working)
 }
 
-// moves reports whether a service has, or would have, clients at the sites of the drained endpoints. It is false while
-// a database's primary is among them or is changing, because the switchover decides where those clients go.
-func (d *drainSurvey) moves(svc *snapshot.Service) bool {
-	left := map[snapshot.Site]bool{}
-	for _, p := range svc.Pools() {
-		_, onlyPrimary := d.selection(p)
-		primary, _ := d.state.Primaries.Get(p.Name)
-		switched := onlyPrimary && d.drained[policy.EndpointID(p.Name, primary.Before)]
+// A serviceGroup holds services that are steered identically, so that examining the first is enough.
+type serviceGroup struct {
+	first *snapshot.Service
+	ids   []string // of all, including the first
+}
 
-		for i := range p.Members {
-			switch m := &p.Members[i]; {
-			case switched && m.Role == monitor.RolePrimary && m.Measured == policy.Down: // just promoted, and waiting for rise
-				return false
-			case !d.drained[m.ID]:
-			case m.Primary && primary.NeedsPromotion(&d.state.Pools.Ref(p.Name).Spec):
-				return false
-			default:
-				left[snapshot.Site{Pool: p.Name, Region: m.Region}] = true
-			}
+// serviceGroups returns the groups of all services, in the order of their first services.
+func (a *Assessment) serviceGroups() (groups []*serviceGroup) {
+	byCommon := map[*atomic.Value]*serviceGroup{} // identically steered services have the same Common
+	for _, svc := range a.snap.Services.All() {
+		group := byCommon[svc.Common]
+		if group == nil {
+			group = &serviceGroup{first: svc}
+			byCommon[svc.Common] = group
+			groups = append(groups, group)
 		}
+		group.ids = append(group.ids, svc.ID)
 	}
-	if len(left) == 0 {
+	return groups
+}
+
+// clientsMustLeave reports whether a service has, or would have, clients at the sites of the drained endpoints. It is
+// false during the switchover of a database, because that decides where the clients go.
+func (d *drainSurvey) clientsMustLeave(svc *snapshot.Service) bool {
+	if slices.ContainsFunc(svc.Pools(), d.awaitsSwitchover) {
+		return false
+	}
+
+	drained := sitesWith(svc, func(id string) bool { return d.drained[id] })
+	if len(drained) == 0 {
 		return false
 	}
 
 	for site := range servedSites(svc) {
-		if left[site] {
+		if drained[site] {
 			return true
 		}
 	}
-	return slices.ContainsFunc(d.snap.Diversions(svc, d.isDrained), func(v snapshot.Diversion) bool { return left[v.From] })
+
+	// No client is there now. Those that have left count, but a standby that would be idle anyway has none.
+	leftDrainedSite := func(diversion snapshot.Diversion) bool { return drained[diversion.From] }
+	return slices.ContainsFunc(d.snap.Diversions(svc, d.isDrained), leftDrainedSite)
+}
+
+// awaitsSwitchover reports whether a pool's primary is drained, and no other has taken over its writers yet.
+func (d *drainSurvey) awaitsSwitchover(p *steer.Pool) bool {
+	primary, _ := d.state.Primaries.Get(p.Name)
+
+	// Before the promotion, a drained endpoint is still the primary.
+	isDrainedPrimary := func(m steer.Member) bool { return m.Primary && d.drained[m.ID] }
+	if slices.ContainsFunc(p.Members, isDrainedPrimary) && primary.NeedsPromotion(&d.state.Pools.Ref(p.Name).Spec) {
+		return true
+	}
+
+	// After it, a monitor that requires the primary keeps the successor down until it has passed enough probes.
+	_, requiresPrimary := d.selection(p)
+	replaced := d.drained[policy.EndpointID(p.Name, primary.Before)]
+	isRising := func(m steer.Member) bool { return m.Role == monitor.RolePrimary && m.Measured == policy.Down }
+	return requiresPrimary && replaced && slices.ContainsFunc(p.Members, isRising)
 }
 
 // servedSites returns the sites that have clients of a service.
-func servedSites(svc *snapshot.Service) map[snapshot.Site]bool {
-	sites, served := map[snapshot.Site]bool{}, servedBy(svc)
+func servedSites(svc *snapshot.Service) map[snapshot.Site]bool { return sitesWith(svc, servedBy(svc)) }
+
+// sitesWith returns the sites of a service that have an endpoint whose ID matches.
+func sitesWith(svc *snapshot.Service, match func(id string) bool) map[snapshot.Site]bool {
+	sites := map[snapshot.Site]bool{}
 	for _, p := range svc.Pools() {
 		for i := range p.Members {
-			if m := &p.Members[i]; served(m.ID) {
+			if m := &p.Members[i]; match(m.ID) {
 				sites[snapshot.Site{Pool: p.Name, Region: m.Region}] = true
 			}
 		}
@@ -122,84 +141,48 @@ func servedSites(svc *snapshot.Service) map[snapshot.Site]bool {
 	return sites
 }
 
-// failureAt returns a finding about target if member i of a pool is down or unreliable.
-func (a *Assessment) failureAt(p *steer.Pool, i int, target string) (f Finding, ok bool) {
-	f = Finding{Code: a.Endpoint(p, i), Target: target, Since: p.Members[i].Since}
-	switch f.Code {
-	case Down:
-	case Unreliable:
-		f.Since = p.Members[i].Failures.Since
-	default:
-		return f, false
-	}
-
-	k := f.Code.Kind()
-	f.Severity, f.Text = k.Severity, target+" "+k.Singular
-	return f, true
+// hasAccessLog reports whether an endpoint in a destination's pool has an access log that is reporting.
+func (d *drainSurvey) hasAccessLog(to Destination) bool {
+	return slices.ContainsFunc(d.state.Pools.Ref(to.Pool).Spec.Endpoints, func(e policy.Endpoint) bool {
+		log, ok := d.logs.Endpoints[policy.EndpointID(to.Pool, e.Name)]
+		return ok && !log.Silent
+	})
 }
 
-// abandoned returns the failures of the sites that all clients of a service have left because of them.
-func (d *drainSurvey) abandoned(svc *snapshot.Service) (list []Finding) {
-	failed, latest := map[string]bool{}, map[snapshot.Site]Finding{}
-	for _, p := range svc.Pools() {
-		for i := range p.Members {
-			m := &p.Members[i]
-			f, ok := d.failureAt(p, i, "pool/"+p.Name)
-			if !ok || d.drained[m.ID] || m.Drained != "" {
-				continue
-			}
-
-			failed[m.ID] = true
-			if site := (snapshot.Site{Pool: p.Name, Region: m.Region}); f.Since >= latest[site].Since {
-				latest[site] = f
-			}
+// unreportedPools returns the pools of some sorted destinations in which an overload would not be found.
+func (d *drainSurvey) unreportedPools(destinations []Destination) (pools []string) {
+	measuredRegions := d.measuredRegions()
+	for _, to := range destinations {
+		if !d.isMeasured(&d.state.Pools.Ref(to.Pool).Spec, measuredRegions) {
+			pools = append(pools, to.Pool)
 		}
 	}
-	if len(failed) == 0 {
-		return nil
-	}
-
-	served := servedSites(svc)
-	for _, moved := range d.snap.Diversions(svc, func(_ *steer.Pool, m *steer.Member) bool { return failed[m.ID] }) {
-		if f, ok := latest[moved.From]; ok && !served[moved.From] {
-			list = append(list, f)
-		}
-	}
-	return list
+	return slices.Compact(pools)
 }
 
-// ownFailures returns a finding for each drained endpoint that is down or unreliable.
-func (d *drainSurvey) ownFailures() (list []Finding) {
-	for _, p := range d.snap.Pools() {
-		for i := range p.Members {
-			if f, ok := d.failureAt(p, i, p.Members[i].ID); ok && d.drained[f.Target] {
-				list = append(list, f)
-			}
-		}
-	}
-	return list
-}
-
-// unreported returns the pools of the destinations in which an overload would not be found.
-func (d *drainSurvey) unreported(list []Destination) (pools []string) {
-	measured := map[string]bool{} // by region
+// measuredRegions returns the regions that have both a capacity and a known load.
+func (d *drainSurvey) measuredRegions() map[string]bool {
+	measured := map[string]bool{}
 	for name, o := range d.state.Regions.Refs {
 		if o.Spec.Capacity != nil {
 			_, measured[name] = d.state.RegionLoad(name)
 		}
 	}
+	return measured
+}
 
-	for _, to := range list {
-		pool := &d.state.Pools.Ref(to.Pool).Spec
-		if _, known := d.state.PoolLoad(pool); known && pool.Capacity != nil {
-			continue
-		}
+// isMeasured reports whether a pool's load can be compared with a capacity: its own, or that of every region in which it
+// has an undrained endpoint.
+func (d *drainSurvey) isMeasured(pool *policy.Pool, measuredRegions map[string]bool) bool {
+	if _, known := d.state.PoolLoad(pool); known && pool.Capacity != nil {
+		return true
+	}
 
-		if slices.ContainsFunc(pool.Endpoints, func(e policy.Endpoint) bool {
-			return !measured[e.RegionOr(pool)] && !d.drained[policy.EndpointID(pool.Name, e.Name)]
-		}) {
-			pools = append(pools, to.Pool)
+	for i := range pool.Endpoints {
+		e := &pool.Endpoints[i]
+		if !d.drained[policy.EndpointID(pool.Name, e.Name)] && !measuredRegions[e.RegionOr(pool)] {
+			return false
 		}
 	}
-	return slices.Compact(pools)
+	return true
 }
