@@ -3,7 +3,10 @@ package snapshot
 import (
 	"cmp"
 	"maps"
+	"net/netip"
 	"slices"
+
+	"github.com/meridian-gtm/meridian/policy"
 )
 
 // minCountryShare is the share of a country's addresses below which Countries leaves it out.
@@ -83,4 +86,49 @@ func (s *Snapshot) CountryShares() map[string]float64 {
 		shares[country] /= total
 	}
 	return shares
+}
+
+// Client is a sample client address and the kind of answer that it asks for.
+type Client struct {
+	Address netip.Addr
+	Kind    policy.AnswerKind
+}
+
+// ClientOf returns a sample client that a service can answer with the given endpoint.
+func (s *Snapshot) ClientOf(service, endpoint string) (c Client, ok bool) {
+	svc := s.serviceByID(service)
+	if svc == nil {
+		return Client{}, false
+	}
+
+	for k := range policy.AnswerKinds {
+		if !svc.tree.Serves[k] {
+			continue
+		}
+
+		getsEndpoint := svc.classesWith(endpoint, k)
+		if !slices.Contains(getsEndpoint, true) {
+			continue
+		}
+
+		for addr := range s.sampleAddresses {
+			if class, _ := svc.classifier.lookup(addr, 32); getsEndpoint[class] {
+				return Client{Address: addr, Kind: k}, true
+			}
+		}
+	}
+	return Client{}, false
+}
+
+// classesWith reports, for each class of clients, whether an endpoint is in some of its answers of one kind.
+func (svc *Service) classesWith(endpoint string, k policy.AnswerKind) []bool {
+	has := make([]bool, len(svc.outcomes[k]))
+	for class := range has {
+		for _, set := range svc.outcomes[k][class].sets {
+			if slices.Contains(svc.Sets[set].Endpoints, endpoint) {
+				has[class] = true
+			}
+		}
+	}
+	return has
 }

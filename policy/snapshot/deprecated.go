@@ -269,8 +269,7 @@ func (s *Snapshot) EffectsFrom(before *Snapshot) (list []Effect, more int) {
 // Deprecated: Use [Comparison.Effects], or [Comparison.Difference] for each service.
 func (s *Snapshot) AllEffectsFrom(before *Snapshot) []Effect {
 	c := s.Compare(before, nil)
-	list, _, _ := c.effects(c, math.MaxInt)
-	return list
+	return stages{atFirst: c, settled: c}.listEffects(math.MaxInt).effects
 }
 
 // ReachFrom is like [Comparison.Difference], with clients weighted by population.

@@ -62,7 +62,11 @@ func (s *Snapshot) Preview(before *Snapshot, demand *capacity.Demand) (*Preview,
 		p.Settled = is.Compare(was, demand)
 	}
 
-	p.Effects, p.More, p.TTLs = p.Settled.effects(first, maxEffects)
+	found := stages{atFirst: first, settled: p.Settled}.listEffects(maxEffects)
+	p.Effects = found.effects
+	p.More = found.more
+	p.TTLs = found.onlyTTL
+
 	if p.Rechecked, p.DependsOn, err = s.undecidedServices(before, p.Settled); err != nil {
 		return nil, err
 	}
