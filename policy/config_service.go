@@ -26,6 +26,9 @@ type Service struct {
 	Inside     *Inside        `json:"inside,omitempty"`     // replaces Steer and LastResort for queries from some networks
 }
 
+// FamiliesTogether reports whether the service keeps its IPv4 and IPv6 answers in the same regions.
+func (s *Service) FamiliesTogether() bool { return s.Families != "independent" }
+
 // DefaultTTL is the TTL of a service that sets none, in seconds (A-12).
 const DefaultTTL = 60
 

@@ -30,7 +30,7 @@ func (m *Model) evaluate(u *unit, w *World, tree *steer.Tree, after bool, lost m
 		}
 
 		if kind >= 0 {
-			k, together := policy.AnswerKind(kind), spec.Spec.Families != "independent"
+			k, together := policy.AnswerKind(kind), spec.Spec.FamiliesTogether()
 			for part, result := range partsOf(w.state, tree, orders, k, together, sheds) {
 				lastResort := result.Tier == steer.LastResort || result.Tier == steer.DrainedDown
 				for _, p := range spread(result.Picks, spec.Spec.Answers) {

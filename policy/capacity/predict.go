@@ -99,7 +99,7 @@ func (m *Model) keepingClients(w *World, transfers []transfer) []string {
 
 		kind := policy.AnswerKind(slices.Index(tree.Serves[:], true))
 		for _, class := range t.unit.classes {
-			for _, p := range tree.Evaluate(kind, steer.Class{Orders: class.After}, spec.Spec.Families != "independent", nil).Picks {
+			for _, p := range tree.Evaluate(kind, steer.Class{Orders: class.After}, spec.Spec.FamiliesTogether(), nil).Picks {
 				member := &p.Pool.Members[p.Member]
 				if _, ok := w.unnoticed[member.ID]; ok && member.Status != policy.Down {
 					found[member.ID] = true

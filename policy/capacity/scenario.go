@@ -218,13 +218,12 @@ func (w *World) Tree(service string) *steer.Tree {
 		return nil
 	}
 
-	tree, err := steer.Build(&o.Spec, w.poolsOf(service), w.state.Template)
+	tree, err := steer.NewTree(w.state, &o.Spec, w.poolsOf(service))
 	if err != nil { // a state holds only valid trees
 		return nil
 	}
 
 	tree.LegacyIPv6 = w.state.Feature < feature.IPv6Answers // the safety rule maxLoad decides by these results
-	tree.ApplySafetyRules(w.state, &o.Spec)
 	return tree
 }
 

@@ -59,14 +59,13 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 		serviceID = id
 	}
 
-	tree, err := steer.Build(svc, func(name string) *steer.Pool { return e.pool(poolKey{name, serviceID, followHealth}) }, e.state.Template)
+	tree, err := steer.NewTree(e.state, svc, func(name string) *steer.Pool { return e.pool(poolKey{name, serviceID, followHealth}) })
 	if err != nil {
 		return nil // validation keeps such services out of the state
 	}
 
 	tree.PerFamily = e.state.Feature < feature.Failover
 	tree.LegacyIPv6 = e.state.Feature < feature.IPv6Answers
-	tree.ApplySafetyRules(e.state, svc)
 	class, ttl := unlocatedClass(tree, ignoreFences), uint32(svc.TTLRange().Max)
 	var alias dnszone.Name
 	for kind := range policy.AnswerKinds {
@@ -75,7 +74,7 @@ func (e *evaluator) rrsets(svc *policy.Service, followHealth, ignoreFences bool)
 		}
 
 		set := dnszone.RRset{Type: kind.Type()}
-		for _, pick := range tree.Evaluate(kind, class, svc.Families != "independent", nil).Picks {
+		for _, pick := range tree.Evaluate(kind, class, svc.FamiliesTogether(), nil).Picks {
 			if records := pick.Records(kind); records != nil {
 				set.Data, set.TTL = append(set.Data, records.Data...), max(set.TTL, min(ttl, records.TTL))
 			} else if alias == "" {

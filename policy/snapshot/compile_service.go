@@ -47,13 +47,12 @@ func (s *Snapshot) compileService(prev *Snapshot, old *Service, id string, o *po
 
 // compileSide compiles the tree in a service's steer key.
 func (s *Snapshot) compileSide(prev *Snapshot, id string, o *policy.Object[policy.Service], pool func(name string) *steer.Pool) (*Service, error) {
-	tree, err := steer.Build(&o.Spec, pool, s.State.Template)
+	tree, err := steer.NewTree(s.State, &o.Spec, pool)
 	if err != nil {
 		return nil, err
 	}
 
 	ttl := o.Spec.TTLRange()
-	tree.ApplySafetyRules(s.State, &o.Spec)
 	svc := &Service{compiled: compiled{ID: id, Common: new(atomic.Value), TTL: uint32(ttl.Max), minTTL: uint32(ttl.Min), spec: o, tree: tree.Bare(), outcomes: &noOutcomes, classifier: s.classifierFor(prev, tree)}}
 	if o.Spec.Sticky != nil {
 		k := o.Spec.Sticky.WithDefaults()
@@ -286,7 +285,7 @@ func (s *Snapshot) serviceLoad(service string) feed.Load {
 }
 
 // familiesTogether reports whether the service keeps IPv4 and IPv6 answers in the same regions.
-func (svc *Service) familiesTogether() bool { return svc.spec.Spec.Families != "independent" }
+func (svc *Service) familiesTogether() bool { return svc.spec.Spec.FamiliesTogether() }
 
 // Regions returns the sorted regions of the service's current answers, over all classes and kinds.
 func (svc *Service) Regions() []string {

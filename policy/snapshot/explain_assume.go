@@ -53,11 +53,7 @@ func (s *Snapshot) treeAssuming(svc *Service, list []string) (*steer.Tree, error
 		pools[name] = p
 	}
 
-	tree, err := steer.Build(&svc.spec.Spec, func(name string) *steer.Pool { return pools[name] }, state.Template)
-	if err == nil {
-		tree.ApplySafetyRules(state, svc.Spec())
-	}
-	return tree, err
+	return steer.NewTree(state, svc.Spec(), func(name string) *steer.Pool { return pools[name] })
 }
 
 // unnoticedFailures returns the sorted endpoints of a tree that are in some answer sets although they are assumed to be

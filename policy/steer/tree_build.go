@@ -89,6 +89,18 @@ type builder struct {
 	templates func(name string) *policy.Steering
 }
 
+// NewTree returns a service's tree in a state, ready to be evaluated. It is [Build] with the state's templates, followed by
+// [Tree.ApplySafetyRules].
+func NewTree(s *policy.State, svc *policy.Service, pools func(name string) *Pool) (*Tree, error) {
+	t, err := Build(svc, pools, s.Template)
+	if err != nil {
+		return nil, err
+	}
+
+	t.ApplySafetyRules(s, svc)
+	return t, nil
+}
+
 // Build compiles a service's steering tree for outside sources; for the inside, pass [policy.Service.InsideService].
 // pools and templates look up resolved pools and template trees by name.
 func Build(s *policy.Service, pools func(name string) *Pool, templates func(name string) *policy.Steering) (*Tree, error) {

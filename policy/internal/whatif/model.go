@@ -67,14 +67,13 @@ func (m *Model) Key(svc *policy.Service) Key {
 func (m *Model) Sides(svc *policy.Service) (list []Side) {
 	service := m.Key(svc).service
 	for spec, inside := range svc.Sides {
-		tree, err := steer.Build(spec, func(name string) *steer.Pool { return m.pool(poolKey{name, service}) }, m.state.Template)
+		tree, err := steer.NewTree(m.state, spec, func(name string) *steer.Pool { return m.pool(poolKey{name, service}) })
 		if err != nil {
 			continue // validation keeps such services out of the state
 		}
 
 		ungroup(tree)
-		tree.ApplySafetyRules(m.state, spec)
-		list = append(list, Side{Tree: tree, Inside: inside, Together: spec.Families != "independent", Clients: anyClients(tree)})
+		list = append(list, Side{Tree: tree, Inside: inside, Together: spec.FamiliesTogether(), Clients: anyClients(tree)})
 	}
 	return list
 }
