@@ -13,6 +13,9 @@ import (
 	"github.com/meridian-gtm/meridian/policy"
 )
 
+// recordedReleases names the logs in testdata/logs.
+var recordedReleases = []string{"9042cd6", "2cb4030", "7b7fc10", "6cf7dd76", "f28da286"}
+
 // recordedLine is a line of a file in testdata/logs: either a state to start from, or a log entry with its results. See
 // the README there.
 type recordedLine struct {
@@ -92,7 +95,7 @@ var drifted = map[int]string{
 // TestReplayReleasedLogs applies logs that earlier releases wrote, and expects their state hash and audit head after
 // every entry. If it fails, this build would diverge from those releases. Never record the logs again to make it pass.
 func TestReplayReleasedLogs(t *testing.T) {
-	for _, release := range []string{"9042cd6", "2cb4030", "7b7fc10", "6cf7dd76", "f28da286"} {
+	for _, release := range recordedReleases {
 		t.Run(release, func(t *testing.T) {
 			t.Parallel()
 			lines := readRecorded(t, release)

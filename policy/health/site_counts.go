@@ -3,10 +3,10 @@ package health
 import (
 	"maps"
 	"slices"
-	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/caches"
 )
 
 // A site holds the endpoints that have the same failure domains.
@@ -144,7 +144,7 @@ type countedState struct {
 
 // lastCounted is the most recent result of countSites. It is only an optimization: the counts of any state can be derived
 // from those of any other.
-var lastCounted atomic.Pointer[countedState]
+var lastCounted = caches.New[countedState]()
 
 // countSites returns the counts of a state, which the caller must not modify. It visits only the pools that differ from
 // the state that was counted last, so that a verdict costs the same however many endpoints there are.

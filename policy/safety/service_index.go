@@ -3,14 +3,14 @@ package safety
 import (
 	"cmp"
 	"fmt"
-	"hash/maphash"
+	"hash/fnv"
 	"maps"
 	"slices"
-	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/cowtree"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/caches"
 	"github.com/meridian-gtm/meridian/policy/steer"
 )
 
@@ -52,13 +52,16 @@ type poolUse struct {
 // byPool orders uses by pool name.
 func byPool(a, b poolUse) int { return cmp.Compare(a.pool, b.pool) }
 
-var poolSeed = maphash.MakeSeed()
+// poolHash returns a hash of a pool's name. A collision causes a tree to be checked needlessly, which can change a result
+// where the index overlooks a control, so the hash is the same on every node.
+func poolHash(name string) uint32 {
+	h := fnv.New32a()
+	h.Write([]byte(name))
+	return h.Sum32()
+}
 
-// poolHash returns a hash of a pool's name. A collision only causes a tree to be checked needlessly.
-func poolHash(name string) uint32 { return uint32(maphash.String(poolSeed, name)) }
-
-// cachedIndex is the most recently built index. It is only an optimization: every index gives the same results.
-var cachedIndex atomic.Pointer[index]
+// cachedIndex is the most recently built index. It is only an optimization: see indexOf.
+var cachedIndex = caches.New[index]()
 
 // Prepare builds the index for the next drain ahead of time.
 func Prepare(s *policy.State) { indexOf(s) }
@@ -66,15 +69,51 @@ func Prepare(s *policy.State) { indexOf(s) }
 // servicesPerChange limits how stale an index gets: it is rebuilt after more than one change per this many services.
 const servicesPerChange = 100
 
-// indexOf returns an index that works for s. It rebuilds the cached one if that is too stale.
+// indexOf returns an index that leads to the same decisions as a new index of s. It rebuilds the cached one if that is
+// too stale.
 func indexOf(s *policy.State) *index {
 	x := cachedIndex.Load()
-	if x == nil || x.templates != s.Templates.Sum() ||
-		len(s.Services.Touched(x.services))+len(s.Pools.Touched(x.pools)) > s.Services.Len()/servicesPerChange {
+	if x == nil || x.isTooStale(s) {
 		x = newIndex(s)
 		cachedIndex.Store(x)
 	}
 	return x
+}
+
+// isTooStale reports whether the index must be rebuilt for s.
+func (x *index) isTooStale(s *policy.State) bool {
+	if x.templates != s.Templates.Sum() {
+		return true
+	}
+
+	changes := len(s.Services.Touched(x.services)) + len(s.Pools.Touched(x.pools))
+
+	// What has changed is checked directly, against all controls. An old index would thus find a breach that a new one
+	// overlooks, and a node that has just started would decide differently.
+	if overlooksControls(s) {
+		return changes > 0
+	}
+	return changes > s.Services.Len()/servicesPerChange
+}
+
+// seesAddresses reports whether an index takes the controls on addresses into account. Earlier releases overlook them,
+// and every node must decide alike.
+func seesAddresses(s *policy.State) bool { return s.Feature >= feature.Endpoints }
+
+// overlooksControls reports whether s has a control that an index does not take into account.
+func overlooksControls(s *policy.State) bool {
+	if seesAddresses(s) {
+		return false
+	}
+
+	for _, c := range s.Controls.Refs {
+		for _, target := range c.Targets() {
+			if t, _ := policy.ParseTarget(target); t.Kind == "address" {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 // maxRecentTrees bounds the memory for finding equal trees. A tree that is forgotten is only listed twice.
@@ -291,7 +330,7 @@ func (x *index) exceptions(s *policy.State) (services []string, pools map[uint32
 			case "pool", "endpoint":
 				pools[poolHash(t.Name)] = true
 			case "address":
-				if s.Feature < feature.Endpoints { // earlier releases overlook these, and every node must decide alike
+				if !seesAddresses(s) {
 					continue
 				}
 				for pool := range s.CoveredEndpoints(t) {

@@ -6,12 +6,12 @@ import (
 	"hash/maphash"
 	"slices"
 	"sync"
-	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/geo"
+	"github.com/meridian-gtm/meridian/policy/internal/caches"
 	"github.com/meridian-gtm/meridian/policy/monitor"
 	"github.com/meridian-gtm/meridian/policy/units"
 )
@@ -71,14 +71,16 @@ type Remarks struct {
 	moving        bool // it is drained only for the clients of a band
 }
 
+const remarkSlots = 256
+
 var (
-	recentRemarks [256]atomic.Pointer[Remarks]
+	recentRemarks = caches.NewTable[Remarks](remarkSlots)
 	remarksSeed   = maphash.MakeSeed()
 )
 
 // intern returns a pointer to a copy of r that other members may share.
 func (r Remarks) intern() *Remarks {
-	slot := &recentRemarks[maphash.Comparable(remarksSeed, r)%uint64(len(recentRemarks))]
+	slot := &recentRemarks[maphash.Comparable(remarksSeed, r)%remarkSlots]
 	known := slot.Load()
 	if known == nil || *known != r {
 		known = new(r)

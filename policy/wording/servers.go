@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/internal/caches"
 )
 
 // A Server is a machine as people know it. The endpoints that have one address in one region are one server, however
@@ -37,7 +37,7 @@ type serverIndex struct {
 }
 
 // lastIndex spares each new state in an outage from reading all pools again.
-var lastIndex atomic.Pointer[serverIndex]
+var lastIndex = caches.New[serverIndex]()
 
 // ServersOf returns the servers of a state. It does no work until the first lookup.
 func ServersOf(s *policy.State) Servers {

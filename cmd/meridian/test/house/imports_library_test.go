@@ -4,6 +4,7 @@ package house
 var libraryImports = importRules{
 	"policy/internal/statehash": {},
 	"policy/internal/jsonform":  {},
+	"policy/internal/caches":    {},
 	"policy/internal/validate":  {"policy/apierr", "policy/units"},
 	"policy/apierr":             {},
 	"policy/feature":            {},
@@ -25,17 +26,17 @@ var libraryImports = importRules{
 	"policy/zonesign":           {"policy/apierr", "policy/dnszone", "policy/units", "policy/internal/jsonform"},
 	"policy":                    append([]string{"policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
 	"policy/message":            {}, // any package may import it
-	"policy/wording":            {"policy"},
-	"policy/health":             {"policy", "policy/geo"}, // to find nearby vantages
+	"policy/wording":            {"policy", "policy/internal/caches"},
+	"policy/health":             {"policy", "policy/geo", "policy/internal/caches"}, // to find nearby vantages
 	"policy/geo":                {"policy", "policy/prefetch"},
 	"policy/prefetch":           {},
 	"policy/budget":             {},
 	"policy/geo/gen":            {"policy/geo"},
-	"policy/steer":              {"policy", "policy/geo"},
+	"policy/steer":              {"policy", "policy/geo", "policy/internal/caches"},
 	"policy/internal/grade":     {"policy", "policy/health", "policy/steer"},
 	"policy/internal/whatif":    {"policy", "policy/edition", "policy/health", "policy/steer"},
 	"policy/capacity":           {"policy", "policy/edition", "policy/geo", "policy/health", "policy/internal/grade", "policy/internal/whatif", "policy/steer"},
-	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer", "policy/wording"},
+	"policy/safety":             {"policy/capacity", "policy", "policy/health", "policy/internal/whatif", "policy/steer", "policy/wording", "policy/internal/caches"},
 	"policy/drill":              {"policy/wording", "policy/capacity", "policy", "policy/health", "policy/safety"},
 	"policy/rollover":           {"policy", "policy/dnskey"},
 	"policy/impact":             {"policy", "policy/internal/renames", "policy/zonefile"},
