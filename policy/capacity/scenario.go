@@ -1,6 +1,7 @@
 package capacity
 
 import (
+	"cmp"
 	"maps"
 	"slices"
 	"sync"
@@ -20,6 +21,7 @@ type World struct {
 	ownControls map[string]bool // the services that a control targets directly
 	resolve     func(key poolKey) *steer.Pool
 	pools       *poolCache
+	actual      *World                   // the same without assumptions; nil if it has none
 	assumed     map[string]policy.Status // by endpoint ID
 	unnoticed   map[string]policy.Status // the endpoints that are assumed to be down, and have no monitor to find that
 	trees       map[string]*steer.Tree   // by service: those that Committed has built already
@@ -118,36 +120,28 @@ func withoutShedding(s *policy.State) *policy.State {
 }
 
 // Assuming returns the world in which endpoints have the given statuses, unless a control forces theirs. Failure
-// domains that then count as down take their other endpoints with them. An endpoint without a monitor stays available.
+// domains fail and recover accordingly, with their other endpoints. An endpoint without a monitor stays available.
 func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	if len(statuses) == 0 {
 		return w
 	}
 
-	next := *w
+	// What followed from w's own assumptions may not follow any more, so start again from the real world.
+	actual := cmp.Or(w.actual, w)
+	assumed := map[string]policy.Status{}
+	maps.Copy(assumed, w.assumed)
+	maps.Copy(assumed, statuses)
+	scenario := whatif.NewScenario(actual.state, actual.inputs, assumed)
+
+	next := *actual
+	next.actual = actual
+	next.assumed = assumed
+	next.unnoticed = scenario.Unnoticed
 	next.trees = nil
-	next.pools, next.assumed = newPoolCache(w.state), maps.Clone(statuses)
-	next.unnoticed = whatif.RemoveUnnoticed(w.state, next.assumed)
-	maps.Copy(next.unnoticed, w.unnoticed)
-	for id, status := range w.assumed {
-		if _, ok := statuses[id]; !ok {
-			next.assumed[id] = status
-		}
-	}
-
-	for domain := range health.DownDomainsAssuming(w.state, w.inputs.Down, next.assumed) {
-		for id := range w.endpointsOf(domain) {
-			if _, ok := next.assumed[id]; !ok {
-				next.assumed[id] = policy.Down
-			}
-		}
-	}
-
-	whatif.AddSuccessors(w.state, next.assumed, nil) // those in domains that are down are assumed down already
-	assume := whatif.Statuses(next.assumed)
+	next.pools = newPoolCache(actual.state)
 	next.resolve = func(key poolKey) *steer.Pool {
-		if p := w.pool(key); p != nil {
-			return assume.Apply(p)
+		if p := actual.pool(key); p != nil {
+			return scenario.Revise(p, key.service)
 		}
 		return nil
 	}

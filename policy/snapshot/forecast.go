@@ -12,6 +12,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/health"
+	"github.com/meridian-gtm/meridian/policy/internal/whatif"
 )
 
 // Forecast predicts the loads after the compared change. now is the time on the state's clock.
@@ -34,17 +35,12 @@ type LossQuery struct {
 // Losses predicts the loads after the compared change and the loss of each target.
 func (c *Comparison) Losses(q LossQuery) (*capacity.Report, error) {
 	s := c.after
-	statuses, rates, controls, err := s.parseAssumptions(q.Assume)
+	premises, err := whatif.Parse(s.State, q.Assume)
 	if err != nil {
 		return nil, err
 	}
-	s.loseUnreliable(statuses, rates)
 
-	for _, a := range q.Assume { // a mistyped name must not pass for a harmless change
-		_, target, _ := strings.Cut(a, ":")
-		if strings.HasPrefix(a, string(policy.Share)+":") || strings.HasPrefix(a, "failing:") {
-			target = target[:strings.LastIndexByte(target, '=')]
-		}
+	for _, target := range premises.Targets { // a mistyped name must not pass for a harmless change
 		if err := s.checkTarget(target); err != nil {
 			return nil, err
 		}
@@ -62,15 +58,9 @@ func (c *Comparison) Losses(q LossQuery) (*capacity.Report, error) {
 		targets = capacity.LossTargets(s.State)
 	}
 
-	after := s.world()
-	if len(controls) > 0 {
-		state, inputs := s.State.WithControls(controls), s.poolInputs()
-		inputs.Domains = health.DownDomains(state, s.local.Down)
-		after = capacity.NewWorld(state, inputs, nil)
-	}
-
 	loads := capacity.CurrentLoads(c.before.State, q.Now)
-	m, candidates := c.model(after.Assuming(statuses), loads), []capacity.Peak{{Loads: loads}}
+	m := c.model(s.worldAssuming(premises), loads)
+	candidates := []capacity.Peak{{Loads: loads}}
 	if q.Peak {
 		candidates = append(candidates, c.demand.Peaks...)
 	}
@@ -100,6 +90,19 @@ func (s *Snapshot) checkTarget(id string) error {
 
 // world returns the snapshot's pools and services for forecasts.
 func (s *Snapshot) world() *capacity.World { return capacity.NewWorld(s.State, s.poolInputs(), s.pool) }
+
+// worldAssuming is like world, but under some premises about the snapshot's state.
+func (s *Snapshot) worldAssuming(premises *whatif.Premises) *capacity.World {
+	statuses := premises.WorstStatuses()
+	if premises.State == s.State {
+		return s.world().Assuming(statuses)
+	}
+
+	// The compiled pools lack the assumed controls.
+	inputs := s.poolInputs()
+	inputs.Domains = health.DownDomains(premises.State, s.local.Down)
+	return capacity.NewWorld(premises.State, inputs, nil).Assuming(statuses)
+}
 
 // model returns the model of the change from c.before to after, which has the configuration of c.after.
 func (c *Comparison) model(after *capacity.World, loads capacity.Loads) *capacity.Model {

@@ -60,6 +60,8 @@ type Remarks struct {
 	Role     string // the role that a majority observes: monitor.RolePrimary, RoleReplica or ""
 	Failures Failures
 
+	Unnoticed bool // it is assumed to be down, but has no monitor to find that, and so stays available
+
 	addresses     addressFaults
 	cluster       uint64 // of a Galera member; see policy.ReplicationStatus
 	donor         bool   // likewise

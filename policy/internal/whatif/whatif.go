@@ -3,6 +3,9 @@
 //
 // A [Side] is a tree with its clients. A [Model] makes one from a state alone, for the safety rules, and package snapshot
 // makes one with the node's own clients. The rules' results are stored, so changing them needs a feature level.
+//
+// [Parse] reads the assumptions that a user writes, and a [Scenario] derives what follows from them. Explanations and
+// forecasts both take their pools from it.
 package whatif
 
 import (
