@@ -50,4 +50,5 @@
 //   - Text for people: message has what change may store, and apierr the refusals. wording describes activity, and
 //     notification defines events and their receivers.
 //   - Memory: budget shares it among requests and transfers, and prefetch gives hints to the processor's cache.
+//     internal/caches holds the process-wide caches.
 package policy
