@@ -23,6 +23,9 @@ type Outcome struct {
 	Codes    []WarningCode `json:"codes,omitempty"`    // of the warnings that have one
 	Unhashed bool          `json:"unhashed,omitempty"` // only Decision is hashed; from feature.Codes
 
+	// Sentences holds those of the warnings. change.Apply returns an empty list instead of nil, but does not store that.
+	Sentences []message.Sentence `json:"sentences,omitzero"`
+
 	formatted []message.Text // warnings with their legacy wording
 }
 
@@ -40,6 +43,16 @@ func (o *Outcome) AddWarningsFrom(other *Outcome) {
 	o.Warnings = append(o.Warnings, other.Warnings...)
 	o.formatted = append(o.formatted, other.formatted...)
 	o.Codes = append(o.Codes, other.Codes...)
+	o.Sentences = append(slices.Clip(o.Sentences), other.Sentences...)
+}
+
+// MayLackSentences reports whether the outcome's messages may have been written without their sentences, by an older
+// leader or for a low feature level.
+func (o Outcome) MayLackSentences() bool {
+	if o.Refused != nil {
+		return o.Sentences == nil && o.Refused.Sentences() == nil
+	}
+	return o.Sentences == nil && len(o.Warnings) > 0
 }
 
 // WarningCode pairs a warning with the code by which programs recognize it.
@@ -62,6 +75,7 @@ func (o Outcome) Stored(level int) Outcome {
 		legacy[t.String()] = t.Legacy()
 	}
 
+	o.Sentences = nil
 	o.Codes, o.Warnings = nil, slices.Clone(o.Warnings)
 	for i, w := range o.Warnings {
 		o.Warnings[i] = cmp.Or(legacy[w], w)
@@ -80,6 +94,7 @@ func (o Outcome) Decision() Outcome {
 	}
 
 	o.Warnings, o.Codes = nil, nil
+	o.Sentences = nil
 	if o.Refused != nil {
 		o.Refused = &apierr.Error{Kind: o.Refused.Kind}
 	}

@@ -41,6 +41,7 @@ func (s *server) displayProblem(c *gin.Context, p *api.Problem) {
 		return
 	}
 	p.Detail = s.display(p.Detail)
+	p.Sentences = s.displaySentences(p.Sentences)
 	for i := range p.Problems {
 		p.Problems[i].Message = s.display(p.Problems[i].Message)
 	}

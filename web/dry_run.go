@@ -164,10 +164,11 @@ func (s *server) buildPlan(ctx context.Context, state, next *policy.State, out p
 
 	out.Warnings = appendNew(out.Warnings, p.unsteered)
 	standing := suggest.RelevantWarnings(p.before.WithoutTTLWarnings(p.after.Warnings()), state, next, named)
+	warnings := append([]string{}, slices.Concat(out.Warnings, standing, p.warnings)...)
 	return planResponse{
 		ConfigResult: api.ConfigResult{
 			DryRun: true, Revision: rev, Index: state.Index, Notes: suggest.FailoverNotes(state, next),
-			Warnings: append([]string{}, slices.Concat(out.Warnings, standing, p.warnings)...), WarningCodes: warningCodes(out),
+			Warnings: warnings, WarningCodes: warningCodes(out), Sentences: s.warningSentences(next, out, warnings),
 			More: p.diff.more, Deletes: &p.diff.deletes,
 			Records: p.Records, Ttls: p.TTLs, Rechecked: p.Rechecked, DependsOn: p.DependsOn, Others: p.Others,
 		},

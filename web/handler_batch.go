@@ -98,5 +98,7 @@ func (s *server) PostChanges(c *gin.Context, params api.PostChangesParams) {
 	if slices.ContainsFunc(in.Changes, changeItem.changesConfig) {
 		result.Warnings = append(result.Warnings, s.changeWarnings(c, before)...)
 	}
+
+	result.Sentences = s.warningSentences(s.cfg.Node.State(), out, result.Warnings)
 	s.writeJSON(c, http.StatusOK, result)
 }

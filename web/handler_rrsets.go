@@ -48,7 +48,11 @@ func parseRData(at string, typ uint16, texts []string, p *apierr.Problems) (data
 	for j, text := range texts {
 		d, err := zonefile.ParseValue(typ, text)
 		if err != nil {
-			p.Add(fmt.Sprintf("%s/records/%d", at, j), "%s", strings.ReplaceAll(err.Error(), "\n", "; "))
+			p.Append(apierr.Problem{
+				Pointer:  fmt.Sprintf("%s/records/%d", at, j),
+				Message:  strings.ReplaceAll(err.Error(), "\n", "; "),
+				Sentence: apierr.SentenceOf(err),
+			})
 		}
 		data = append(data, d)
 	}

@@ -109,6 +109,7 @@ func stripBatchDetails(err error) error {
 	}
 
 	stripped := &apierr.Error{Kind: refusal.Kind, Code: refusal.Code, Message: cmp.Or(refusal.Cause, message.LegacyCause(refusal.Message))}
+	stripped.Sentence = refusal.Sentence
 	for _, p := range refusal.Problems {
 		if p.Message != stripped.Message {
 			p.Pointer = ""

@@ -17,6 +17,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/snapshot"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 	"github.com/meridian-gtm/meridian/web/api"
@@ -104,7 +105,8 @@ func (s *server) zoneFromPath(c *gin.Context, state *policy.State) *dnszone.Zone
 }
 
 func errNoZone(apex dnszone.Name) error {
-	return apierr.Errorf(apierr.NotFound, "there is no zone %s; see meridian zone list", apex)
+	return apierr.Errorf(apierr.NotFound, "there is no zone %s; see meridian zone list", apex).
+		WithSentence(message.UnknownZone, apex)
 }
 
 // writeZoneJSON writes z as an api.Zone, one RRset at a time.

@@ -3953,6 +3953,7 @@ components:
         kind: {type: string, description: The kind of error; see the table at the top., examples: [stale]}
         code: {type: string, description: 'A stable code for `detail`: the kind, or a more specific one such as `needs-force`, `needs-review` or `outcome-unknown`.', examples: [needs-force]}
         problems: {type: array, description: Every validation error found., items: {$ref: '#/components/schemas/Mistake'}}
+        sentences: {type: array, x-omitempty: false, description: 'The parts of `detail` and `problems` that a client can say in its own terms, outermost first. Absent if the text may come from an earlier version.', items: {$ref: '#/components/schemas/Sentence'}}
         request: {type: string, description: 'For a write whose outcome is unknown: the Idempotency-Key to retry it with.'}
       examples: [{"type": "urn:meridian:problem:stale", "title": "Based on an older revision", "status": 412, "detail": "pool \"web-eu\" is now at revision 18, but this change is based on 17; reload it and try again", "kind": "stale"}]
     Mistake:
@@ -3968,6 +3969,34 @@ components:
         message: {type: string, description: 'The cause, and what to do.'}
         code: {type: string, description: 'A stable code for `message`. It is the kind of error, or `syntax` for a bad pattern, URL or schedule, `bad-address` for a bad IP address, or `unknown-airport`.', examples: [syntax]}
       examples: [{"pointer": "/pools/0/region", "line": 7, "column": 13, "message": "there is no region \"mars\""}]
+    Sentence:
+      type: object
+      description: |-
+        A part of a message, with a stable code and its arguments. A client for which the advice does not fit, such as the
+        Terraform provider, can replace `text` with words of its own. Leave a sentence with an unknown code as it is.
+      required: [code, text]
+      properties:
+        code:
+          type: string
+          description: |-
+            A stable code. Its arguments are in parentheses, and later versions may add more.
+
+            - `batch-refused` (the cause): one change of a batch was refused, and so the whole batch.
+            - `in-use` (for a configuration object, its first users): others refer to the object that would be deleted.
+            - `foreign-endpoints` (pool, endpoints), `last-endpoint` (service, a phrase for the branch), `mass-deletion` (deleted, all, kind, limit): the change needs `force`.
+            - `unknown-zone` (zone): the zone does not exist.
+            - `outside-zones` (name): no zone holds a service's name.
+            - `relative-name` (name): a name in a record is not fully qualified.
+            - `records-in-way` (conflict), `service-in-way` (conflict, service): a service and records have the same name.
+            - `kept-in-secondary` (name), `nothing-to-keep` (name): a service's answers cannot be kept as records.
+            - `unknown-secret` (secret), `outside-binding` (secret, use): the secret does not exist, or its binding forbids the use.
+            - `inline-credential`, `credential-in-url` (receiver, parameter, key): a credential belongs in a secret.
+            - `unknown-secondary-key` (zone, key), `unknown-transfer-key` (settings, key): the TSIG key does not exist.
+            - `two-secrets` (key): the TSIG key's old secret must be retired first.
+            - `updates-reviewed` (rule, key): a review rule refuses the TSIG key's updates.
+        args: {type: array, description: The arguments., items: {type: string}}
+        text: {type: string, description: 'The words, as they stand in the message.'}
+      examples: [{"code": "unknown-zone", "args": ["example.org"], "text": "there is no zone example.org; see meridian zone list"}]
     WarningCode:
       type: object
       description: A warning that programs can act on.
@@ -4019,6 +4048,7 @@ components:
         index: {type: integer, format: uint64, description: The Raft index of the write.}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
         warningCodes: {type: array, description: The warnings that have a code., items: {$ref: '#/components/schemas/WarningCode'}}
+        sentences: {type: array, x-omitempty: false, description: 'The warnings that a client can say in its own terms. It may be absent.', items: {$ref: '#/components/schemas/Sentence'}}
         nodes: {type: array, description: The progress of each node., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not yet published the change and written it to disk., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}
@@ -4529,6 +4559,7 @@ components:
         index: {type: integer, format: uint64, description: 'The Raft index of the write. For a dry run, the index that the plan is based on.'}
         warnings: {type: array, description: Warnings about settings that are valid but probably unintended., items: {type: string}}
         warningCodes: {type: array, description: The warnings that have a code., items: {$ref: '#/components/schemas/WarningCode'}}
+        sentences: {type: array, x-omitempty: false, description: 'The warnings that a client can say in its own terms. It may be absent.', items: {$ref: '#/components/schemas/Sentence'}}
         nodes: {type: array, description: The progress of each node. Absent for a dry run., items: {$ref: '#/components/schemas/Publication'}}
         unpublished: {type: array, description: The nodes that have not published the change yet. Absent for a dry run., items: {type: string}}
         replayed: {type: boolean, description: The request was a retry of a write that was already applied.}

@@ -63,6 +63,9 @@ func (s *server) writeError(c *gin.Context, err error) {
 	if request := c.GetString(idempotencyKeyKey); request != "" && p.Status == http.StatusServiceUnavailable {
 		p.Request = request
 	}
+	if c.GetBool(lacksSentencesKey) {
+		p.Sentences = nil
+	}
 
 	s.logRefusal(c, p)
 	noteRefusal(c, p.Status)
@@ -99,6 +102,7 @@ func problemOf(err error) (p api.Problem, known bool) {
 	p = api.Problem{
 		Type: "urn:meridian:problem:" + string(refusal.Kind), Title: entry.title, Status: entry.status,
 		Detail: refusal.Message, Kind: string(refusal.Kind), Code: cmp.Or(refusal.GetCode(), string(refusal.Kind)),
+		Sentences: refusalSentences(refusal),
 	}
 	for _, m := range refusal.Problems {
 		p.Problems = append(p.Problems, api.Mistake{Pointer: m.Pointer, File: m.File, Line: m.Line, Column: m.Column, Rule: m.Rule, Message: m.Message, Code: cmp.Or(m.Code, p.Kind)})

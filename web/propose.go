@@ -150,6 +150,7 @@ func (s *server) propose(c *gin.Context, ch change.Change) (policy.Outcome, erro
 	}
 	if out.Refused != nil { // tells a client that its earlier attempts with this key had no effect either
 		c.Header("X-Index", strconv.FormatUint(out.Index, 10))
+		c.Set(lacksSentencesKey, out.MayLackSentences())
 	}
 	return out, err
 }
@@ -199,6 +200,7 @@ func (s *server) awaitPublication(c *gin.Context, out policy.Outcome) api.WriteR
 	r.Warnings = append(r.Warnings, snap.LossWarnings(before)...)
 	r.Warnings = appendNew(r.Warnings, snap.NewUnsteeredWarnings(before))
 	r.Warnings = append(r.Warnings, impact.PrivateAnswerWarnings(before.State, snap.State)...)
+	r.Sentences = s.warningSentences(snap.State, out, r.Warnings)
 	return r
 }
 
@@ -247,6 +249,7 @@ func (s *server) newWriteResult(c *gin.Context, out policy.Outcome, nodes []poli
 		r.Warnings = append(r.Warnings, behindWarning)
 	}
 
+	r.Sentences = s.warningSentences(state, out, r.Warnings)
 	c.Header("ETag", entityTag(r.Revision))
 	c.Header("X-Index", strconv.FormatUint(r.Index, 10))
 	return r

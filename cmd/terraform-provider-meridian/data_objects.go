@@ -74,7 +74,7 @@ func (d *objectSource) Read(ctx context.Context, req datasource.ReadRequest, res
 	state := attributesOf(req.Config.Raw)
 	found, err := d.find(ctx, state.text("name"))
 	if err != nil {
-		res.Diagnostics.AddError("Cannot read "+d.Type(), inTerraformTerms(err.Error()))
+		res.Diagnostics.AddError("Cannot read "+d.Type(), errorText(err))
 		return
 	}
 

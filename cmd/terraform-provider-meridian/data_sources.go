@@ -68,7 +68,7 @@ func (d *dataSource) Read(ctx context.Context, req datasource.ReadRequest, res *
 		computed, err = d.read(ctx, d.session, attributesOf(req.Config.Raw))
 	}
 	if err != nil {
-		res.Diagnostics.AddError("Cannot read meridian_"+d.name, inTerraformTerms(err.Error()))
+		res.Diagnostics.AddError("Cannot read meridian_"+d.name, errorText(err))
 	}
 
 	for name, v := range computed {

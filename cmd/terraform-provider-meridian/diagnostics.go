@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"regexp"
 	"strings"
 
 	"github.com/hashicorp/terraform-plugin-framework/diag"
@@ -27,8 +26,9 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 		return
 	}
 
+	sentences := sentencesOf(err)
 	add := func(attribute, detail string) {
-		detail = inTerraformTerms(detail)
+		detail = inTerraformTerms(detail, sentences)
 
 		var d diag.Diagnostic = diag.NewErrorDiagnostic(summary, detail)
 		if severity == diag.SeverityWarning {
@@ -61,7 +61,7 @@ func (r *managedResource) report(diags *diag.Diagnostics, severity diag.Severity
 		}
 
 		general = cmp.Or(general, err.Error())
-		if !strings.Contains(general, p.Message) {
+		if !strings.Contains(inTerraformTerms(general, sentences), inTerraformTerms(p.Message, sentences)) {
 			general += "\n" + p.Message
 		}
 	}
@@ -86,9 +86,6 @@ func (r *managedResource) withImportHint(err error, w *write) error {
 		"A replacement under the same name, as with -replace, cannot use create_before_destroy", err, importBlock(r.Resource, "NAME", w.id))
 }
 
-// inUse matches the refusals to delete something that other objects refer to. They have no code in common.
-var inUse = regexp.MustCompile(`is (in use|used) by |uses the secret |(delete the service|change those endpoints) first`)
-
 // advice returns a paragraph with the next step after a refusal, or "". It adds to what inTerraformTerms rewords.
 func (r *managedResource) advice(e *refusal) string {
 	_, forces := r.store.attributes()["force"]
@@ -101,18 +98,19 @@ func (r *managedResource) advice(e *refusal) string {
 		}
 	}
 
+	obstacle, byProvider := e.obstacle()
 	switch {
 	case e.Code == message.NeedsReview:
 		return "\n\nThe provider cannot pass a review. Make this change in a draft (`meridian draft create`), have it approved and published, and apply again."
 	case e.Code == message.NeedsForce && forces:
 		return "\n\nIn this provider, set force = true on the resource. Before a deletion, apply that setting first."
-	case e.Kind == "conflict" && e.deletion && r.Name == "region" && strings.Contains(e.Detail, "provider/"):
+	case r.Name == "region" && byProvider:
 		return "\n\nA meridian_provider needs a region, so it must be deleted before its last one. Write the region's provider_name as plain text, " +
 			"and list the region in the depends_on of the meridian_provider."
-	case e.Kind == "conflict" && e.deletion && r.Name == "service" && strings.Contains(e.Detail, "nothing to copy"):
+	case r.Name == "service" && obstacle == message.NothingToKeep:
 		return "\n\nkeep_records copies what the service answers now. If its endpoints are down, apply again once one is up. " +
 			"Or put the resource back with last_resort = \"all\", or without keep_records if the name may leave DNS, apply, and then remove it again."
-	case e.Kind == "conflict" && e.deletion && inUse.MatchString(e.Detail):
+	case obstacle == message.InUse:
 		return "\n\nIf the " + r.Text + " is being replaced under the same name, leave out -replace or replace_triggered_by, or untaint it: " +
 			"it cannot be replaced while it is in use, even with create_before_destroy.\n\n" +
 			"If this plan instead removes what refers to the " + r.Text + ", the deletion came too early. " +
@@ -131,12 +129,12 @@ func (s *session) ignoreExistingWarnings(ctx context.Context) {
 	var result api.ConfigResult
 	res, err := s.PlanChangesWithBody(ctx, nil, "application/json", strings.NewReader(nothing))
 	_ = decode(res, err, &result) // without the list, every warning is shown
-	for _, text := range result.Warnings {
+	for _, text := range warningTexts(result.Warnings, result.Sentences) {
 		s.warned.Store(text, true)
 	}
 }
 
-// showWarnings adds the cluster's warnings about a change. Many concern the whole configuration, so each is shown only
+// showWarnings adds the warningTexts about a change. Many concern the whole configuration, so each is shown only
 // for the first resource that gets it.
 func (r *managedResource) showWarnings(diags *diag.Diagnostics, id string, warnings []string) {
 	var fresh []string
@@ -146,6 +144,6 @@ func (r *managedResource) showWarnings(diags *diag.Diagnostics, id string, warni
 		}
 	}
 	if fresh != nil { // Terraform hides all but one of the warnings that share a summary
-		diags.AddWarning(fmt.Sprintf("Meridian warns with the change to %s %s", r.Text, id), inTerraformTerms(strings.Join(fresh, "\n\n")))
+		diags.AddWarning(fmt.Sprintf("Meridian warns with the change to %s %s", r.Text, id), strings.Join(fresh, "\n\n"))
 	}
 }

@@ -225,7 +225,7 @@ func (r *managedResource) preview(ctx context.Context, w *write, diags *diag.Dia
 	_, refused := errors.AsType[*refusal](err)
 	switch {
 	case err == nil:
-		r.showWarnings(diags, w.id, result.Warnings)
+		r.showWarnings(diags, w.id, warningTexts(result.Warnings, result.Sentences))
 		if len(result.Effects) > 0 {
 			text := effectsText(result.Effects)
 			if w.replaces {

@@ -63,7 +63,7 @@ func (b batchStore) write(ctx context.Context, s *session, w *write) error {
 		case w.deletes() && refusedAs(err, "not-found"):
 			return nil
 		case !refusedAs(err, "stale") || !pause(ctx, round, deadline):
-			w.warnings = result.Warnings
+			w.warnings = warningTexts(result.Warnings, result.Sentences)
 			return err
 		}
 	}

@@ -84,6 +84,6 @@ func (w *write) record(res *http.Response, err error) error {
 	if r, ok := errors.AsType[*refusal](err); ok {
 		r.deletion = w.deletes()
 	}
-	w.warnings = append(w.warnings, result.Warnings...)
+	w.warnings = append(w.warnings, warningTexts(result.Warnings, result.Sentences)...)
 	return err
 }

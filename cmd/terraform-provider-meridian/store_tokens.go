@@ -105,6 +105,6 @@ func (tokenStore) write(ctx context.Context, s *session, w *write) error {
 
 	w.planned.setText("token", made.Token)
 	setTokenStatus(w.planned, made.Id, made.ExpiresAt)
-	w.warnings = append(w.warnings, made.Written.Warnings...)
+	w.warnings = append(w.warnings, warningTexts(made.Written.Warnings, made.Written.Sentences)...)
 	return err
 }

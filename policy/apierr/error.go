@@ -36,6 +36,9 @@ type Error struct {
 	Code     string    `json:"code,omitempty"`  // identifies a refusal that programs act on
 	Cause    string    `json:"cause,omitempty"` // for a batch: the message of the change that was refused
 
+	// Sentence is set if clients may say Message, or a part of it, in their own terms.
+	Sentence *message.Sentence `json:"sentence,omitempty"`
+
 	text message.Text // Message with its legacy wording, if it has one
 }
 
@@ -55,9 +58,11 @@ func (e *Error) Error() string {
 	return strings.Join(lines, "\n")
 }
 
-// Errorf returns an Error of the given kind with a formatted message.
+// Errorf returns an Error of the given kind with a formatted message. It keeps the sentence of an error in args.
 func Errorf(kind Kind, format string, args ...any) *Error {
-	return New(kind, message.Sprintf(format, args...))
+	e := New(kind, message.Sprintf(format, args...))
+	e.Sentence = sentenceIn(args)
+	return e
 }
 
 // KindOf returns the kind of the Error in err's chain, or "" if there is none.
@@ -99,6 +104,7 @@ func (e *Error) WithLegacyText() *Error {
 	for i, p := range e.Problems {
 		p.Message = p.Text().Legacy()
 		p.Code = ""
+		p.Sentence = nil
 		p.text = message.Text{}
 		p.missing = ""
 		legacy.Problems[i] = p

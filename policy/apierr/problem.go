@@ -21,6 +21,8 @@ type Problem struct {
 	Message string `json:"message"`
 	// Code identifies a problem that programs act on. Most have none.
 	Code string `json:"code,omitempty"`
+	// Sentence is set if clients may say Message, or a part of it, in their own terms.
+	Sentence *message.Sentence `json:"sentence,omitempty"`
 
 	text    message.Text // Message with its legacy wording, if it has one
 	missing string
@@ -61,9 +63,14 @@ func (p Problem) WithText(t message.Text) Problem {
 // Problems is a list of mistakes that a validation appends to.
 type Problems []Problem
 
+// Problemf returns a problem at a JSON pointer. It keeps the sentence of an error in args.
+func Problemf(pointer, format string, args ...any) Problem {
+	return Problem{Pointer: pointer, Sentence: sentenceIn(args)}.WithText(message.Sprintf(format, args...))
+}
+
 // Add appends a problem at a JSON pointer.
 func (p *Problems) Add(pointer, format string, args ...any) {
-	p.Append(Problem{Pointer: pointer}.WithText(message.Sprintf(format, args...)))
+	p.Append(Problemf(pointer, format, args...))
 }
 
 // Err returns an Error of kind Invalid that lists the problems, or nil if there are none.

@@ -76,6 +76,9 @@ func (p *Problems) Append(problem Problem) {
 			panic(stopCollecting{})
 		}
 		c.text += len(problem.Message)
+		if len(problem.Message) > maxProblemText { // the sentence would hold on to the whole text
+			problem.Sentence = nil
+		}
 		problem.Pointer, problem.Message = shorten(problem.Pointer), shorten(problem.Message)
 	}
 	*p = append(*p, problem)

@@ -91,6 +91,9 @@ func (cache *ValidationCache) Apply(s *policy.State, index uint64, c Change) (*p
 	}
 
 	recordOutcome(next, outcome.Stored(s.Feature))
+	if outcome.Sentences == nil { // tells a follower that this build knows sentences
+		outcome.Sentences = []message.Sentence{}
+	}
 	return next, outcome, nil
 }
 

@@ -120,6 +120,7 @@ func partError(i, n int, b Body, err error) error {
 
 	out := apierr.Errorf(e.Kind, "change %d of %d (%s) was refused, so nothing was changed: %s", i+1, n, KindOf(b), e.Summary())
 	out.Code, out.Cause = e.Code, e.Message
+	out.Sentence = e.Sentence
 	at := fmt.Sprintf("/changes/%d", i)
 	for _, p := range e.Problems {
 		p.Pointer = at + p.Pointer

@@ -167,11 +167,15 @@ func (tx *txn) inUseError(object string, err error) error {
 	}
 
 	const maxUsers = 10
+	listed := by[:min(len(by), maxUsers)]
 	text := message.List(by, maxUsers)
 	if incomplete {
-		text = strings.Join(by[:min(len(by), maxUsers)], ", ") + " and possibly others"
+		text = strings.Join(listed, ", ") + " and possibly others"
 	}
-	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, text)
+
+	inUse := apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, text)
+	inUse.Sentence = &message.Sentence{Reason: message.Reason{Code: message.InUse, Args: listed}, Text: inUse.Message}
+	return inUse
 }
 
 // objectAt returns the ID of the object that a JSON pointer into c lies in, such as "pool/web-eu" for

@@ -156,7 +156,8 @@ func (tx *txn) checkForeignEndpoints(pool *policy.Pool, force bool) error {
 	case force:
 		tx.warnCoded(message.OwnedChanged, "pool %s is deleted with endpoints that others manage: %s", pool.Name, listNames(foreign))
 	default:
-		return apierr.Errorf(apierr.Unsafe, "pool %s holds endpoints that others manage: %s; have their owners remove them first, or use force (--force, or ?force=true)", pool.Name, listNames(foreign)).WithCode(message.NeedsForce)
+		return apierr.Errorf(apierr.Unsafe, "pool %s holds endpoints that others manage: %s; have their owners remove them first, or use force (--force, or ?force=true)", pool.Name, listNames(foreign)).WithCode(message.NeedsForce).
+			WithSentence(message.ForeignEndpoints, pool.Name, listNames(foreign))
 	}
 	return nil
 }
@@ -168,7 +169,8 @@ func (tx *txn) checkEmptied(before *policy.State, force bool) error {
 	}
 	for _, e := range safety.NewlyEmpty(before, tx.State) {
 		if e.Live {
-			return apierr.Errorf(apierr.Unsafe, "service %s would have no endpoint left%s, so its clients would get empty answers; add an endpoint first, or use force (--force, or ?force=true)", e.ID, inBranch(e)).WithCode(message.NeedsForce)
+			return apierr.Errorf(apierr.Unsafe, "service %s would have no endpoint left%s, so its clients would get empty answers; add an endpoint first, or use force (--force, or ?force=true)", e.ID, inBranch(e)).WithCode(message.NeedsForce).
+				WithSentence(message.LastEndpoint, e.ID, inBranch(e))
 		}
 	}
 	return nil

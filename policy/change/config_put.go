@@ -33,7 +33,8 @@ func DeleteLimit(n int) int { return max(10, n/5) }
 // checkDeleteLimit rejects deleting more than DeleteLimit of n objects, unless force is set.
 func checkDeleteLimit(gone, n int, what string, force bool) error {
 	if limit := DeleteLimit(n); gone > limit && !force {
-		return apierr.Errorf(apierr.Unsafe, "this would delete %d of %d %ss; deleting more than %d at once requires force (--force, or ?force=true)", gone, n, what, limit).WithCode(message.NeedsForce)
+		return apierr.Errorf(apierr.Unsafe, "this would delete %d of %d %ss; deleting more than %d at once requires force (--force, or ?force=true)", gone, n, what, limit).WithCode(message.NeedsForce).
+			WithSentence(message.MassDeletion, gone, n, what, limit)
 	}
 	return nil
 }
@@ -179,7 +180,7 @@ func (tx *txn) checkSecrets(c *policy.Config) error {
 			if o, ok := o.(secretUser); ok {
 				for pointer, ref := range o.Secrets() {
 					if !tx.Secrets.Has(ref.Secret) {
-						p.Add(fmt.Sprintf("/%s/%d%s", k.List, i, pointer), "there is no secret %q; create it first: meridian secret set %s", ref.Secret, ref.Secret)
+						p.Append(unknownSecret(fmt.Sprintf("/%s/%d%s", k.List, i, pointer), ref.Secret))
 					}
 				}
 			}
@@ -188,6 +189,12 @@ func (tx *txn) checkSecrets(c *policy.Config) error {
 	}
 
 	return p.Err("the configuration is not valid")
+}
+
+// unknownSecret returns the problem of a reference to a secret that does not exist.
+func unknownSecret(pointer, name string) apierr.Problem {
+	return apierr.Problemf(pointer, "there is no secret %q; create it first: meridian secret set %s", name, name).
+		WithSentence(message.UnknownSecret, name)
 }
 
 // compactThreshold is how many new objects make it worthwhile to compact the tables.

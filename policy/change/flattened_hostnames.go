@@ -84,5 +84,6 @@ func (tx *txn) checkKeepsFlattened(change func(after *policy.State)) error {
 	if len(p) == 0 {
 		return nil
 	}
-	return apierr.New(apierr.Conflict, message.Sprintf("this zone change was refused, because some endpoints get their addresses from DNS records that it would remove or hide; change those endpoints first"), p...)
+	return apierr.New(apierr.Conflict, message.Sprintf("this zone change was refused, because some endpoints get their addresses from DNS records that it would remove or hide; change those endpoints first"), p...).
+		WithSentence(message.InUse)
 }

@@ -132,7 +132,8 @@ func (tx *txn) checkUsers(object string, users []string) error {
 	if len(users) < 2 || tx.Feature < feature.Codes {
 		return nil
 	}
-	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, message.List(users, maxUsersListed))
+	return apierr.Errorf(apierr.Conflict, "%s is in use by %s; remove those references first", object, message.List(users, maxUsersListed)).
+		WithSentence(message.InUse)
 }
 
 // secretUsers returns the sorted IDs of the objects that refer to a secret.

@@ -10,6 +10,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
 
@@ -158,12 +159,14 @@ func (tx *txn) keepRecords(before *policy.State) error {
 
 		z := tx.ZoneFor(n)
 		if z == nil || tx.isSecondary(z.Name) {
-			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records after its service is deleted, because another server is its zone's primary; add the records on that server, then delete the service without --keep-records", n)
+			return apierr.Errorf(apierr.Conflict, "cannot keep the answers of %s as records after its service is deleted, because another server is its zone's primary; add the records on that server, then delete the service without --keep-records", n).
+				WithSentence(message.KeptInSecondary, n)
 		}
 
 		sets := answers(&before.Services.Ref(was[n]).Spec)
 		if len(sets) == 0 {
-			return apierr.Errorf(apierr.Conflict, "cannot replace the service at %s with static records: the service has no answer for a client without a location, so there is nothing to copy; give it a default answer first, or do not ask to keep the records", n)
+			return apierr.Errorf(apierr.Conflict, "cannot replace the service at %s with static records: the service has no answer for a client without a location, so there is nothing to copy; give it a default answer first, or do not ask to keep the records", n).
+				WithSentence(message.NothingToKeep, n)
 		}
 
 		owners := []dnszone.Name{n}

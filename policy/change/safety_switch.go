@@ -5,6 +5,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // PutSwitch turns on or off a switch that safety rules use as a gate. The switch's reason is that of the change.
@@ -68,7 +69,8 @@ func (b DeleteSwitch) apply(tx *txn) error {
 		if err := tx.checkUsers("switch/"+b.Name, users); err != nil {
 			return err
 		}
-		return apierr.Errorf(apierr.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/"))
+		return apierr.Errorf(apierr.Conflict, "switch/%s is in use by safety-rule/%s; change those rules first", b.Name, strings.Join(rules, ", safety-rule/")).
+			WithSentence(message.InUse)
 	}
 
 	tx.bumpRevision()

@@ -172,7 +172,8 @@ func (tx *txn) followSecondaries(before *policy.State, ids []string) error {
 // startSecondary validates a secondary zone's settings, and requests a refresh of it and of any catalog members.
 func (tx *txn) startSecondary(before *policy.State, spec *policy.SecondaryZone) error {
 	if spec.Key != "" && !tx.TSIGKeys.Has(spec.Key.Key()) && !tx.isRestore {
-		return apierr.Errorf(apierr.Invalid, "secondary zone %s uses TSIG key %s, which does not exist; add it with meridian tsig import", spec.Name, spec.Key)
+		return apierr.Errorf(apierr.Invalid, "secondary zone %s uses TSIG key %s, which does not exist; add it with meridian tsig import", spec.Name, spec.Key).
+			WithSentence(message.UnknownSecondaryKey, spec.Name, spec.Key)
 	}
 	if spec.Catalog && tx.Zones.Has(spec.Name.Key()) {
 		return apierr.Errorf(apierr.Conflict, "%s is served as a zone, so it cannot be a catalog; remove the zone first", spec.Name)

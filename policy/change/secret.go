@@ -2,6 +2,7 @@ package change
 
 import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -50,19 +51,22 @@ func (b DeleteSecret) apply(tx *txn) error {
 	for _, m := range tx.Monitors.All {
 		for _, ref := range m.Spec.Secrets() {
 			if ref.Secret == b.Name {
-				return apierr.Errorf(apierr.Conflict, "monitor %q uses the secret %q, so the secret cannot be deleted; change the monitor first", m.Spec.Name, b.Name)
+				return apierr.Errorf(apierr.Conflict, "monitor %q uses the secret %q, so the secret cannot be deleted; change the monitor first", m.Spec.Name, b.Name).
+					WithSentence(message.InUse)
 			}
 		}
 	}
 
 	if o := tx.Cluster.OIDC; o != nil && o.ClientSecret != nil && o.ClientSecret.Secret == b.Name {
-		return apierr.Errorf(apierr.Conflict, "OIDC login uses the secret %q, so the secret cannot be deleted; change the OIDC settings first", b.Name)
+		return apierr.Errorf(apierr.Conflict, "OIDC login uses the secret %q, so the secret cannot be deleted; change the OIDC settings first", b.Name).
+			WithSentence(message.InUse)
 	}
 
 	for _, r := range tx.Receivers.All {
 		for _, ref := range r.Spec.Secrets() {
 			if ref.Secret == b.Name {
-				return apierr.Errorf(apierr.Conflict, "notification %q uses the secret %q, so the secret cannot be deleted; change the notification first", r.Spec.Name, b.Name)
+				return apierr.Errorf(apierr.Conflict, "notification %q uses the secret %q, so the secret cannot be deleted; change the notification first", r.Spec.Name, b.Name).
+					WithSentence(message.InUse)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/feature"
 	"github.com/meridian-gtm/meridian/policy/impact"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/secrets"
 )
 
@@ -89,7 +90,8 @@ func (tx *txn) checkSecretUnused(secret string) error {
 	}
 	for _, u := range impact.Uses(tx.State) {
 		if u.Secret == secret {
-			return apierr.Errorf(apierr.Conflict, "secret %s is used by %s, so it cannot be deleted; remove the reference to the secret there first", secret, u.Object)
+			return apierr.Errorf(apierr.Conflict, "secret %s is used by %s, so it cannot be deleted; remove the reference to the secret there first", secret, u.Object).
+				WithSentence(message.InUse)
 		}
 	}
 	return nil
@@ -153,7 +155,8 @@ func (tx *txn) checkSecretUse(u impact.Use) error {
 	}
 
 	if !impact.Allows(secret.Binding, u) {
-		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; the binding lists where the secret may be used, and an admin can replace it with meridian secret bind %s", u.Secret, u, u.Secret)
+		return apierr.Errorf(apierr.Forbidden, "the binding of secret %s does not allow %s; the binding lists where the secret may be used, and an admin can replace it with meridian secret bind %s", u.Secret, u, u.Secret).
+			WithSentence(message.OutsideBinding, u.Secret, u)
 	}
 	return nil
 }

@@ -97,3 +97,11 @@ func (tx *txn) warnLimited(text string) {
 		tx.outcome.Warnings = append(tx.outcome.Warnings, text)
 	}
 }
+
+// warnSentence is like warnLimited, for a warning that clients may say in their own terms.
+func (tx *txn) warnSentence(s *message.Sentence) {
+	if len(tx.outcome.Warnings) < maxProblems {
+		tx.warnLimited(s.Text)
+		tx.outcome.Sentences = append(tx.outcome.Sentences, *s)
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/apierr"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
 )
 
@@ -75,7 +76,8 @@ func (b EditTSIGKey) apply(tx *txn) error {
 
 	if len(b.Roll) > 0 {
 		if len(k.Previous) > 0 {
-			return apierr.Errorf(apierr.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name)
+			return apierr.Errorf(apierr.Conflict, "TSIG key %s already has two valid secrets; once nothing uses the old one, run: meridian tsig retire %[1]s", k.Name).
+				WithSentence(message.TwoSecrets, k.Name)
 		}
 
 		k.Previous = k.Sealed
@@ -105,7 +107,8 @@ func (b DeleteTSIGKey) apply(tx *txn) error {
 		if len(users) > maxListed {
 			users = append(users[:maxListed], "and others")
 		}
-		return apierr.Errorf(apierr.Conflict, "TSIG key %s is used by %s, so it cannot be deleted; remove the references to the key there first", b.Name, strings.Join(users, ", "))
+		return apierr.Errorf(apierr.Conflict, "TSIG key %s is used by %s, so it cannot be deleted; remove the references to the key there first", b.Name, strings.Join(users, ", ")).
+			WithSentence(message.InUse)
 	}
 
 	tx.bumpRevision()

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/dnszone"
+	"github.com/meridian-gtm/meridian/policy/message"
 	"github.com/meridian-gtm/meridian/policy/tsigkey"
 	"github.com/meridian-gtm/meridian/policy/zonefile"
 )
@@ -51,7 +52,8 @@ func (tx *txn) warnOfNegativeTTL() {
 func (tx *txn) warnOfGrants(k *tsigkey.Key) {
 	for name, rule := range tx.ReviewRules.All {
 		if len(k.Grants) > 0 && !k.SkipReview && slices.Contains(rule.Spec.Kinds, "zone") {
-			tx.warnLimited(fmt.Sprintf("review rule %s refuses this key's updates; to exempt them, run: meridian tsig set %s --skip-review", name, k.Name))
+			text := fmt.Sprintf("review rule %s refuses this key's updates; to exempt them, run: meridian tsig set %s --skip-review", name, k.Name)
+			tx.warnSentence(message.NewSentence(text, message.UpdatesReviewed, name, k.Name))
 		}
 	}
 

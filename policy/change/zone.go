@@ -119,7 +119,8 @@ func (tx *txn) checkRecordConflict(s *policy.Service, n dnszone.Name, z *dnszone
 	if err == nil || len(tx.replaceableTypes(s, n, z)) == 0 {
 		return err
 	}
-	return apierr.Errorf(apierr.Conflict, "%v; leave the records out of your change, or first replace the service with ordinary DNS records: meridian delete service/%s --keep-records", err, s.ID())
+	return apierr.Errorf(apierr.Conflict, "%v; leave the records out of your change, or first replace the service with ordinary DNS records: meridian delete service/%s --keep-records", err, s.ID()).
+		WithSentence(message.ServiceInWay, err, s.ID())
 }
 
 // checkServiceConflict rejects a steered name that cannot coexist with the zone's records at that name.
@@ -181,7 +182,8 @@ func (b DeleteZone) apply(tx *txn) error {
 
 			parent := tx.ZoneFor(n)
 			if parent == nil {
-				return apierr.Errorf(apierr.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name)
+				return apierr.Errorf(apierr.Conflict, "service %s steers %s in zone %s; delete the service first", o.Spec.ID(), n, b.Name).
+					WithSentence(message.InUse)
 			}
 			if err := tx.checkRecordConflict(&o.Spec, n, parent); err != nil {
 				return err
@@ -204,9 +206,12 @@ func (tx *txn) checkServices(services []policy.Service) error {
 			if z == nil && policy.ServiceNameMistake(n) != "" {
 				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone: %s", n, policy.ServiceNameMistake(n))
 			} else if z == nil {
-				p.Add(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE), or create a new one (meridian zone create ZONE)", n)
+				outside := apierr.Problemf(fmt.Sprintf("/services/%d", i), "%s is not in any hosted zone; import its zone first (meridian zone import FILE), or create a new one (meridian zone create ZONE)", n)
+				p.Append(outside.WithSentence(message.OutsideZones, n))
 			} else if err := tx.checkServiceConflict(s, n, z); err != nil && len(tx.replaceableTypes(s, n, z)) > 0 {
-				p.AddCoded(message.NeedsReplace, fmt.Sprintf("/services/%d", i), "%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)", err)
+				conflict := apierr.Problemf(fmt.Sprintf("/services/%d", i), "%v; to replace the records with the service in one step, use --replace-records (or ?replaceRecords=true)", err)
+				conflict.Code = message.NeedsReplace
+				p.Append(conflict.WithSentence(message.RecordsInWay, err))
 			} else if err != nil {
 				p.Add(fmt.Sprintf("/services/%d", i), "%v", err)
 			}

@@ -192,12 +192,13 @@ func (b EditZone) apply(tx *txn) error {
 // each to the update to blame.
 func (tx *txn) validateEditedZone(old, z *dnszone.Zone, last map[dnszone.Name]int) error {
 	refusal := apierr.Errorf(apierr.Conflict, "this would make zone %s invalid; nothing was changed", z.Name)
-	add := func(name dnszone.Name, t message.Text) {
-		refusal.Problems = append(refusal.Problems, apierr.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name])}.WithText(t))
+	add := func(name dnszone.Name, t message.Text, sentence *message.Sentence) {
+		p := apierr.Problem{Pointer: fmt.Sprintf("/updates/%d", last[name]), Sentence: sentence}
+		refusal.Problems = append(refusal.Problems, p.WithText(t))
 	}
 	for _, name := range slices.SortedFunc(maps.Keys(last), func(a, b dnszone.Name) int { return last[a] - last[b] }) {
 		for _, mistake := range zonefile.NameErrorTexts(z, name) {
-			add(name, mistake)
+			add(name, mistake, nil)
 		}
 	}
 
@@ -205,7 +206,7 @@ func (tx *txn) validateEditedZone(old, z *dnszone.Zone, last map[dnszone.Name]in
 		refusal.Problems = append(refusal.Problems, apierr.Problem{}.WithText(message.Sprintf("the zone would have %d records; the limit is %d", z.Records, zonefile.DefaultRecords)))
 	}
 	if name, err := tx.findServiceConflict(z, last); err != nil {
-		add(name, message.Of(err))
+		add(name, message.Of(err), apierr.SentenceOf(err))
 	}
 	if len(refusal.Problems) > 0 {
 		return refusal

@@ -8,6 +8,7 @@ import (
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 	"github.com/meridian-gtm/meridian/policy/edition"
 	"github.com/meridian-gtm/meridian/policy/feature"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // RaiseSerials updates the zones that secondaries transfer after health changes or when signatures are due. It raises
@@ -89,7 +90,8 @@ func (tx *txn) checkTransfers(was *policy.State) error {
 // checkTransfer is checkTransfers for one zone-transfer object. It also warns of a listed zone that does not exist.
 func (tx *txn) checkTransfer(t *policy.ZoneTransfer) error {
 	if t.Key != "" && !tx.TSIGKeys.Has(t.Key.Key()) && !tx.isRestore {
-		return apierr.Errorf(apierr.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key)
+		return apierr.Errorf(apierr.Invalid, "zone-transfer/%s needs the TSIG key %s; create it first: meridian tsig create %[2]s", t.Name, t.Key).
+			WithSentence(message.UnknownTransferKey, t.Name, t.Key)
 	}
 
 	if t.Catalog != "" {

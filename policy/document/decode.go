@@ -95,6 +95,11 @@ func unreadable(problems apierr.Problems) error {
 
 // addProblem records a problem at a node, or about the whole document if n is nil.
 func (d *decoder) addProblem(n *yaml.Node, at, format string, args ...any) {
+	d.addSentence(n, at, "", format, args...)
+}
+
+// addSentence is like addProblem, but makes the message a sentence without arguments, unless code is empty.
+func (d *decoder) addSentence(n *yaml.Node, at, code, format string, args ...any) {
 	if len(d.problems) >= MaxProblems {
 		d.more++
 		if d.more > maxCounted && d.json.err == nil {
@@ -106,6 +111,9 @@ func (d *decoder) addProblem(n *yaml.Node, at, format string, args ...any) {
 	p := apierr.Problem{Pointer: at, File: d.file, Message: fmt.Sprintf("%.4096s", fmt.Sprintf(format, args...))}
 	if n != nil {
 		p.Line, p.Column = n.Line, n.Column
+	}
+	if code != "" {
+		p = p.WithSentence(code)
 	}
 	d.problems = append(d.problems, p)
 }
@@ -219,7 +227,8 @@ func (d *decoder) decodeNull(n, key *yaml.Node, at string, v reflect.Value, isTe
 
 func (d *decoder) decodeStruct(n *yaml.Node, at string, v reflect.Value, depth int) {
 	if v.Type() == secretType && n.Kind != yaml.MappingNode { // the value may be the credential itself, so it is not shown
-		d.addProblem(n, at, "credentials do not belong in the document: use {secret: NAME}, and store the value with: meridian secret set NAME")
+		d.addSentence(n, at, message.InlineCredential,
+			"credentials do not belong in the document: use {secret: NAME}, and store the value with: meridian secret set NAME")
 		return
 	}
 	if v.Type() == monitorType {

@@ -101,7 +101,8 @@ func checkObjects(c *policy.Config, p *apierr.Problems) {
 
 			_, problems := zonefile.Records(&few)
 			for _, found := range problems {
-				p.Add(fmt.Sprintf("/pools/%d/endpoints/%d%s", i, j, found.Pointer), "%s", found.Message)
+				at := fmt.Sprintf("/pools/%d/endpoints/%d%s", i, j, found.Pointer)
+				p.Append(apierr.Problem{Pointer: at, Message: found.Message, Sentence: found.Sentence})
 			}
 		}
 	}

@@ -48,3 +48,31 @@ const (
 
 	ReferencesMissing = "references-missing" // the alarm that probing.reference lists too few targets
 )
+
+// Codes of a [Sentence], with its arguments. Clients rely on their order, so only append to them. [InUse] is such a code
+// too; for a configuration object, its arguments are the IDs of the first users.
+const (
+	BatchRefused = "batch-refused" // the message of the change that was refused
+
+	ForeignEndpoints = "foreign-endpoints" // the pool, and a list of the endpoints that others manage
+	LastEndpoint     = "last-endpoint"     // the service, and a phrase that names the branch, or ""
+	MassDeletion     = "mass-deletion"     // the number deleted, the number of all, their kind, and the limit
+
+	UnknownZone     = "unknown-zone"      // the zone
+	OutsideZones    = "outside-zones"     // the service's name
+	RelativeName    = "relative-name"     // the name
+	RecordsInWay    = "records-in-way"    // a description of the conflict
+	ServiceInWay    = "service-in-way"    // a description of the conflict, and the service
+	KeptInSecondary = "kept-in-secondary" // the name whose answers cannot be kept as records
+	NothingToKeep   = "nothing-to-keep"   // the name that has no answer to keep as records
+
+	UnknownSecret    = "unknown-secret"    // the secret
+	InlineCredential = "inline-credential" // none
+	CredentialInURL  = "credential-in-url" // the receiver, the URL's parameter, and the key that takes a secret
+	OutsideBinding   = "outside-binding"   // the secret, and a description of its use
+
+	UnknownSecondaryKey = "unknown-secondary-key" // the secondary zone, and the TSIG key
+	UnknownTransferKey  = "unknown-transfer-key"  // the transfer settings, and the TSIG key
+	TwoSecrets          = "two-secrets"           // the TSIG key
+	UpdatesReviewed     = "updates-reviewed"      // the review rule, and the TSIG key
+)

@@ -278,27 +278,41 @@ var credentialParams = []string{"token", "key", "apikey", "secret", "sig", "sign
 // Warnings returns a warning for each parameter of the receiver's URL that looks like a credential. Such a URL is
 // allowed, because some receivers accept credentials nowhere else.
 func (r *Receiver) Warnings() (list []string) {
+	for _, s := range r.WarningSentences() {
+		list = append(list, s.Text)
+	}
+	return list
+}
+
+// WarningSentences is like Warnings, but returns sentences. Those about a webhook have no code.
+func (r *Receiver) WarningSentences() (list []message.Sentence) {
 	_, text := r.URL()
 	u, err := url.Parse(text)
 	if err != nil {
 		return nil
 	}
 
-	advice := "store it as a secret (meridian secret set), and "
+	const store = "store it as a secret (meridian secret set), and refer to it in "
+	code := message.CredentialInURL
+	var advice, key string
 	switch {
 	case r.Webhook != nil:
+		code = ""
 		advice = "webhook.url cannot be a secret, so if the receiver can verify a signature, use webhook.secret instead"
 	case r.PagerDuty != nil:
-		advice += "refer to it in pagerduty.routingKey"
+		key = "pagerduty.routingKey"
+		advice = store + key
 	case r.Alertmanager != nil:
-		advice += "refer to it in alertmanager.authorization"
+		key = "alertmanager.authorization"
+		advice = store + key
 	}
 
 	for _, pair := range strings.FieldsFunc(u.RawQuery, func(c rune) bool { return c == '&' || c == ';' }) {
 		name, value, _ := strings.Cut(pair, "=")
 		words := strings.FieldsFunc(strings.ToLower(name), func(c rune) bool { return c < 'a' || c > 'z' })
 		if value != "" && slices.ContainsFunc(words, func(w string) bool { return slices.Contains(credentialParams, w) }) {
-			list = append(list, fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; %s", r.Name, name, advice))
+			warning := fmt.Sprintf("receiver %s: %q in its URL looks like a credential, and anyone who can read the configuration can see it; %s", r.Name, name, advice)
+			list = append(list, *message.NewSentence(warning, code, r.Name, name, key))
 		}
 	}
 	return list

@@ -30,7 +30,7 @@ func Records(e *policy.Endpoint) (sets []dnszone.RRset, problems apierr.Problems
 			at := fmt.Sprintf("/records/%s/%d", key, i)
 			data, err := ParseRData(typ, text, "")
 			if err != nil {
-				problems.Add(at, "%s", messageOnly(err))
+				problems.Append(apierr.Problem{Pointer: at, Message: messageOnly(err), Sentence: apierr.SentenceOf(err)})
 				continue
 			}
 			if typ == dnszone.TypeSVCB || typ == dnszone.TypeHTTPS {

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"io"
 	"strings"
+
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // A token is a word or quoted string, with its escapes intact.
@@ -20,8 +22,10 @@ type token struct {
 func (t token) errorf(format string, args ...any) *diagnostic {
 	f := diagnosticAt(t.line, t.col, format, args...)
 	for _, a := range args {
-		err, ok := a.(error)
-		f.noOrigin = f.noOrigin || (ok && errors.Is(err, errNoOrigin))
+		err, _ := a.(error)
+		if e, ok := errors.AsType[noOriginError](err); ok {
+			f.noOrigin = message.NewSentence(e.Error(), message.RelativeName, e.name)
+		}
 	}
 	return f
 }

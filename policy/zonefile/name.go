@@ -1,15 +1,18 @@
 package zonefile
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
 	"github.com/meridian-gtm/meridian/policy/dnszone"
 )
 
-// errNoOrigin is wrapped by the error for a relative name when no origin is known.
-var errNoOrigin = errors.New("end it with a dot")
+// noOriginError is the error for a relative name when no origin is known.
+type noOriginError struct{ name string }
+
+func (e noOriginError) Error() string {
+	return fmt.Sprintf("name %q is relative and no origin is known; end it with a dot", e.name)
+}
 
 // appendName appends a name in wire form, preserving its case. A relative name or @ is completed with origin, also in
 // wire form, and is an error if origin is empty.
@@ -63,7 +66,7 @@ func appendName(dst []byte, text string, origin []byte) ([]byte, error) {
 	case !relative:
 		dst = append(dst, 0)
 	case len(origin) == 0:
-		return nil, fmt.Errorf("name %q is relative and no origin is known; %w", orDefault(text, "@"), errNoOrigin)
+		return nil, noOriginError{orDefault(text, "@")}
 	default:
 		dst = append(dst, origin...)
 	}

@@ -84,7 +84,7 @@ type parser struct {
 
 // fail records an error.
 func (p *parser) fail(f *diagnostic) {
-	if f.noOrigin { // every line would have this error, so report it once
+	if f.noOrigin != nil { // every line would have this error, so report it once
 		*f = *diagnosticAt(f.line, f.col, "cannot tell the zone's name: neither $ORIGIN nor the SOA owner is fully qualified; pass --name, or start the file with $ORIGIN and the name with a trailing dot")
 		p.errs, p.stop = problemList{}, true
 	}

@@ -6,11 +6,12 @@ import (
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
+	"github.com/meridian-gtm/meridian/policy/message"
 )
 
 // problem converts d to a problem in the named file.
 func (d *diagnostic) problem(file string) apierr.Problem {
-	return apierr.Problem{File: file, Line: d.line, Column: d.col, Message: d.msg}
+	return apierr.Problem{File: file, Line: d.line, Column: d.col, Message: d.msg, Sentence: d.noOrigin}
 }
 
 // invalid returns the diagnostic as a *apierr.Error of kind Invalid. what names the unreadable input.
@@ -59,7 +60,7 @@ func asInvalid(err error) error {
 type diagnostic struct {
 	line, col int
 	msg       string
-	noOrigin  bool // caused by a relative name with no known origin
+	noOrigin  *message.Sentence // set if caused by a relative name with no known origin
 }
 
 func diagnosticAt(line, col int, format string, args ...any) *diagnostic {

@@ -1467,6 +1467,9 @@ type ChangesResult struct {
 	// Revision The new revision, or the existing one if nothing changed.
 	Revision uint64 `json:"revision"`
 
+	// Sentences The warnings that a client can say in its own terms. It may be absent.
+	Sentences []Sentence `json:"sentences,omitzero"`
+
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
 
@@ -1796,6 +1799,9 @@ type ConfigResult struct {
 	// Revision The configuration's revision after the write. For a dry run, the revision that the plan is based on.
 	Revision uint64 `json:"revision"`
 
+	// Sentences The warnings that a client can say in its own terms. It may be absent.
+	Sentences []Sentence `json:"sentences,omitzero"`
+
 	// Ttls Dry run only: the number of services whose clients would get the same records with another TTL.
 	Ttls int `json:"ttls,omitempty,omitzero"`
 
@@ -2049,6 +2055,9 @@ type ControlCreated struct {
 
 	// Revision The new revision, or the existing one if nothing changed.
 	Revision uint64 `json:"revision"`
+
+	// Sentences The warnings that a client can say in its own terms. It may be absent.
+	Sentences []Sentence `json:"sentences,omitzero"`
 
 	// Share For the share action: the final percentage of its usual clients that the target keeps.
 	Share *int `json:"share,omitempty,omitzero"`
@@ -6912,6 +6921,9 @@ type Problem struct {
 	// Request For a write whose outcome is unknown: the Idempotency-Key to retry it with.
 	Request string `json:"request,omitempty,omitzero"`
 
+	// Sentences The parts of `detail` and `problems` that a client can say in its own terms, outermost first. Absent if the text may come from an earlier version.
+	Sentences []Sentence `json:"sentences,omitzero"`
+
 	// Status The HTTP status.
 	Status int `json:"status"`
 
@@ -8807,6 +8819,35 @@ type SentTransfer struct {
 	Type string `json:"type"`
 }
 
+// Sentence A part of a message, with a stable code and its arguments. A client for which the advice does not fit, such as the
+// Terraform provider, can replace `text` with words of its own. Leave a sentence with an unknown code as it is.
+//
+// Examples: {"args":["example.org"],"code":"unknown-zone","text":"there is no zone example.org; see meridian zone list"}
+type Sentence struct {
+	// Args The arguments.
+	Args []string `json:"args,omitempty,omitzero"`
+
+	// Code A stable code. Its arguments are in parentheses, and later versions may add more.
+	//
+	// - `batch-refused` (the cause): one change of a batch was refused, and so the whole batch.
+	// - `in-use` (for a configuration object, its first users): others refer to the object that would be deleted.
+	// - `foreign-endpoints` (pool, endpoints), `last-endpoint` (service, a phrase for the branch), `mass-deletion` (deleted, all, kind, limit): the change needs `force`.
+	// - `unknown-zone` (zone): the zone does not exist.
+	// - `outside-zones` (name): no zone holds a service's name.
+	// - `relative-name` (name): a name in a record is not fully qualified.
+	// - `records-in-way` (conflict), `service-in-way` (conflict, service): a service and records have the same name.
+	// - `kept-in-secondary` (name), `nothing-to-keep` (name): a service's answers cannot be kept as records.
+	// - `unknown-secret` (secret), `outside-binding` (secret, use): the secret does not exist, or its binding forbids the use.
+	// - `inline-credential`, `credential-in-url` (receiver, parameter, key): a credential belongs in a secret.
+	// - `unknown-secondary-key` (zone, key), `unknown-transfer-key` (settings, key): the TSIG key does not exist.
+	// - `two-secrets` (key): the TSIG key's old secret must be retired first.
+	// - `updates-reviewed` (rule, key): a review rule refuses the TSIG key's updates.
+	Code string `json:"code"`
+
+	// Text The words, as they stand in the message.
+	Text string `json:"text"`
+}
+
 // Sentinels The Redis Sentinels that monitor the server.
 // Each probe asks all of them for the primary, and the server that more than half of them name is reported as `decided`.
 // Without a majority, the probed server stays up.
@@ -9296,6 +9337,9 @@ type SignalWritten struct {
 
 	// Revision The new revision, or the existing one if nothing changed.
 	Revision uint64 `json:"revision"`
+
+	// Sentences The warnings that a client can say in its own terms. It may be absent.
+	Sentences []Sentence `json:"sentences,omitzero"`
 
 	// StaleAt When the signal goes stale unless refreshed, by the cluster's clock.
 	StaleAt time.Time `json:"staleAt"`
@@ -11036,6 +11080,9 @@ type WriteResult struct {
 
 	// Revision The new revision, or the existing one if nothing changed.
 	Revision uint64 `json:"revision"`
+
+	// Sentences The warnings that a client can say in its own terms. It may be absent.
+	Sentences []Sentence `json:"sentences,omitzero"`
 
 	// Unpublished The nodes that have not yet published the change and written it to disk.
 	Unpublished []string `json:"unpublished"`
