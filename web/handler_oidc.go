@@ -21,6 +21,7 @@ import (
 	"github.com/coreos/go-oidc/v3/oidc"
 	"github.com/gin-gonic/gin"
 	"golang.org/x/oauth2"
+	"golang.org/x/sync/singleflight"
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/apierr"
@@ -35,6 +36,7 @@ const (
 	flowTimeout         = 10 * time.Minute // from the redirect to the provider until the callback
 	flowSealName        = "oidc-flow"      // the name under which flows are sealed
 	providerCacheTTL    = time.Hour        // how long the provider's discovery document is cached
+	providerFailureTTL  = 5 * time.Second  // how long a failure to fetch it is
 	maxProviderResponse = 1 << 20          // bytes in a response from the provider
 	maxUsedStates       = 10_000
 )
@@ -78,11 +80,19 @@ func (r *replayGuard) use(state string, expires, now int64) bool {
 
 // oidcCache caches the provider's discovery document and the OAuth 2 client.
 type oidcCache struct {
-	mu        sync.Mutex
-	cfg       *policy.OIDC
-	fetchedAt time.Time
-	provider  *oidc.Provider
-	client    *oauth2.Config // remembers how the provider expects the client secret
+	fetches singleflight.Group // by issuer
+
+	mu     sync.Mutex // never held during a request
+	last   discovery
+	client *oauth2.Config // remembers how the provider expects the client secret
+}
+
+// discovery is the result of fetching a provider's discovery document.
+type discovery struct {
+	cfg      *policy.OIDC
+	provider *oidc.Provider
+	err      error
+	expires  time.Time
 }
 
 // limitedTransport fails responses that exceed maxProviderResponse after decompression.
@@ -123,25 +133,49 @@ func (s *server) withProviderClient(ctx context.Context) context.Context {
 	})
 }
 
-// getProvider returns the cached provider for cfg, or fetches its discovery document.
-func (p *oidcCache) getProvider(ctx context.Context, cfg *policy.OIDC, now time.Time) (*oidc.Provider, error) {
+// oidcProvider returns the provider for cfg. Log-ins share one request for its discovery document, and each waits for
+// that only until its own ctx is done.
+func (s *server) oidcProvider(ctx context.Context, cfg *policy.OIDC) (*oidc.Provider, error) {
+	fetched := s.logins.oidc.fetches.DoChan(cfg.Issuer, func() (any, error) {
+		d := s.logins.oidc.discover(s.withProviderClient(context.Background()), cfg, s.cfg.Now)
+		return d.provider, d.err
+	})
+
+	var err error
+	select {
+	case <-ctx.Done():
+		err = ctx.Err()
+	case r := <-fetched:
+		if err = r.Err; err == nil {
+			return r.Val.(*oidc.Provider), nil
+		}
+	}
+
+	return nil, apierr.Errorf(apierr.Unavailable,
+		"cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
+}
+
+// discover returns the cached discovery for cfg, which may be a failure, or fetches the document.
+func (p *oidcCache) discover(ctx context.Context, cfg *policy.OIDC, now func() time.Time) discovery {
+	p.mu.Lock()
+	d := p.last
+	p.mu.Unlock()
+
+	if d.cfg == cfg && now().Before(d.expires) {
+		return d
+	}
+
+	provider, err := oidc.NewProvider(ctx, cfg.Issuer)
+	d = discovery{cfg: cfg, provider: provider, err: err, expires: now().Add(providerCacheTTL)}
+	if err != nil {
+		d.expires = now().Add(providerFailureTTL)
+	}
+
 	p.mu.Lock()
 	defer p.mu.Unlock()
 
-	if p.provider != nil && p.cfg == cfg && now.Sub(p.fetchedAt) < providerCacheTTL {
-		return p.provider, nil
-	}
-
-	// The library keeps this context to fetch the provider's keys later.
-	provider, err := oidc.NewProvider(ctx, cfg.Issuer)
-	if err != nil {
-		return nil, apierr.Errorf(apierr.Unavailable, "cannot reach the OIDC provider %s: %.500v; log in with a password or a token instead", cfg.Issuer, err)
-	}
-
-	p.cfg = cfg
-	p.fetchedAt = now
-	p.provider = provider
-	return provider, nil
+	p.last = d
+	return d
 }
 
 // getClient returns the OAuth 2 client, reusing it while its settings are unchanged. If the provider does not advertise
@@ -172,7 +206,7 @@ func (p *oidcCache) getClient(cfg *policy.OIDC, provider *oidc.Provider, secret 
 }
 
 // oidcClient returns the OIDC settings, provider and client. It fails if OIDC is not configured.
-func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, error) {
+func (s *server) oidcClient(ctx context.Context) (*policy.OIDC, *oidc.Provider, *oauth2.Config, error) {
 	state := s.cfg.Node.State()
 	cfg := state.Cluster.OIDC
 	if cfg == nil {
@@ -189,7 +223,7 @@ func (s *server) oidcClient() (*policy.OIDC, *oidc.Provider, *oauth2.Config, err
 		secret = string(clear)
 	}
 
-	provider, err := s.logins.oidc.getProvider(s.withProviderClient(context.Background()), cfg, s.cfg.Now())
+	provider, err := s.oidcProvider(ctx, cfg)
 	if err != nil {
 		return nil, nil, nil, err
 	}
@@ -214,7 +248,7 @@ func (s *server) BeginOIDC(c *gin.Context) {
 		return
 	}
 
-	_, _, client, err := s.oidcClient()
+	_, _, client, err := s.oidcClient(c.Request.Context())
 	if err != nil {
 		s.writeError(c, err)
 		return
@@ -309,7 +343,7 @@ func providerError(code, description string) string {
 // exchangeCode exchanges an authorization code, verifies the ID token, and returns a session with the role that its
 // claims map to. If it refuses a person, the session has only their name.
 func (s *server) exchangeCode(ctx context.Context, f oidcFlow, code string) (session policy.Session, err error) {
-	cfg, provider, client, err := s.oidcClient()
+	cfg, provider, client, err := s.oidcClient(ctx)
 	if err != nil {
 		return session, err
 	}

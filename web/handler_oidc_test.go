@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"context"
 	"crypto"
 	"crypto/rand"
 	"crypto/rsa"
@@ -17,6 +18,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -463,11 +465,63 @@ func TestOIDCProviderFailures(t *testing.T) {
 		}
 	})
 
-	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
-	p.server.Config.Handler = http.RedirectHandler("http://127.0.0.1:1/", http.StatusFound)
-	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
+	now := webtest.Start
+	s.cfg.Now = func() time.Time { return now }
+	fails := func() {
+		t.Helper()
+		newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
+		now = now.Add(providerFailureTTL)
+	}
+
+	fails()
+	p.server.Config.Handler = http.RedirectHandler(p.server.URL+"/elsewhere", http.StatusFound)
+	fails()
 	p.server.Close()
-	newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
+	fails()
+}
+
+func TestOIDCLoginsShareASlowProvider(t *testing.T) {
+	p := newMockProvider(t)
+	s := newServerWithOIDC(t, p)
+	now := webtest.Start
+	s.cfg.Now = func() time.Time { return now }
+
+	var requests atomic.Int32
+	arrived, release := make(chan struct{}), make(chan struct{})
+	working := p.server.Config.Handler
+	p.server.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if requests.Add(1) > 1 {
+			working.ServeHTTP(w, r)
+			return
+		}
+
+		close(arrived)
+		<-release
+		w.WriteHeader(http.StatusBadGateway)
+	})
+
+	// The log-in that began the request gives up, and so does one that joins it.
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() {
+		<-arrived
+		cancel()
+	}()
+	for range 2 {
+		if _, _, _, err := s.oidcClient(ctx); err == nil || !strings.Contains(err.Error(), context.Canceled.Error()) {
+			t.Errorf("a canceled log-in gets the error %v, want its cancellation", err)
+		}
+	}
+
+	close(release)
+	for range 2 {
+		newBrowser(t, s).expect(503, "GET", "/auth/oidc/login", "")
+	}
+	if n := requests.Load(); n != 1 {
+		t.Errorf("the provider got %d requests, want 1", n)
+	}
+
+	now = now.Add(providerFailureTTL)
+	newBrowser(t, s).expect(302, "GET", "/auth/oidc/login", "")
 }
 
 func TestOIDCSettingsAreValidated(t *testing.T) {
