@@ -43,7 +43,8 @@ func Encode(c *policy.Config, f Format) ([]byte, error) {
 // fails when encoding/json does.
 func EncodeValue(v any, f Format) ([]byte, error) {
 	if f == JSON {
-		return encodeJSON(v, "  ")
+		data, err := encodeJSON(v, "  ")
+		return EscapeInvisible(data, JSON), err
 	}
 
 	data, err := encodeJSON(v, "")
@@ -127,7 +128,7 @@ func toYAML(data []byte) ([]byte, error) {
 	if err := y.Close(); err != nil {
 		return nil, fmt.Errorf("writing the document: %w", err)
 	}
-	return b.Bytes(), nil
+	return EscapeInvisible(b.Bytes(), YAML), nil
 }
 
 // canonical returns a copy of a configuration with its branches in policy.Branch's canonical form, and with empty lists

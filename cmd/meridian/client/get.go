@@ -17,6 +17,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
 	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/document"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -187,9 +188,9 @@ func findKind(name string) (k resourceKind, ok bool) {
 
 // printConfig prints the configuration document as YAML, or as JSON with -o json.
 func printConfig(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) error {
-	media := mediaYAML
+	media, format := mediaYAML, document.YAML
 	if g.Output == "json" {
-		media = "application/json"
+		media, format = "application/json", document.JSON
 	}
 
 	r, err := cli.ReadResponse(conn.GetConfig(cmd.Context(), cli.WithHeader("Accept", media)))
@@ -197,7 +198,7 @@ func printConfig(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connection) e
 		return err
 	}
 
-	_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(r.Body)
+	_, err = cli.UnescapedWriter(cmd.OutOrStdout()).Write(document.EscapeInvisible(r.Body, format)) // older nodes do not
 	return err
 }
 

@@ -2,6 +2,7 @@ package client
 
 import (
 	"encoding/json"
+	"fmt"
 	"net/http"
 	"strings"
 	"testing"
@@ -36,5 +37,42 @@ func TestControlCharactersFromUsersAreEscaped(t *testing.T) {
 	out, _ := runLine(t, addr, "history -o json", "")
 	if err := json.Unmarshal([]byte(out), &page); err != nil || len(page.Items) == 0 || page.Items[0].Reason != hostileText {
 		t.Errorf("JSON changed the text: %v: %q", err, out)
+	}
+}
+
+func TestInvisibleCharactersInConfigurationAreEscaped(t *testing.T) {
+	t.Parallel()
+	const invisible = "\u202e\u2066\u200b\u200d\u00ad\u009b\u007f\u2028\u3164\ufe0f\ufeff\U000e0041"
+	const send = `é\` + invisible + "x"
+
+	node := loadedNode(t)
+	addr := apiServer(t, node).URL
+	input := fmt.Sprintf("monitors: [{name: odd, tcp: {port: 25, send: %+q, expect: ok}}]", send)
+	if out, code := runLine(t, addr, "apply -f -", input); code != 0 {
+		t.Fatalf("apply: exit code %d, want 0: %s", code, out)
+	}
+
+	for line, applies := range map[string]bool{
+		"get config":                   true,
+		"get config -o json":           true,
+		"get config -o hcl":            false,
+		"get monitors -o json":         false,
+		"get monitor odd -o yaml":      false,
+		"get monitor odd -o json":      false,
+		"describe monitor/odd":         false,
+		"describe monitor/odd -o json": false,
+	} {
+		out, code := runLine(t, addr, line, "")
+		if code != 0 || strings.ContainsAny(out, invisible) || !strings.Contains(out, `é\\\u202e`) {
+			t.Errorf("%s: exit code %d; want 0, and only the invisible characters escaped in %+q", line, code, out)
+		}
+		if !applies {
+			continue
+		}
+
+		result, code := runLine(t, addr, "apply -f -", out)
+		if got := node.State().Monitors.Ref("odd").Spec.TCP.Send; code != 0 || got != send {
+			t.Errorf("applying %s: exit code %d, and send = %+q; want 0 and %+q: %s", line, code, got, send, result)
+		}
 	}
 }

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"unicode"
+
+	"github.com/meridian-gtm/meridian/policy/document"
 )
 
 // Block is one resource block.
@@ -238,6 +240,7 @@ func Quote(text string) string {
 	var out strings.Builder
 	for i, c := range text {
 		template := (c == '$' || c == '%') && strings.HasPrefix(text[i+1:], "{")
+		hidden := !unicode.IsPrint(c) || document.IsInvisible(c)
 		switch {
 		case c == '"', c == '\\':
 			out.WriteString(`\` + string(c))
@@ -245,9 +248,9 @@ func Quote(text string) string {
 			out.WriteString(`\n`)
 		case template && !strings.HasSuffix(text[:i], string(c)):
 			out.WriteString(string(c) + string(c))
-		case !unicode.IsPrint(c) && c > 0xffff:
+		case hidden && c > 0xffff:
 			fmt.Fprintf(&out, `\U%08x`, c)
-		case !unicode.IsPrint(c), template: // doubling is ambiguous in a run of these characters
+		case hidden, template: // doubling is ambiguous in a run of these characters
 			fmt.Fprintf(&out, `\u%04x`, c)
 		default:
 			out.WriteRune(c)

@@ -6,8 +6,9 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
-	"unicode"
 	"unicode/utf8"
+
+	"github.com/meridian-gtm/meridian/policy/document"
 )
 
 // Text output contains strings from other users and from probed servers, which must not control the terminal or forge a
@@ -51,7 +52,10 @@ func UnescapedWriter(w io.Writer) io.Writer {
 	return w
 }
 
-// Escape returns s with control characters and invalid UTF-8 written as in a Go string: \n, \x1b, \u202e.
+// joiners are the invisible characters that ordinary prose needs, for emoji and for scripts such as Persian.
+const joiners = "\u200c\u200d\ufe0e\ufe0f"
+
+// Escape returns s with invisible characters and invalid UTF-8 written as in a Go string: \n, \x1b, \u202e.
 func Escape(s string) string { return escapeExcept(s, "") }
 
 // escapeExcept is like escape, but leaves the characters in keep alone.
@@ -60,8 +64,8 @@ func escapeExcept(s, keep string) string {
 	for s != "" {
 		r, size := utf8.DecodeRuneInString(s)
 		invalid := r == utf8.RuneError && size == 1
-		if invalid || (unicode.In(r, unicode.Cc, unicode.Bidi_Control, unicode.Zl, unicode.Zp) && !strings.ContainsRune(keep, r)) {
-			b.WriteString(strings.Trim(strconv.Quote(s[:size]), `"`))
+		if invalid || (document.IsInvisible(r) && !strings.ContainsRune(keep+joiners, r)) {
+			b.WriteString(strings.Trim(strconv.QuoteToASCII(s[:size]), `"`))
 		} else {
 			b.WriteString(s[:size])
 		}

@@ -104,7 +104,7 @@ func PrintTableWithin(w io.Writer, columns int, heading []string, rows [][]strin
 func (g *GlobalFlags) PrintStructured(w io.Writer, body []byte) (ok bool, err error) {
 	switch g.Output {
 	case "json":
-		_, err = UnescapedWriter(w).Write(body)
+		_, err = UnescapedWriter(w).Write(document.EscapeInvisible(body, document.JSON))
 	case "yaml":
 		var text []byte
 		if text, err = document.EncodeValue(json.RawMessage(body), document.YAML); err == nil {
