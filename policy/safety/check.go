@@ -237,7 +237,7 @@ func (ck checker) liftAdvice(lead string, match func(policy.Control) bool) messa
 
 		target := c.Target
 		if ck.before.Feature >= feature.Codes { // earlier levels hash the text
-			target = wording.ServersOf(ck.before.State).Target(target)
+			target = wording.ServersOf(ck.before.State).LiteralTarget(target)
 		}
 
 		list = append(list, fmt.Sprintf("the %s %s of %s", c.Action, id, target))

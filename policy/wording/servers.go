@@ -32,8 +32,8 @@ type Servers struct {
 type serverIndex struct {
 	pools       uint64 // the sum of the pools that it was built from
 	byEndpoint  map[string]*Server
-	inRegion    map[string]int // servers
-	withAddress map[string]int // endpoints, by address or hostname
+	inRegion    map[string]int      // servers
+	withAddress map[string][]string // the IDs of endpoints, by address or hostname
 }
 
 // lastIndex spares each new state in an outage from reading all pools again.
@@ -54,7 +54,7 @@ func ServersOf(s *policy.State) Servers {
 func indexServers(s *policy.State) *serverIndex {
 	type place struct{ region, address string }
 
-	x := &serverIndex{pools: s.Pools.Sum(), byEndpoint: map[string]*Server{}, inRegion: map[string]int{}, withAddress: map[string]int{}}
+	x := &serverIndex{pools: s.Pools.Sum(), byEndpoint: map[string]*Server{}, inRegion: map[string]int{}, withAddress: map[string][]string{}}
 	byPlace := map[place]*Server{}
 	for pool, o := range s.Pools.Refs {
 		for i := range o.Spec.Endpoints {
@@ -78,10 +78,11 @@ func indexServers(s *policy.State) *serverIndex {
 			server.Endpoints = append(server.Endpoints, id)
 			x.byEndpoint[id] = server
 			for _, a := range e.Addrs() {
-				x.withAddress[a.String()]++
+				address := a.String()
+				x.withAddress[address] = append(x.withAddress[address], id)
 			}
 			if e.Hostname != "" {
-				x.withAddress[at.address]++
+				x.withAddress[at.address] = append(x.withAddress[at.address], id)
 			}
 		}
 	}
@@ -187,10 +188,14 @@ func (s *Server) nameIn(pools []string) string {
 	return fmt.Sprintf("%s in %d of its %d pools", s.Name, len(pools), len(s.Endpoints))
 }
 
-// Target returns "server NAME" for a target that is an endpoint or an address, and any other target unchanged.
+// Target returns "server NAME" for a target that is an endpoint or an address, and any other target unchanged. An
+// address stands for itself unless exactly one server has it.
 func (s Servers) Target(target string) string {
 	switch kind, name, _ := strings.Cut(target, "/"); kind {
 	case "address":
+		if names := s.Names(s.index().withAddress[name]...); len(names) == 1 {
+			return "server " + names[0]
+		}
 		return "server " + name
 	case "endpoint":
 		if endpoint, address, ok := strings.Cut(target, "#"); ok {
@@ -201,6 +206,15 @@ func (s Servers) Target(target string) string {
 	return target
 }
 
+// LiteralTarget is like Target, but does not look up who has an address. It is for text that is stored, or that is
+// about the past, when another server may have had the address.
+func (s Servers) LiteralTarget(target string) string {
+	if address, ok := strings.CutPrefix(target, "address/"); ok {
+		return "server " + address
+	}
+	return s.Target(target)
+}
+
 // AddressTarget returns the target address/IP or address/HOSTNAME if it covers exactly some distinct endpoints, and otherwise "".
 func (s Servers) AddressTarget(endpoints ...string) string {
 	server := s.Of(endpoints[0])
@@ -208,7 +222,7 @@ func (s Servers) AddressTarget(endpoints ...string) string {
 
 	target := "address/" + server.Address
 	switch {
-	case s.index().withAddress[server.Address] != len(endpoints), slices.ContainsFunc(endpoints, isOther):
+	case len(s.index().withAddress[server.Address]) != len(endpoints), slices.ContainsFunc(endpoints, isOther):
 		return ""
 	case policy.TargetHostname(target) != "" && s.level < feature.HostnameDrains:
 		return ""

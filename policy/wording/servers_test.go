@@ -65,12 +65,23 @@ func TestServerTargets(t *testing.T) {
 	for target, want := range map[string]string{
 		"region/us":                         "region/us",
 		"address/192.0.2.1":                 "server 192.0.2.1",
+		"address/192.0.2.2":                 "server db1 (192.0.2.2)",
+		"address/192.0.2.9":                 "server 192.0.2.9",
+		"address/2001:db8::1":               "server 192.0.2.1 in pool api",
+		"address/lb.example.net":            "server lb.example.net",
+		"endpoint/shop/db1":                 "server db1 (192.0.2.2) in pool shop",
 		"endpoint/www/server-1":             "server 192.0.2.1 in pool www",
 		"endpoint/api/server-1#2001:db8::1": "address 2001:db8::1 of server 192.0.2.1",
 	} {
 		if got := servers.Target(target); got != want {
 			t.Errorf("Target(%q) = %q, want %q", target, got, want)
 		}
+	}
+}
+
+func TestLiteralTargetKeepsAnAddress(t *testing.T) {
+	if got, want := testServers(t).LiteralTarget("address/192.0.2.2"), "server 192.0.2.2"; got != want {
+		t.Errorf("got %q, want %q", got, want)
 	}
 }
 

@@ -99,5 +99,5 @@ func (d *directory) name(id string, clock int64) string {
 	if policy.IsEndpointID(id) {
 		return d.at(id, clock).Target(id)
 	}
-	return strings.Replace(d.current.Target(id), "/", " ", 1)
+	return strings.Replace(d.current.LiteralTarget(id), "/", " ", 1)
 }
