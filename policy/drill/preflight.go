@@ -71,7 +71,8 @@ const (
 
 	// CheckUnmonitored warns if the clients' new place has no monitor, or its health is not decided yet.
 	CheckUnmonitored = "unmonitored"
-	// CheckUnreported warns if the clients' new place has no capacity or no reported load.
+	// CheckUnreported warns if the clients' new place has no capacity or no reported load. If you have set no capacity at
+	// all, it passes as not checked, and takes the place of `capacity`.
 	CheckUnreported = "unreported-load"
 	// CheckUnseen always passes. It says which errors the drill cannot see.
 	CheckUnseen = "unseen-errors"

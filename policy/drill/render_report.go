@@ -114,7 +114,7 @@ func summaryRows(v *policy.EvacuationReport) [][2]string {
 func uncheckedRows(v *policy.EvacuationReport) [][2]string {
 	var texts []string
 	for _, c := range v.Checks {
-		if isUnchecked(c) {
+		if IsUnchecked(c.Name) {
 			texts = append(texts, c.Text)
 		}
 	}

@@ -67,16 +67,16 @@ func foldChecks(v *policy.EvacuationReport) (shown, passed []policy.DrillCheck) 
 		switch {
 		case c.Result != policy.CheckOK || v.Drill == "":
 			shown = append(shown, c)
-		case !isUnchecked(c): // those have a row in the summary
+		case !IsUnchecked(c.Name): // those have a row in the summary
 			passed = append(passed, c)
 		}
 	}
 	return shown, passed
 }
 
-// isUnchecked reports whether a check says what a drill could not see.
-func isUnchecked(c policy.DrillCheck) bool {
-	return slices.Contains([]string{CheckUnmonitored, CheckUnreported, CheckUnseen, CheckUnresolved}, c.Name)
+// IsUnchecked reports whether the check with a name says what a drill could not see, whatever its result.
+func IsUnchecked(name string) bool {
+	return slices.Contains([]string{CheckUnmonitored, CheckUnreported, CheckUnseen, CheckUnresolved}, name)
 }
 
 // A reportClock formats the times in a report.

@@ -242,6 +242,27 @@ func TestOutageEndsOnNodeThatIsCutOff(t *testing.T) {
 	})
 }
 
+func TestDrillWithoutCapacitiesIsNotWarnedOfThem(t *testing.T) {
+	withDrillCluster(t, nil, []string{"capacity: 100, ", ""}, func(j *simJudge) {
+		report := j.awaitReport(j.drillUntil(policy.DrillHolding), j.tick)
+
+		var got []string
+		for _, c := range report.Checks {
+			if c.Name == drill.CheckCapacity || c.Name == drill.CheckUnreported {
+				got = append(got, c.Name+" "+c.Result)
+			}
+		}
+		if want := []string{"unreported-load ok"}; !slices.Equal(got, want) {
+			j.t.Errorf("the checks of loads are %q, want %q", got, want)
+		}
+
+		const row = "Not checked | the drill cannot see an overload, because no capacity is set"
+		if text := drill.Markdown(&report); !strings.Contains(text, row) {
+			j.t.Errorf("want %q in:\n%s", row, text)
+		}
+	})
+}
+
 func TestDrillFindingSurvivesNewLeader(t *testing.T) {
 	withDrillCluster(t, nil, nil, func(j *simJudge) {
 		j.reportStandbyLoad(10)

@@ -15,9 +15,13 @@ import (
 
 // PrintForecast prints the predicted loads under a title. With details, it adds unaffected targets and who moves where.
 func PrintForecast(w io.Writer, title string, f *api.Forecast, details bool) {
-	if f.Headroom != nil && f.Result != capacity.Stranded {
+	unchecked := !details && f.Result == capacity.Unknown && usesNoCapacity(f)
+	switch {
+	case unchecked:
+		title += ": not checked, because none is set"
+	case f.Headroom != nil && f.Result != capacity.Stranded:
 		title += fmt.Sprintf(": %s, headroom %.0f%%", f.Result, 100**f.Headroom)
-	} else {
+	default:
 		title += ": " + f.Result
 	}
 
@@ -36,6 +40,10 @@ func PrintForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 		fmt.Fprintf(w, "  %s has no monitor, so it keeps its clients.\n", f.Unmonitored[0])
 	} else if n > 1 {
 		fmt.Fprintf(w, "  %s have no monitor, so they keep their clients.\n", ShortList(f.Unmonitored))
+	}
+
+	if unchecked {
+		return
 	}
 
 	var rows [][]string
@@ -76,6 +84,12 @@ func PrintForecast(w io.Writer, title string, f *api.Forecast, details bool) {
 	if details {
 		printRoutes(w, f.Moves)
 	}
+}
+
+// usesNoCapacity reports whether a forecast lists all regions and pools, and none has a capacity or a reported load.
+func usesNoCapacity(f *api.Forecast) bool {
+	isUsed := func(t api.ForecastLoad) bool { return t.Limit > 0 || t.Now != nil }
+	return f.More == 0 && !slices.ContainsFunc(f.Targets, isUsed)
 }
 
 // printRoutes prints the share of clients that moves between each pair of regions, with its largest countries.

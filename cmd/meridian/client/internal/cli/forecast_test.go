@@ -19,3 +19,22 @@ func TestForecastNamesTheSourceOfItsShare(t *testing.T) {
 		}
 	}
 }
+
+func TestForecastWithoutCapacityIsNotChecked(t *testing.T) {
+	for limit, want := range map[float64]string{
+		0:   "Capacity: not checked, because none is set\n",
+		100: "Capacity: unknown\n  TARGET",
+	} {
+		f := &api.Forecast{
+			Result:     "unknown",
+			Targets:    []api.ForecastLoad{{Target: "region/eu", Affected: true}, {Target: "region/us", Limit: limit}},
+			Unreported: []string{"region/eu"},
+		}
+
+		var out strings.Builder
+		PrintForecast(&out, "Capacity", f, false)
+		if got := out.String(); !strings.HasPrefix(got, want) || (limit == 0 && got != want) {
+			t.Errorf("with a capacity of %v, got %q, want %q", limit, got, want)
+		}
+	}
+}

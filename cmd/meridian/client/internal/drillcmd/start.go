@@ -13,6 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/client/internal/cli"
+	"github.com/meridian-gtm/meridian/policy"
+	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
@@ -98,7 +100,11 @@ func planOrOutage(start *drillOptions) cobra.PositionalArgs {
 func printPreflightChecks(out io.Writer, checks []api.DrillCheck) {
 	var rows [][]string
 	for _, c := range checks {
-		rows = append(rows, []string{string(c.Result), c.Name, c.Text})
+		result := string(c.Result)
+		if result == policy.CheckOK && drill.IsUnchecked(c.Name) {
+			result = "not checked"
+		}
+		rows = append(rows, []string{result, c.Name, c.Text})
 	}
 	cli.PrintTableWithin(out, math.MaxInt, []string{"RESULT", "CHECK", "TEXT"}, rows)
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy"
 	"github.com/meridian-gtm/meridian/policy/assess"
+	"github.com/meridian-gtm/meridian/policy/capacity"
 	"github.com/meridian-gtm/meridian/policy/drill"
 	"github.com/meridian-gtm/meridian/policy/health"
 )
@@ -48,8 +49,12 @@ func (env *ClusterEnv) checkDestinations(s *policy.State, r *policy.Drill, since
 		poolsIn(ev, assess.Overloaded), "no overload is reported where the clients go")
 	add(drill.CheckUnmonitored, policy.CheckWarn, "the "+noun+" cannot tell whether pool %s works, for lack of a monitor or a verdict",
 		poolsIn(ev, assess.Unmonitored, assess.Unknown), "")
-	add(drill.CheckUnreported, policy.CheckWarn, "the drill cannot see an overload of pool %s, for lack of a capacity or a reported load",
-		ev.Unreported, "")
+	if capacity.Declared(s) {
+		add(drill.CheckUnreported, policy.CheckWarn,
+			"the drill cannot see an overload of pool %s, for lack of a capacity or a reported load", ev.Unreported, "")
+	} else if len(ev.Unreported) > 0 {
+		list = append(list, noCapacityCheck)
+	}
 
 	ev.Destinations = slices.DeleteFunc(ev.Destinations, func(d assess.Destination) bool { return !d.Needs })
 	add(drill.CheckDestinations, policy.CheckWarn, "its clients get endpoints of pool %s that have no verdict yet",

@@ -28,8 +28,10 @@ func (env *ClusterEnv) CheckCluster(ctx context.Context, s *policy.State, r *pol
 
 	list = append(list, env.checkBypasses(ctx, s, r)...)
 	list = append(list, drill.SettingsChecks(s, plan)...)
-	list = append(list, env.forecastCapacity(ctx, s, plan))
-	return append(list, env.CheckClients(s, r)...)
+
+	loads, clients := env.forecastCapacity(ctx, s, plan), env.CheckClients(s, r)
+	clients = slices.DeleteFunc(clients, func(c policy.DrillCheck) bool { return c.Name == loads.Name })
+	return slices.Concat(list, []policy.DrillCheck{loads}, clients)
 }
 
 // CheckClients checks whether a plan would move its clients, and to a place that works.
@@ -121,10 +123,24 @@ func checkNameservers(c policy.ClusterStatus, plan *policy.DrillPlan) policy.Dri
 	return out
 }
 
+// noCapacityCheck takes the place of the warnings about unknown loads for a user who has set no capacity at all. Its name
+// makes every view list it as not checked.
+var noCapacityCheck = policy.DrillCheck{
+	Name:   drill.CheckUnreported,
+	Result: policy.CheckOK,
+	Text:   "the drill cannot see an overload, because no capacity is set",
+}
+
 // checkCapacity compares the loads that the remaining regions and pools would carry with their capacities.
 func checkCapacity(s *policy.State, f *capacity.Forecast) policy.DrillCheck {
 	out := policy.DrillCheck{Name: drill.CheckCapacity}
 	out.Result, out.Text, out.Forecast = f.Check()
+	if out.Result == policy.CheckWarn && f.Result == capacity.Unknown && !capacity.Declared(s) {
+		loads := out.Forecast
+		out = noCapacityCheck
+		out.Forecast = loads
+	}
+
 	if s.Feature < feature.Forecasts { // older nodes would drop it from the state
 		out.Forecast = nil
 	}
