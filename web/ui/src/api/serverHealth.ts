@@ -1,60 +1,52 @@
 import { useQuery } from '@tanstack/react-query'
 import { useMemo } from 'react'
 
-import type { State } from '../shared/Status'
 import type { Schemas } from './client'
 import { get } from './queries'
-import { type Server, useServers } from './servers'
-import { type Standing, merged } from './standing'
+import { type Server, noServers, serverList, useServers } from './servers'
+import type { Standing } from './standing'
 
-export interface ServerHealth {
-  server: Server
-  state: State
-  parts: Schemas['ServerSummary'][] // several if its endpoints differ in their further addresses
-}
+export type ServerHealth = Schemas['ServerSummary']
 
 /** Polls a long list less often. Events still refresh it at once. */
-function pollEvery(items: Schemas['ServerSummary'][] = []): number {
+function pollEvery(items: ServerHealth[] = []): number {
   const size = items.reduce((sum, item) => sum + item.endpoints.length, 0)
   return size < 5_000 ? 5_000 : 30_000
 }
 
 /** Every server with its state. `list` is undefined until that has loaded. */
 export function useServerHealth(enabled = true) {
-  const servers = useServers()
-  const query = useQuery({
-    ...get('/servers', { params: { query: { brief: true } } }),
-    enabled,
-    refetchInterval: (q) => pollEvery(q.state.data?.body.items),
-  })
-  const items = query.data?.body.items
+  const query = useQuery({ ...serverList, enabled, refetchInterval: (q) => pollEvery(q.state.data?.body.items) })
+  return { query, list: query.data?.body.items }
+}
 
-  const list = useMemo(() => {
-    if (!items) return undefined
+/** The state of a server that has several endpoints. It is undefined for any other, and until it has loaded. */
+export function useServerState(server?: Server): ServerHealth['state'] | undefined {
+  const enabled = !!server && server.endpoints.length > 1
+  const query = { merged: true, brief: true, address: server?.addresses[0] }
+  const { data } = useQuery({ ...get('/servers', { params: { query } }), enabled, refetchInterval: 5_000 })
 
-    const byEndpoint = new Map(items.flatMap((item) => item.endpoints.map((id) => [id, item])))
-    return servers.all.map((server): ServerHealth => {
-      const parts = [...new Set(server.endpoints.flatMap((id) => byEndpoint.get(id) ?? []))]
-      return { server, parts, state: merged(parts.map((part) => part.state)) }
-    })
-  }, [items, servers])
-  return { query, list }
+  return enabled
+    ? data?.body.items.find((item) => item.region === server.region && item.name === server.name)?.state
+    : undefined
 }
 
 /** Adds the number of servers to the standings of regions, whose own counts are of endpoints. A degraded one is not up. */
 export function useServerCounts(standings: Map<string, Standing>): Map<string, Standing> {
-  const shared = useServers().all.some((server) => server.endpoints.length > 1)
+  const servers = useServers()
+  const shared = useMemo(() => servers.all.some((server) => server.endpoints.length > 1), [servers])
   const { list } = useServerHealth(shared)
+  const oneEach = servers !== noServers && !shared // so endpoints can be counted instead
 
   return useMemo(() => {
-    const byRegion = Map.groupBy(list ?? [], (health) => health.server.region)
+    const byRegion = Map.groupBy(list ?? [], (health) => health.region)
     const counts = (own?: ServerHealth[]) => own && { all: own.length, up: own.filter((s) => s.state === 'up').length }
 
     return new Map(
       [...standings].map(([region, s]) => [
         region,
-        { ...s, servers: shared ? counts(byRegion.get(region)) : { all: s.all, up: s.count.up } },
+        { ...s, servers: oneEach ? { all: s.all, up: s.count.up } : counts(byRegion.get(region)) },
       ]),
     )
-  }, [standings, list, shared])
+  }, [standings, list, oneEach])
 }

@@ -2,38 +2,35 @@ import { expect, test } from 'vitest'
 
 import { Servers } from './servers'
 
-const servers = new Servers([
-  {
-    name: 'api',
-    region: 'us',
-    endpoints: [
-      { name: 'server-1', addresses: ['2001:db8::1', '192.0.2.10', '192.0.2.9'] },
-      { name: '192-0-2-2', address: '192.0.2.2' },
-      { name: 'server-3', hostname: 'lb.example.net.' },
-      { name: 'server-4', addresses: ['2001:db8:1::', '2001:db8::f'] },
-      { name: 'mx' },
-    ],
-  },
-  {
-    name: 'www',
-    region: 'us',
-    endpoints: [
-      { name: 'db1', address: '192.0.2.9' },
-      { name: 'server-2', address: '192.0.2.2', region: 'eu' },
-    ],
-  },
-])
+const db1 = {
+  name: 'db1 (192.0.2.9)',
+  region: 'us',
+  addresses: ['192.0.2.9', '2001:db8::1'],
+  endpoints: ['endpoint/api/server-1', 'endpoint/www/db1'],
+}
+const lb = { name: 'lb.example.net', region: 'us', addresses: ['lb.example.net'], endpoints: ['endpoint/api/server-3'] }
 
-test('endpoints with the same region and lowest address are one server', () => {
-  expect(servers.all.map((s) => s.name)).toEqual([
-    'db1 (192.0.2.9)',
-    '192.0.2.2',
-    'lb.example.net',
-    '2001:db8::f',
-    'api/mx',
-    '192.0.2.2',
-  ])
-  expect(servers.of('address/2001:db8::1')?.endpoints).toEqual(['endpoint/api/server-1', 'endpoint/www/db1'])
+const servers = new Servers(
+  [db1, lb],
+  [
+    {
+      name: 'api',
+      endpoints: [
+        { name: 'server-1', addresses: ['2001:db8::1', '192.0.2.9'] },
+        { name: 'server-3', hostname: 'lb.example.net.' },
+      ],
+    },
+    { name: 'www', endpoints: [{ name: 'db1', address: '192.0.2.9' }] },
+  ],
+)
+
+test('each address of a dual-stack server finds it, but only the endpoints that have that address', () => {
+  expect(db1.addresses.map((address) => servers.of(`address/${address}`))).toEqual([db1, db1])
+  expect(db1.addresses.map((address) => servers.at(address))).toEqual([db1.endpoints, ['endpoint/api/server-1']])
+})
+
+test('a hostname is found without its final dot', () => {
+  expect(servers.at('lb.example.net')).toEqual(lb.endpoints)
 })
 
 test('a pool is named only for a part of a server', () => {

@@ -1,11 +1,11 @@
-import { useQuery } from '@tanstack/react-query'
+import { type QueryFunctionContext, useQuery } from '@tanstack/react-query'
 
 import { addressesOf } from './addresses'
-import type { Schemas } from './client'
+import { type Schemas, read } from './client'
 import { bare } from './names'
 import { get } from './queries'
 
-/** A machine: the endpoints that have the same region and lowest address. policy/wording/servers.go has the same rule. */
+/** A machine, as the node groups and names endpoints. */
 export interface Server {
   name: string
   region: string
@@ -15,58 +15,40 @@ export interface Server {
 
 export const poolOf = (endpoint: string): string => endpoint.split('/')[1] ?? ''
 
-/** A text that sorts addresses by value, IPv4 first. */
-function sortKey(address: string): string {
-  if (!address.includes(':')) return `4${address.replace(/\d+/g, (n) => n.padStart(3, '0'))}`
-
-  const [head = '', tail = ''] = address.replace(/\w+/g, (group) => group.padStart(4, '0')).split('::')
-  return `6${head.replaceAll(':', '')}${tail.replaceAll(':', '').padStart(32 - head.replaceAll(':', '').length, '0')}`
+/** Returns the part of an item of `/servers` that does not change with health. */
+export function serverOf({ name = '', region, addresses = [], endpoints }: Schemas['ServerSummary']): Server {
+  return { name, region, addresses, endpoints }
 }
 
-const dashed = (text: string) => text.replace(/[.:]/g, '-')
-
-/** Whether an endpoint's name tells more than its address does. */
-const isChosen = (name: string, address: string) => !/^server-\d+$/.test(name) && dashed(name) !== dashed(address)
-
-/** Finds and names the servers behind the endpoints of some pools. */
+/** Finds the servers behind endpoints and addresses. The pools tell which endpoints have each address. */
 export class Servers {
-  readonly all: Server[] = []
+  readonly all: readonly Server[]
   private readonly byTarget = new Map<string, Server>()
   private readonly byAddress = new Map<string, string[]>()
 
-  constructor(pools: readonly Schemas['Pool'][]) {
-    const byPlace = new Map<string, Server>()
-    for (const pool of pools) {
-      for (const e of pool.endpoints ?? []) {
-        const id = `endpoint/${pool.name}/${e.name}`
-        const region = e.region || pool.region || ''
-        const addresses = addressesOf(e)
-          .map((a) => a.replace(/\.$/, ''))
-          .sort((a, b) => (sortKey(a) < sortKey(b) ? -1 : 1))
-        const [main] = addresses
+  constructor(all: readonly Server[], pools: readonly Schemas['Pool'][]) {
+    this.all = all
+    for (const server of all) this.addServer(server)
+    for (const pool of pools) this.addPool(pool)
+  }
 
-        const place = `${region} ${main ?? id}`
-        const server = byPlace.get(place) ?? { name: main ?? bare(id), region, addresses: [], endpoints: [] }
-        if (server.name === main && isChosen(e.name, main)) server.name = `${e.name} (${main})`
+  private addServer(server: Server) {
+    for (const endpoint of server.endpoints) this.byTarget.set(endpoint, server)
 
-        byPlace.set(place, server)
-        this.add(server, id, addresses)
-      }
+    // An address that several servers have stands for the first whose lowest address it is.
+    for (const address of server.addresses) {
+      const target = `address/${address}`
+      if (this.of(target)?.addresses[0] !== address) this.byTarget.set(target, server)
     }
   }
 
-  private add(server: Server, endpoint: string, addresses: string[]) {
-    if (server.endpoints.length === 0) this.all.push(server)
-    server.endpoints.push(endpoint)
-    this.byTarget.set(endpoint, server)
-
-    for (const address of addresses) {
-      if (!server.addresses.includes(address)) server.addresses.push(address)
-      if (!this.byAddress.has(address)) this.byAddress.set(address, [])
-      this.byAddress.get(address)!.push(endpoint)
-
-      const target = `address/${address}`
-      if (this.of(target)?.addresses[0] !== address) this.byTarget.set(target, server)
+  private addPool(pool: Schemas['Pool']) {
+    for (const e of pool.endpoints ?? []) {
+      for (const written of addressesOf(e)) {
+        const address = written.replace(/\.$/, '')
+        if (!this.byAddress.has(address)) this.byAddress.set(address, [])
+        this.byAddress.get(address)!.push(`endpoint/${pool.name}/${e.name}`)
+      }
     }
   }
 
@@ -99,16 +81,35 @@ export class Servers {
   }
 }
 
-/** Stands in until the pools have loaded. */
-export const noServers = new Servers([])
+/** Stands in until the servers have loaded. */
+export const noServers = new Servers([], [])
 
-const indexes = new WeakMap<object, Servers>()
+const everyServer = { params: { query: { merged: true, brief: true } } }
 
-/** The configured servers. All callers share one index. */
-export function useServers(): Servers {
-  const pools = useQuery({ ...get('/pools'), refetchOnMount: (query) => query.state.isInvalidated }).data?.body.items
-  if (!pools) return noServers
+/** Every server with its state. Health events refresh it. */
+export const serverList = get('/servers', everyServer)
 
-  if (!indexes.has(pools)) indexes.set(pools, new Servers(pools))
-  return indexes.get(pools)!
+async function readGrouping({ client, queryKey, signal }: QueryFunctionContext): Promise<Server[]> {
+  // The first read is shared with the page. A later one follows an edit, which a request under way may have missed.
+  const first = client.getQueryData(queryKey) === undefined
+  const { body } = await (first ? client.fetchQuery(serverList) : read('/servers', everyServer, signal))
+
+  return body.items.map(serverOf)
+}
+
+// The grouping depends only on the pools, so it has their key: what refreshes them refreshes it, and health does not.
+const grouping = { queryKey: ['/pools', 'servers'], queryFn: readGrouping }
+
+const onlyIfInvalidated = (query: { state: { isInvalidated: boolean } }) => query.state.isInvalidated
+
+const indexes = new WeakMap<object, { pools: object; servers: Servers }>()
+
+/** The configured servers. All callers share one index. One that is not `enabled` causes no read of the servers. */
+export function useServers(enabled = true): Servers {
+  const all = useQuery({ ...grouping, enabled, refetchOnMount: onlyIfInvalidated }).data
+  const pools = useQuery({ ...get('/pools'), refetchOnMount: onlyIfInvalidated }).data?.body.items
+  if (!all || !pools) return noServers
+
+  if (indexes.get(all)?.pools !== pools) indexes.set(all, { pools, servers: new Servers(all, pools) })
+  return indexes.get(all)!.servers
 }

@@ -19,8 +19,8 @@ export interface Standing {
 /** The field in which the node gives the state of a pool, of a region, or of a pool's endpoints in a region. */
 type StateField = 'poolState' | 'regionState' | 'state'
 
-/** One sign for several states, such as those of a server's endpoints. */
-export function merged(list: State[]): State {
+/** One sign for several states, such as those of a service's pools. */
+function merged(list: State[]): State {
   const there = new Set(list)
   if (there.size > 1) there.delete('drained')
   if (there.size <= 1) return [...there][0] ?? 'unknown'

@@ -6,6 +6,8 @@ import { get } from '../api/queries'
 import { useServers } from '../api/servers'
 import type { pages } from './nav'
 
+const largeFleet = 1_000 // endpoints; the sidebar does not read so many servers just to see their names
+
 const size = (list: { data?: { body: { items: unknown[] } } }) => list.data?.body.items.length ?? 0
 
 /** Whether the feature of each optional page is in use. Everybody needs the pages that are not listed. */
@@ -24,8 +26,10 @@ export function useFeatures(): Partial<Record<(typeof pages)[number]['to'], bool
   const users = useQuery({ ...get('/users'), enabled: admin })
 
   // Creating a service also creates a zone, regions, pools and a monitor, but it names no server.
-  const servers = useServers()
-  const ownPools = useMemo(() => servers.all.some((s) => s.name !== s.addresses[0]), [servers])
+  const large = pools.reduce((sum, pool) => sum + pool.endpoints.length, 0) >= largeFleet
+  const servers = useServers(pools.length > 0 && !large)
+  const named = useMemo(() => servers.all.some((s) => s.name !== s.addresses[0]), [servers])
+  const ownPools = large || named
 
   return {
     '/pools': ownPools,

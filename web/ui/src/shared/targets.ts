@@ -67,7 +67,10 @@ export function machineTargets(target: string, servers: Servers, hostnames = tru
 
   const addresses = machineAddresses(target, servers)
   const endpoints = addresses.map((address) => servers.at(address))
-  return addresses.length > 0 ? serverTargets(addresses, endpoints, hostnames) : [target]
+  const targets = serverTargets(addresses, endpoints, hostnames)
+
+  // There are none if it has only records, or just after an edit, while the servers and the pools are read again.
+  return targets.length > 0 ? targets : [target]
 }
 
 /**

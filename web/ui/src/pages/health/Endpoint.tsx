@@ -7,8 +7,9 @@ import { write } from '../../api/client'
 import { useServicesOf } from '../../api/poolServices'
 import { problemOf } from '../../api/problem'
 import { get, useWrite } from '../../api/queries'
+import { useServerState } from '../../api/serverHealth'
 import { useServers } from '../../api/servers'
-import { reason, roleText, sinceOf, merged } from '../../api/standing'
+import { reason, roleText, sinceOf } from '../../api/standing'
 import { ConfirmAction } from '../../shared/ConfirmAction'
 import { because, CopyAs, shell } from '../../shared/CopyAs'
 import { DrainOrLift } from '../../shared/Drain'
@@ -25,7 +26,7 @@ import { Addresses } from './Addresses'
 import { Check } from './Check'
 import { endpointWord } from './matrix'
 import { Probe } from './Probe'
-import { qualified } from './rows'
+import { partlyWord } from './rows'
 import { ServiceHealth, useParts } from './ServiceHealth'
 import { Timeline, ranges } from './Timeline'
 
@@ -41,6 +42,7 @@ export default function Endpoint() {
   const servers = useServers()
   const title = servers.name(target)
   const parts = useParts(servers.of(target))
+  const whole = useServerState(servers.of(target))
   const owner = useOwnedEndpoints().get(target)?.owner
   const used = useServicesOf()([target])
   const resume = useWrite((reason: string) => write('post', '/health/{endpoint}/resume', { params: { path: { endpoint: id } }, body: { reason } } as never, { reason }), ['/health', '/revisions'])
@@ -50,7 +52,8 @@ export default function Endpoint() {
   const waits = e.checks.find((c) => c.verdict.waits === 'operator')
   const resumable = waits ? undefined : 'There is nothing to resume. This server is not waiting for an operator to put it back in service.'
   const advice = e.requests?.failing && e.measured !== 'down' ? 'errors' : e.unreliable ? 'unreliable' : e.measured === 'down' ? 'down' : e.state === 'unknown' && e.checks.length > 0 ? 'unknown' : undefined
-  const { state, word } = qualified(merged([e, ...parts].map((part) => part.state)), [e, ...parts])
+  const state = whole ?? e.state
+  const word = partlyWord(state, parts)
   const range = ranges.find((r) => r.value === search.range) ?? ranges[2]!
   return (
     <Page title={title} manual={advice} status={<StatusBadge state={state} word={word ?? (state === e.state ? endpointWord(e) : undefined)} />} lead={state === e.state && reason(e) && <span className="cause">{reason(e)}</span>}

@@ -1,8 +1,30 @@
 import { expect, test } from 'vitest'
 
-import { qualified } from './rows'
+import type { ServerHealth } from '../../api/serverHealth'
+import type { EndpointHealth } from '../../api/standing'
+import { inPoolOrder, rowOf } from './rows'
 
-test('a server is not green while one of its services cannot tell', () => {
-  expect(qualified('up', [{ state: 'up' }, { state: 'unknown' }])).toEqual({ state: 'unknown', word: 'partly unknown' })
-  expect(qualified('up', [{ state: 'up' }, { state: 'up' }])).toEqual({ state: 'up' })
+const server = (...endpoints: string[]) => ({ endpoints }) as ServerHealth
+
+test.each([
+  ['unknown', ['up', 'unknown'], 'partly unknown'],
+  ['up', ['up', 'unknown'], undefined],
+  ['down', ['down', 'unknown'], undefined],
+  ['degraded', ['up', 'down'], 'partly down'],
+  ['up', ['up', 'drained'], 'partly drained'],
+] as const)('a server is %s if the node says so, and its endpoints are %j', (state, parts, word) => {
+  const details = parts.map(
+    (part, i) => ({ endpoint: `e${i}`, state: part, checks: [{ verdict: {} }] }) as EndpointHealth,
+  )
+  const row = rowOf({ ...server('e0', 'e1'), state }, new Map(details.map((e) => [e.endpoint, e])))
+
+  expect(row.state).toBe(state)
+  expect(row.word?.startsWith('partly') ? row.word : undefined).toBe(word)
+})
+
+test('servers are listed in the order of their first endpoints', () => {
+  const pools = ['api', 'www'].map((name) => ({ name, endpoints: [{ name: 'z' }, { name: 'a' }] }))
+  const sorted = [server('endpoint/api/z', 'endpoint/www/a'), server('endpoint/api/a'), server('endpoint/www/z')]
+
+  expect(inPoolOrder(sorted.toReversed(), pools)).toEqual(sorted)
 })

@@ -1,7 +1,7 @@
 import type { Schemas } from '../../api/client'
 import type { ServerHealth } from '../../api/serverHealth'
-import type { Server } from '../../api/servers'
-import { type EndpointHealth, merged, reason } from '../../api/standing'
+import { type Server, serverOf } from '../../api/servers'
+import { type EndpointHealth, reason } from '../../api/standing'
 import { some } from '../../shared/number'
 import { type State, urgency } from '../../shared/Status'
 import { endpointUrgency, endpointWord } from './matrix'
@@ -19,34 +19,44 @@ export interface Row {
   details: EndpointHealth[] // the most urgent first; of a large fleet, only some are loaded
 }
 
-/** A server's state, with a word for it if some endpoints are worse. It is up only if they all are. */
-export function qualified(whole: State, parts: readonly { state: State }[]): { state: State; word?: string } {
-  const worse = (['down', 'drained', 'unknown'] as const).find((s) => s !== whole && parts.some((p) => p.state === s))
-  if (!worse || (whole === 'down' && worse === 'unknown')) return { state: whole }
+/** The word for a server of which only some endpoints are down, drained or unknown, unless its state says enough. */
+export function partlyWord(whole: State, parts: readonly { state: State }[]): string | undefined {
+  const partly = (state: State) => parts.some((p) => p.state === state) && parts.some((p) => p.state !== state)
+  const worse = (['down', 'drained', 'unknown'] as const).find(
+    (state) => partly(state) && (state !== whole || state === 'unknown'),
+  )
 
-  return { state: whole === 'up' ? worse : whole, word: `partly ${worse}` }
+  // An unknown endpoint of a server that is up is one that nothing checks.
+  if (!worse || (worse === 'unknown' && (whole === 'up' || whole === 'down'))) return undefined
+  return `partly ${worse}`
 }
 
-export function rowOf({ server, state: summary, parts }: ServerHealth, loaded: Map<string, EndpointHealth>): Row {
+export function rowOf(health: ServerHealth, loaded: Map<string, EndpointHealth>): Row {
+  const { state, why = '', controls = [], jobs } = health
+  const server = serverOf(health)
   const details = server.endpoints.flatMap((id) => loaded.get(id) ?? [])
   details.sort((a, b) => endpointUrgency(a) - endpointUrgency(b))
 
   const [worst] = details
-  const whole = details.length === server.endpoints.length ? merged(details.map((e) => e.state)) : summary
-  const { state, word } = qualified(whole, details)
   const alike = worst?.state === state ? worst : undefined
 
   return {
     id: server.endpoints[0]!,
     server,
     state,
-    word: word ?? (alike && endpointWord(alike)),
+    word: partlyWord(state, details) ?? (alike && endpointWord(alike)),
     urgency: alike ? endpointUrgency(alike) : urgency[state],
-    why: (worst && reason(worst)) || (parts.find((part) => part.why)?.why ?? ''),
-    controls: [...parts, ...details].flatMap((part) => part.controls ?? []),
-    jobs: parts.find((part) => part.jobs)?.jobs,
+    why: (worst && reason(worst)) || why,
+    controls: [...controls, ...details.flatMap((e) => e.controls ?? [])],
+    jobs,
     details,
   }
+}
+
+/** Sorts servers as `/health` sorts their first endpoints, so that a page of one matches a page of the other. */
+export function inPoolOrder(list: readonly ServerHealth[], pools: readonly Schemas['Pool'][]): ServerHealth[] {
+  const byFirst = new Map(list.map((server) => [server.endpoints[0], server]))
+  return pools.flatMap((pool) => pool.endpoints.flatMap((e) => byFirst.get(`endpoint/${pool.name}/${e.name}`) ?? []))
 }
 
 /** The services that a row's reason is about, as "www.example.com: ", unless it is about all of them. */

@@ -5,7 +5,7 @@ import { useMemo } from 'react'
 import { useServicesOf } from '../../api/poolServices'
 import { get } from '../../api/queries'
 import { useServerHealth } from '../../api/serverHealth'
-import { checkedBy, isIn, pageOf, rowOf, searchRows } from './rows'
+import { checkedBy, inPoolOrder, isIn, pageOf, rowOf, searchRows } from './rows'
 
 export const pageSize = 200
 export const notUp = ['degraded', 'down', 'drained', 'unknown']
@@ -46,7 +46,8 @@ export function useRows(filters: Filters) {
   const items = pools.data?.body.items
   const details = useDetails(filters, (items ?? []).reduce((sum, pool) => sum + pool.endpoints.length, 0) > limit)
 
-  const all = useMemo(() => list?.map((health) => rowOf(health, details)) ?? [], [list, details])
+  const sorted = useMemo(() => inPoolOrder(list ?? [], items ?? []), [list, items])
+  const all = useMemo(() => sorted.map((health) => rowOf(health, details)), [sorted, details])
   const found = useMemo(() => {
     const checked = monitor && checkedBy(monitor, items ?? [])
     const rows = checked ? all.filter((row) => row.server.endpoints.some((id) => checked.has(id))) : all

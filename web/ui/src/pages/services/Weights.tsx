@@ -7,7 +7,7 @@ import { useState } from 'react'
 import { type Got, type Schemas, read, write } from '../../api/client'
 import { useWhyNot } from '../../api/guard'
 import { useWrite } from '../../api/queries'
-import { Servers } from '../../api/servers'
+import { type Servers, useServers } from '../../api/servers'
 import { Guarded } from '../../shared/Guarded'
 import { Go } from '../../shared/Go'
 import { EffectTable, byRank } from '../../shared/Effect'
@@ -21,7 +21,7 @@ interface Subject {
   name: string // of the object, as warnings have it
   kind: 'service' | 'pool'
   load: () => Promise<Got<unknown>> // the object as it is now, with its ETag
-  names: (object: never) => { name: string; weight: number }[]
+  names: (object: never, servers: Servers) => { name: string; weight: number }[]
   change: (object: never, weights: number[]) => unknown
   document: (object: unknown) => Schemas['Config'] // with the changed object in it, for the plan
   save: (object: unknown, etag: string | undefined, reason: string) => Promise<unknown>
@@ -52,7 +52,7 @@ export function weighable(service: string, node: SteerNode, siblings: number): S
     return {
       title: `Server weights of ${name}`, name, kind: 'pool',
       load: () => read('/pools/{name}', { params: { path: { name } } }),
-      names: (p) => (p as Schemas['Pool']).endpoints.map((e) => ({ name: new Servers([{ name, endpoints: [e] }]).all[0]!.name, weight: e.weight ?? 1 })),
+      names: (p, servers) => (p as Schemas['Pool']).endpoints.map((e) => ({ name: servers.name(`endpoint/${name}/${e.name}`), weight: e.weight ?? 1 })),
       change: (p, weights) => { const next = copy(p as Schemas['Pool']); next.endpoints.forEach((e, i) => { e.weight = weights[i] }); return next },
       document: (p) => ({ pools: [p as Schemas['Pool']] }),
       save: (body, etag, reason) => write('put', '/pools/{name}', { params: { path: { name } }, body } as never, { etag, reason }),
@@ -86,7 +86,7 @@ function Editor({ subject, close }: { subject: Subject; close: () => void }) {
 
 function Form({ subject, now, close }: { subject: Subject; now: Got<unknown>; close: () => void }) {
   const why = useWhyNot('editor')
-  const names = subject.names(now.body as never)
+  const names = subject.names(now.body as never, useServers())
   const [weights, setWeights] = useState(names.map((n) => n.weight))
   const [reason, setReason] = useState('')
   const total = weights.reduce((a, b) => a + b, 0)

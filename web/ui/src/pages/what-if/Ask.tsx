@@ -6,6 +6,7 @@ import { useMemo, useState } from 'react'
 import { serviceName } from '../../api/names'
 import { openDrafts } from '../../api/lists'
 import { get } from '../../api/queries'
+import { useServers } from '../../api/servers'
 import { ClientSelect } from '../../shared/ClientSelect'
 import { offer } from '../../shared/offer'
 import { Panel } from '../../shared/Panel'
@@ -49,7 +50,8 @@ function Assume({ list, set }: { list: string[]; set: (l: string[]) => void }) {
   const regions = useQuery(get('/regions')).data?.body.items
   const providers = useQuery(get('/providers')).data?.body.items
   const pools = useQuery(get('/pools')).data?.body.items
-  const groups = useMemo(() => targets(regions ?? [], providers ?? [], pools ?? []), [regions, providers, pools])
+  const servers = useServers()
+  const groups = useMemo(() => targets(regions ?? [], providers ?? [], pools ?? [], servers), [regions, providers, pools, servers])
   const [target, setTarget] = useState<string | null>(null)
   const [typed, setTyped] = useState('')
   const offered = useMemo(() => offer(groups, typed, target ? [target] : []), [groups, typed, target])

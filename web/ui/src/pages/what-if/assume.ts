@@ -1,6 +1,6 @@
 import type { Schemas } from '../../api/client'
 import { serviceName } from '../../api/names'
-import { Servers } from '../../api/servers'
+import type { Servers } from '../../api/servers'
 import { machineTargets } from '../../shared/targets'
 
 export const verbs = ['down', 'up', 'drain', 'share', 'force-up', 'force-down'] as const
@@ -32,8 +32,7 @@ export function assumptionText(text: string): string {
 }
 
 /** What can be assumed of: what of the world can fail or be drained. */
-export function targets(regions: Schemas['Region'][], providers: { name: string }[], pools: Schemas['Pool'][]): { group: string; items: string[] }[] {
-  const servers = new Servers(pools)
+export function targets(regions: Schemas['Region'][], providers: { name: string }[], pools: Schemas['Pool'][], servers: Servers): { group: string; items: string[] }[] {
   return [
     { group: 'Regions', items: regions.map((r) => `region/${r.name}`) },
     { group: 'Providers', items: providers.map((p) => `provider/${p.name}`) },
