@@ -11,6 +11,7 @@ import { because, shell } from '../../shared/CopyAs'
 import { ErrorBox } from '../../shared/ErrorBox'
 import { Waiting } from '../../shared/Waiting'
 import { Checks } from './Steps'
+import { hasPassed } from './findings'
 
 const preflightOf = (target: string, rto: string) => ({
   ...get('/outage-preflight', { params: { query: { outage: [target], rto: rto || undefined } } }),
@@ -76,7 +77,7 @@ function Preflight({ target, rto }: { target: string; rto: string }) {
   if (!query.data) return <Waiting height={80} />
 
   const { ok, checks } = query.data.body
-  const passed = checks.filter((c) => c.result === 'ok' && c.name !== 'unseen-errors')
+  const passed = checks.filter(hasPassed)
   return (
     <>
       <Text size="sm" fw={600} role="status">
