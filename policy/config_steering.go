@@ -5,8 +5,8 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
-	"sync/atomic"
 
+	"github.com/meridian-gtm/meridian/policy/internal/caches"
 	"github.com/meridian-gtm/meridian/policy/location"
 )
 
@@ -118,7 +118,7 @@ const MinCachedTreeSize = 128
 // branchCache holds recently stored lists of branches, indexed by hash. It is only an optimization: an entry is used
 // only if it equals the list being stored.
 var (
-	branchCache     [1 << 10]atomic.Pointer[[]Branch]
+	branchCache     = caches.NewTable[[]Branch](1 << 10)
 	branchCacheSeed = maphash.MakeSeed()
 )
 

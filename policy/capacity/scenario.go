@@ -121,6 +121,8 @@ func withoutShedding(s *policy.State) *policy.State {
 
 // Assuming returns the world in which endpoints have the given statuses, unless a control forces theirs. Failure
 // domains fail and recover accordingly, with their other endpoints. An endpoint without a monitor stays available.
+//
+// change.Apply reaches this method with every endpoint assumed up, so that result must not change.
 func (w *World) Assuming(statuses map[string]policy.Status) *World {
 	if len(statuses) == 0 {
 		return w

@@ -24,7 +24,7 @@ var libraryImports = importRules{
 	"policy/schedule":           {"policy/apierr", "policy/units", "policy/internal/statehash"},
 	"policy/tsigkey":            {"policy/dnszone"},
 	"policy/zonesign":           {"policy/apierr", "policy/dnszone", "policy/units", "policy/internal/jsonform"},
-	"policy":                    append([]string{"policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
+	"policy":                    append([]string{"policy/internal/caches", "policy/internal/statehash", "policy/internal/jsonform", "policy/internal/validate"}, policyLeaves...),
 	"policy/message":            {}, // any package may import it
 	"policy/wording":            {"policy", "policy/internal/caches"},
 	"policy/health":             {"policy", "policy/geo", "policy/internal/caches"}, // to find nearby vantages
