@@ -102,11 +102,15 @@ const grouping = { queryKey: ['/pools', 'servers'], queryFn: readGrouping }
 
 const onlyIfInvalidated = (query: { state: { isInvalidated: boolean } }) => query.state.isInvalidated
 
+// If the servers cannot be read, endpoints stand for themselves, so that they can still be drained.
+const unknownServers: Server[] = []
+
 const indexes = new WeakMap<object, { pools: object; servers: Servers }>()
 
 /** The configured servers. All callers share one index. One that is not `enabled` causes no read of the servers. */
 export function useServers(enabled = true): Servers {
-  const all = useQuery({ ...grouping, enabled, refetchOnMount: onlyIfInvalidated }).data
+  const { data, isError } = useQuery({ ...grouping, enabled, refetchOnMount: onlyIfInvalidated })
+  const all = data ?? (isError ? unknownServers : undefined)
   const pools = useQuery({ ...get('/pools'), refetchOnMount: onlyIfInvalidated }).data?.body.items
   if (!all || !pools) return noServers
 
