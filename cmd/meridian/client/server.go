@@ -56,10 +56,10 @@ sidecar does, and whether it is silent or failing.`,
 
 // listServers prints the servers that pass a filter. Programs get the list that is not merged, which they rely on.
 func listServers(cmd *cobra.Command, g *cli.GlobalFlags, filter api.ListServersParams) error {
-	if g.Output == "json" || g.Output == "yaml" {
+	if isStructured(g) {
 		return cli.CallAndPrint(cmd, g, func(ctx context.Context, conn *cli.Connection) (*http.Response, error) {
 			return conn.ListServers(ctx, &filter)
-		}, func(io.Writer, api.ServerList) {})
+		}, func(io.Writer, api.ServerList) {}) // no table is printed
 	}
 
 	conn, err := g.Connect()
@@ -75,6 +75,9 @@ func listServers(cmd *cobra.Command, g *cli.GlobalFlags, filter api.ListServersP
 	printServers(cmd.OutOrStdout(), servers)
 	return nil
 }
+
+// isStructured reports whether the output is for a program.
+func isStructured(g *cli.GlobalFlags) bool { return g.Output == "json" || g.Output == "yaml" }
 
 // mergedServers returns each server that passes a filter and has an address or a hostname.
 func mergedServers(ctx context.Context, conn *cli.Connection, filter api.ListServersParams) ([]api.ServerSummary, error) {

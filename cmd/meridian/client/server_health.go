@@ -39,6 +39,13 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 		return err
 	}
 
+	// The table is about whole servers, so it needs their endpoints that lack this address too.
+	if !isStructured(g) {
+		if servers.Items, err = mergedServers(ctx, conn, api.ListServersParams{Address: address}); err != nil {
+			return err
+		}
+	}
+
 	var failing, working []api.EndpointHealth
 	for _, server := range servers.Items {
 		host, _, _ := strings.Cut(server.Address, "+")
@@ -64,12 +71,7 @@ func getServerHealth(cmd *cobra.Command, g *cli.GlobalFlags, conn *cli.Connectio
 		return err
 	}
 
-	merged, err := mergedServers(ctx, conn, api.ListServersParams{Address: address})
-	if err != nil {
-		return err
-	}
-
-	printServers(out, merged)
+	printServers(out, servers.Items)
 	for _, listed := range all[:min(len(all), maxHealthPools)] {
 		h, _, err := cli.Decode[api.EndpointHealth](cli.ReadResponse(conn.GetHealth(ctx, policy.EndpointPath(listed.Endpoint))))
 		if err != nil {

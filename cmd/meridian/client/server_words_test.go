@@ -139,6 +139,10 @@ func TestNodeDecidesStateOfDualStackServer(t *testing.T) {
 		}
 	}
 
+	if out, _ := runLine(t, s.addr, "get health 2001:db8::71", ""); !strings.Contains(out, "Pool two-us-east, monitor two: down") {
+		t.Errorf("want the probes of the pool that has only the IPv4 address in\n%s", out)
+	}
+
 	var list api.ServerList
 	out, _ := runLine(t, s.addr, "server list 192.0.2.71 -o json", "")
 	if err := json.Unmarshal([]byte(out), &list); err != nil || len(list.Items) != 2 {
