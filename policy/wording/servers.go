@@ -189,11 +189,12 @@ func (s *Server) nameIn(pools []string) string {
 }
 
 // Target returns "server NAME" for a target that is an endpoint or an address, and any other target unchanged. An
-// address stands for itself unless exactly one server has it.
+// address stands for itself unless it is the lowest address of exactly one server.
 func (s Servers) Target(target string) string {
 	switch kind, name, _ := strings.Cut(target, "/"); kind {
 	case "address":
-		if names := s.Names(s.index().withAddress[name]...); len(names) == 1 {
+		endpoints := s.index().withAddress[name]
+		if names := s.Names(endpoints...); len(names) == 1 && s.Of(endpoints[0]).Address == name {
 			return "server " + names[0]
 		}
 		return "server " + name

@@ -67,7 +67,7 @@ func TestServerTargets(t *testing.T) {
 		"address/192.0.2.1":                 "server 192.0.2.1",
 		"address/192.0.2.2":                 "server db1 (192.0.2.2)",
 		"address/192.0.2.9":                 "server 192.0.2.9",
-		"address/2001:db8::1":               "server 192.0.2.1 in pool api",
+		"address/2001:db8::1":               "server 2001:db8::1",
 		"address/lb.example.net":            "server lb.example.net",
 		"endpoint/shop/db1":                 "server db1 (192.0.2.2) in pool shop",
 		"endpoint/www/server-1":             "server 192.0.2.1 in pool www",
