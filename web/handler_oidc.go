@@ -136,7 +136,13 @@ func (s *server) withProviderClient(ctx context.Context) context.Context {
 // oidcProvider returns the provider for cfg. Log-ins share one request for its discovery document, and each waits for
 // that only until its own ctx is done.
 func (s *server) oidcProvider(ctx context.Context, cfg *policy.OIDC) (*oidc.Provider, error) {
-	fetched := s.logins.oidc.fetches.DoChan(cfg.Issuer, func() (any, error) {
+	fetched := s.logins.oidc.fetches.DoChan(cfg.Issuer, func() (_ any, err error) {
+		defer func() { // DoChan would panic again, where nothing can recover
+			if r := recover(); r != nil {
+				err = fmt.Errorf("panic: %v", r)
+			}
+		}()
+
 		d := s.logins.oidc.discover(s.withProviderClient(context.Background()), cfg, s.cfg.Now)
 		return d.provider, d.err
 	})
