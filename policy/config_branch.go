@@ -24,7 +24,7 @@ type branchKind struct {
 	children *[]Branch // for the others
 }
 
-// kinds returns every kind of branch, with its field in s. Those without children come first.
+// kinds returns every kind of branch, with its field in s.
 func (s *Steering) kinds() [7]branchKind {
 	return [...]branchKind{
 		{name: BranchPool, target: &s.Pool},
@@ -64,9 +64,12 @@ func (s *Steering) Kind() (kind string, children []Branch) {
 
 // ChildLists returns pointers to the lists of children, one for each kind of branch that has them.
 func (s *Steering) ChildLists() (lists [5]*[]Branch) {
-	kinds := s.kinds()
-	for i, k := range kinds[len(kinds)-len(lists):] {
-		lists[i] = k.children
+	n := 0
+	for _, k := range s.kinds() {
+		if k.children != nil {
+			lists[n] = k.children
+			n++
+		}
 	}
 	return lists
 }

@@ -45,12 +45,6 @@ func (s Suspect) String() string {
 	return "It began soon after " + s.Edit
 }
 
-// Before is like [Suspects.Find], but returns the revision and the sentence that names it.
-func (x *Suspects) Before(began time.Time, target string, services []string) (revision uint64, text string) {
-	found := x.Find(began, target, services)
-	return found.Revision, found.String()
-}
-
 // Find returns the latest revision that came shortly before the trouble of a target. The target is a region, pool,
 // endpoint or service, or "" for the services. There is no suspect unless undoing it could help: it must have changed
 // what has failed or its monitor, sent clients there, hidden the name, or removed a working destination or capacity. A

@@ -129,7 +129,7 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 			continue
 		}
 
-		pool := policy.PoolOf(list[0].Endpoint)
+		pool, former := policy.SplitEndpointID(list[0].Endpoint)
 		v := policy.EvacuationReport{ID: id, Kind: "failover", Result: resultPromoted, Targets: []string{list[0].Endpoint}}
 		v.At.Decided = list[0].DecidedAt.UnixNano()
 		unconfirmed := mergeDepartures(&v, list, nil, &d)
@@ -139,7 +139,7 @@ func Promotions(s *policy.State, d policy.Departures, now int64) (due []policy.E
 			continue
 		}
 
-		v.Title = fmt.Sprintf("pool %s: another primary took over from %s", pool, strings.TrimPrefix(list[0].Endpoint, "endpoint/"+pool+"/"))
+		v.Title = fmt.Sprintf("pool %s: another primary took over from %s", pool, former)
 		if primary, _ := s.Primaries.Get(pool); primary.Since == v.At.Decided {
 			v.Title = fmt.Sprintf("pool %s: %s took over from %s", pool, primary.Endpoint, primary.Before)
 			v.WithoutPrimary = primary.Gap

@@ -33,7 +33,7 @@ func ownedAmong(cfg *policy.Config, objects []string) (notes []string) {
 				}
 			}
 		} else if policy.IsEndpointID(object) {
-			pool, endpoint, _ := strings.Cut(name, "/")
+			pool, endpoint := policy.SplitEndpointID(object)
 			for i := range cfg.Pools {
 				p := &cfg.Pools[i]
 				if j := p.EndpointIndex(endpoint); p.Name == pool && j >= 0 && p.Endpoints[j].Owner != nil {

@@ -208,7 +208,11 @@ func printHoldReason(w io.Writer, endpoint string, v api.Verdict) {
 	}
 
 	if len(v.Rivals) > 0 {
-		fmt.Fprintf(w, "rivals: %s\n", strings.ReplaceAll(strings.Join(v.Rivals, ", "), "endpoint/", ""))
+		rivals := make([]string, len(v.Rivals))
+		for i, id := range v.Rivals {
+			rivals[i] = policy.EndpointPath(id)
+		}
+		fmt.Fprintf(w, "rivals: %s\n", strings.Join(rivals, ", "))
 	}
 }
 

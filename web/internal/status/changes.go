@@ -67,13 +67,13 @@ func addSuspects(problems []problem, s *policy.State) {
 			target = p.sample
 		}
 
-		if revision, text := suspects.Before(began, target, p.Services); revision != 0 {
+		if found := suspects.Find(began, target, p.Services); found.Revision != 0 {
 			if p.Command != "" {
 				p.Next += ": " + p.Command
 			}
-			p.Revision = revision
-			p.Next += ". " + text + ". If that is the cause, undo it"
-			p.Command = fmt.Sprint("meridian undo ", revision)
+			p.Revision = found.Revision
+			p.Next += ". " + found.String() + ". If that is the cause, undo it"
+			p.Command = fmt.Sprint("meridian undo ", found.Revision)
 		}
 	}
 }

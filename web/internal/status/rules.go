@@ -30,7 +30,7 @@ func RuleStatuses(s *policy.State, snap *snapshot.Snapshot, now time.Time) []saf
 		status, _, ok := snap.Effective(pool, endpoint)
 		return ok && status != policy.Down
 	}
-	return safety.RuleStatuses(s, max(s.Clock, now.UnixNano()), up, snap.AutomationRuleStatus())
+	return safety.RuleStatuses(s, s.ClockAt(now, 0), up, snap.AutomationRuleStatus())
 }
 
 // servicesPerSecond is the number of services for which the lines about safety rules may lag by one second. In a large

@@ -94,13 +94,13 @@ func countOf(n, all int, noun string) string { return fmt.Sprintf("%d of %s", n,
 
 // targetName returns a target as the subject of a sentence, such as "us-east" or "Pool web".
 func targetName(servers wording.Servers, target string) string {
-	if name, ok := strings.CutPrefix(servers.Target(target), "server "); ok {
-		return "Server " + name
-	}
-
 	kind, name, _ := strings.Cut(target, "/")
-	if kind == "region" {
+	switch kind {
+	case "region":
 		return name
+	case "address", "endpoint":
+		text := servers.Target(target)
+		return strings.ToUpper(text[:1]) + text[1:]
 	}
 	return strings.ToUpper(kind[:1]) + kind[1:] + " " + name
 }

@@ -88,9 +88,9 @@ func describeSuspect(suspects *assess.Suspects, v notification.Notice) (advice, 
 		remedy = "Delete those records, or the service"
 	}
 
-	revision, suspect := suspects.Before(v.At, target, v.Services[:min(len(v.Services), maxSuspectServices)])
-	if revision == 0 {
+	found := suspects.Find(v.At, target, v.Services[:min(len(v.Services), maxSuspectServices)])
+	if found.Revision == 0 {
 		return "", ""
 	}
-	return fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", remedy, suspect, revision), suspect
+	return fmt.Sprintf("%s. %s. If that is the cause: meridian undo %d", remedy, found, found.Revision), found.String()
 }

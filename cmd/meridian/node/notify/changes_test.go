@@ -196,7 +196,7 @@ func TestUndoNeverRestoresADeadAddress(t *testing.T) {
 		w.setVerdicts(policy.Up, "us0/e1@web")
 
 		s := w.State()
-		if _, text := assess.SuspectsIn(s).Before(time.Unix(0, s.Clock), "endpoint/us0/e1", nil); (text != "") != want {
+		if text := assess.SuspectsIn(s).Find(time.Unix(0, s.Clock), "endpoint/us0/e1", nil).String(); (text != "") != want {
 			t.Errorf("the old address was %v: got %q, want an undo: %v", before, text, want)
 		}
 	}
@@ -233,7 +233,7 @@ func TestUndoOfARepairIsNeverAdvised(t *testing.T) {
 
 				s := w.State()
 				for _, target := range []string{"pool/us0", "endpoint/us0/e1"} {
-					if _, text := assess.SuspectsIn(s).Before(time.Unix(0, s.Clock), target, nil); (text != "") != want {
+					if text := assess.SuspectsIn(s).Find(time.Unix(0, s.Clock), target, nil).String(); (text != "") != want {
 						t.Errorf("%s, with %d servers %v before a new %s: got %q, want an undo: %v", target, servers, before, name, text, want)
 					}
 				}

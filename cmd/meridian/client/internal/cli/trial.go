@@ -30,7 +30,8 @@ func PrintTrial(w io.Writer, trial *api.Trial) {
 			}
 		}
 
-		server := c.Destination + " in pool " + policy.PoolOf(c.Check)
+		pool, _, _ := strings.Cut(c.Check, "/")
+		server := c.Destination + " in pool " + pool
 		check, _ := policy.SplitCheckID(c.Check)
 		_, monitor, _ := strings.Cut(check, "@")
 		if c.Detail != "" {

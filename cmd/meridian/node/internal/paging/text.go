@@ -100,7 +100,8 @@ func (b batch) mention(facts Facts, now time.Time) notification.Notice {
 
 // describe returns the text of a page. It begins with the text of the first problem, and adds what else is failing,
 // where the clients went, whose clients are harmed, which services are affected, and any suspect revision. affected
-// lists the services of the whole page, of which some may have recovered. suspect is the sentence that names the revision.
+// lists the services of the whole page, of which some may have recovered. suspect is the sentence that names the
+// revision.
 func (b batch) describe(affected []string, facts Facts) (text, suspect string) {
 	first := b[0]
 	sentences := []string{strings.TrimSuffix(first.Text, ".")}
