@@ -38,6 +38,19 @@ func (c Client) dialer(protocol string, encrypted bool) *net.Dialer {
 	}}
 }
 
+// dialUntil returns a function that connects with d, and fails if request has ended by then. A caller that gives up just
+// as the connection is made can then be sure that nothing is sent.
+func dialUntil(request context.Context, d *net.Dialer) func(ctx context.Context, network, address string) (net.Conn, error) {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		conn, err := d.DialContext(ctx, network, address)
+		if err == nil && request.Err() != nil {
+			conn.Close()
+			return nil, request.Err()
+		}
+		return conn, err
+	}
+}
+
 // permit returns nil if an address may be contacted.
 func (c Client) permit(to netip.AddrPort, protocol string, encrypted bool) error {
 	listed := slices.ContainsFunc(c.Plain, func(p netip.Prefix) bool { return p.Contains(to.Addr().Unmap()) })
@@ -61,7 +74,7 @@ func (c Client) RoundTrip(req *http.Request) (*http.Response, error) {
 	defer transport.CloseIdleConnections() // which also ends a dial that has outlasted the request
 
 	if proxy == nil {
-		transport.DialContext = c.dialer("HTTP", req.URL.Scheme == "https").DialContext
+		transport.DialContext = dialUntil(req.Context(), c.dialer("HTTP", req.URL.Scheme == "https"))
 		return transport.RoundTrip(req)
 	}
 
@@ -69,6 +82,7 @@ func (c Client) RoundTrip(req *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 
+	transport.DialContext = dialUntil(req.Context(), new(net.Dialer))
 	transport.Proxy = http.ProxyURL(proxy)
 	transport.OnProxyConnectResponse = checkTunnel
 	return transport.RoundTrip(req)

@@ -1,10 +1,13 @@
 package egress
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httptrace"
 	"net/netip"
 	"regexp"
 	"strings"
@@ -12,6 +15,21 @@ import (
 
 	"github.com/meridian-gtm/meridian/policy/apierr"
 )
+
+func TestRequestThatEndsAsItConnectsGetsNoConnection(t *testing.T) {
+	server := httptest.NewServer(http.NotFoundHandler())
+	defer server.Close()
+
+	request, giveUp := context.WithCancel(t.Context())
+	defer giveUp()
+
+	// As in net/http, the dial's own context outlasts the request.
+	ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{ConnectDone: func(string, string, error) { giveUp() }})
+	conn, err := dialUntil(request, new(net.Dialer))(ctx, "tcp", server.Listener.Addr().String())
+	if conn != nil || !errors.Is(err, context.Canceled) {
+		t.Errorf("got the connection %v and the error %v, want none and %v", conn, err, context.Canceled)
+	}
+}
 
 func TestLimitsApplyBehindTheProxy(t *testing.T) {
 	asked := make(chan string, 1)

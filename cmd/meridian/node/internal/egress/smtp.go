@@ -49,7 +49,8 @@ func (c Client) SendMail(ctx context.Context, e *notification.EmailReceiver, pas
 
 	port, security := e.Connection()
 	address := net.JoinHostPort(e.Host, strconv.Itoa(port))
-	conn, err := c.dialer("SMTP", security != notification.NoTLS).DialContext(ctx, "tcp", address)
+	dial := dialUntil(ctx, c.dialer("SMTP", security != notification.NoTLS))
+	conn, err := dial(ctx, "tcp", address)
 	if err != nil {
 		return result, err
 	}
