@@ -176,6 +176,15 @@ func shown(name string, deletion bool, status int, body []byte) string {
 	return out.String()
 }
 
+func TestWarningAboutNewKeyIsShown(t *testing.T) {
+	status, body := lastResponse(t, []string{`POST /tsig-keys {"name": "k", "grants": ["com A"], ` + tsigSecret + `}`})
+
+	const want = "no zone here holds com"
+	if got := shown("tsig_key", false, status, body); !strings.Contains(got, want) {
+		t.Errorf("diagnostics = %q, want %q in them; the response was %s", got, want, body)
+	}
+}
+
 // jsonText returns text as it stands within a string of the API.
 func jsonText(text string) []byte {
 	var b bytes.Buffer

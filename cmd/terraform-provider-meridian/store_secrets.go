@@ -77,13 +77,18 @@ func (store secretStore) write(ctx context.Context, s *session, w *write) error 
 	return w.record(s.BindSecret(ctx, w.id, nil, *secret.Binding))
 }
 
-// record keeps the warnings of a call that responds with an api.WriteResult, and returns its error.
+// record keeps the warnings of a call that responds with an api.WriteResult or an api.TSIGKeyMade, and returns its error.
 func (w *write) record(res *http.Response, err error) error {
-	var result api.WriteResult
+	var result struct {
+		api.WriteResult
+		Written api.WriteResult `json:"written"`
+	}
 	err = decode(res, err, &result)
 	if r, ok := errors.AsType[*refusal](err); ok {
 		r.deletion = w.deletes()
 	}
+
 	w.warnings = append(w.warnings, warningTexts(result.Warnings, result.Sentences)...)
+	w.warnings = append(w.warnings, warningTexts(result.Written.Warnings, result.Written.Sentences)...)
 	return err
 }
