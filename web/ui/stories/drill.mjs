@@ -96,7 +96,7 @@ export default {
       await s.sees(page.getByRole('table', { name: 'Past drills' }).getByText('Singapore is away').first())
       await s.look(page, 'drills')
       await s.go(page, '/drills/plans/with-approval', 'with-approval')
-      await page.getByRole('link', { name: 'Edit' }).click()
+      await page.getByRole('link', { name: 'Edit', exact: true }).click()
       await s.field(page, 'Title').fill('With an approval')
       await s.field(page, 'Reason').fill('a name for it')
       await page.getByRole('button', { name: 'Save, then preflight' }).click()

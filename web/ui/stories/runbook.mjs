@@ -41,7 +41,7 @@ export default {
       if (JSON.stringify(got.map((x) => x.name)) !== JSON.stringify(want.map((x) => x.name)) || got[0].drain[0] !== 'region/eu-central' || got[2].parallel.length !== 2) throw new Error(JSON.stringify(body.steps))
     })
     await s.step('it is edited on: a step is taken out', async () => {
-      await page.getByRole('link', { name: 'Edit' }).click()
+      await page.getByRole('link', { name: 'Edit', exact: true }).click()
       await page.getByRole('button', { name: 'Remove step 3', exact: true }).click()
       await page.getByLabel('Reason').fill('shorter')
       await page.getByRole('button', { name: 'Save, then preflight' }).click()
