@@ -146,9 +146,11 @@ BLACK_BOX = $(addprefix ./cmd/meridian/test/,e2e terraform docs dnssec packaging
 # Its burst of requests takes every core, and would make the others' nodes time out.
 BURST = ./cmd/meridian/test/bench
 
-# Each of these black-box tests takes minutes, or compiles or computes so much that other tests' nodes time out.
+# Each of these black-box tests takes a minute or so, or compiles or computes so much that other tests' nodes time out.
 SLOW_TESTS = TestE2EPanic TestE2EChangeForSmallestNode TestE2ECrashLoopOfChecks TestSidecarsOfAFleet TestRandomEdits
 SLOW_TESTS += TestReferenceExamples TestProductionPageFrom TestReplaceEveryMachine TestPrometheusWatches
+SLOW_TESTS += TestE2EFlattenedHostname TestE2EHandover TestScripts TestCertificateClients TestDocsExamples$$ TestDrillsFromCI
+SLOW_TESTS += TestRecipeSitesTwoAndOne TestRecipeSitesOneAndOne TestChartSurvivesRescheduling TestChartRecovers
 
 # Two packages at once make two tests for each core. A test's nodes use the CPU while they wait too, so with more
 # tests the run gets no shorter, and probes and elections time out.
@@ -163,11 +165,15 @@ SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents wi
 SLOW_TO_RACE += ./policy/capacity ./policy/geo
 CONFORMANCE = ./cmd/meridian/test/conformance
 
-# Each of these takes a minute or more under the race detector, which runs the rest of their packages in test-race.
+# These take longest under the race detector, which runs the rest of their packages in test-race.
 SLOW_RACED_TESTS = TestSimulation TestSystemdUnit TestRandomNamesDoNotGrowHeap TestReportsAtAConstantRate TestBigWriteAcrossLeaders
 SLOW_RACED_TESTS += TestOthersJoinWhatWasRecovered TestOneDamagedFile TestRekeyWithoutSomeMembers TestRecoverDuringRekey
 SLOW_RACED_TESTS += TestAllKnownNodesAreReplaced TestClientsLeaveABrownoutInTime TestConfirmSurvivesPacketLoss
 SLOW_RACED_TESTS += TestConfirmFindsFailuresQuickly TestHostileResponses TestAgreesWithCurl
+SLOW_RACED_TESTS += TestWhatIsNotABrownout TestTenThousandChecksSpread TestConfirmBoundsProbesPerVantage TestManualLeavesTheRunningCommandAlone
+
+# The quick suite tries a few cases of these property tests in SLOW_TO_RACE, and test-slow tries them all.
+SLOW_PROPERTIES = TestPromises TestGradualMoves TestPagesFollowRandomProblems TestViewsAgree DoesNoHarm TestSafeIsNeverFalse
 
 # any_of turns a list of tests into a pattern for -run or -skip.
 any_of = '$(subst $() ,|,$(strip $1))'
@@ -178,12 +184,13 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -skip $(call any_of,$(SLOW_RACED_TESTS)) $(filter-out $(SLOW_TO_RACE),$(LONGEST)) $(RACED); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS); second=$$?; \
-	$(GO) test $(TEST_FLAGS) -timeout 60m $(call shortened,$(SLOW_TO_RACE)) $(CONFORMANCE) && exit $$((first || second))
+	$(GO) test $(TEST_FLAGS) -timeout 60m -skip $(call any_of,$(SLOW_PROPERTIES)) $(call shortened,$(SLOW_TO_RACE)) $(CONFORMANCE) && exit $$((first || second))
 
-test-slow: peers compile-black-box ## the longest black-box tests, and the race detector on the tests that mostly compute
+test-slow: peers compile-black-box ## the longest black-box and property tests, and the race detector on the tests that mostly compute
 	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m -run $(call any_of,$(SLOW_TESTS)) $(BLACK_BOX); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE); second=$$?; \
-	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_RACED_TESTS)) $(RACED) && exit $$((first || second))
+	$(GO) test $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_PROPERTIES)) $(SLOW_TO_RACE); third=$$?; \
+	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_RACED_TESTS)) $(RACED) && exit $$((first || second || third))
 
 # These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
 # on compile-black-box, because a compiler beside them would starve their nodes.
