@@ -5,6 +5,7 @@ import (
 	"hash/fnv"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -78,6 +79,18 @@ func TestSeedDecidesFaults(t *testing.T) {
 	}
 	if len(first) != len(again) {
 		t.Errorf("one seed gave %d faults, and then %d", len(first), len(again))
+	}
+}
+
+// A seed decides which fault hits which machine, and when, however Raft reacts.
+func TestSimulationRepeatsItsFaults(t *testing.T) {
+	const seed = 1 // its schedule is long, with restarts, removals and flipped bits
+
+	var first, again []string
+	synctest.Test(t, func(t *testing.T) { first = simulate(t, seed) })
+	synctest.Test(t, func(t *testing.T) { again = simulate(t, seed) })
+	if len(first) == 0 || !slices.Equal(first, again) {
+		t.Errorf("one seed gave the faults\n%s\nand then\n%s", strings.Join(first, "\n"), strings.Join(again, "\n"))
 	}
 }
 

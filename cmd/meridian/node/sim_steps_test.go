@@ -27,7 +27,8 @@ var simSteps = []func(w *simWorld, m *simMachine, r *rand.Rand) string{
 	simSetClock,
 }
 
-// step injects a random fault, and returns its description.
+// step injects a random fault, and returns its description. Neither that nor the time that it takes may depend on the
+// nodes' reactions.
 func (w *simWorld) step(r *rand.Rand) string {
 	at, m := simNow(), w.machines[r.IntN(len(w.machines))]
 	return fmt.Sprintf("%12v: %s", at.Round(time.Millisecond), simSteps[r.IntN(len(simSteps))](w, m, r))
@@ -90,8 +91,10 @@ func simSwitch(_ *simWorld, m *simMachine, _ *rand.Rand) string {
 }
 
 func simRestart(_ *simWorld, m *simMachine, _ *rand.Rand) string {
+	over := time.After(10 * time.Second) // longer than any stop
 	m.stop()
 	m.start(false)
+	<-over
 	return m.name + " is stopped and started"
 }
 
@@ -111,19 +114,24 @@ func simForget(w *simWorld, m *simMachine, r *rand.Rand) string {
 
 func simFlip(w *simWorld, m *simMachine, r *rand.Rand) string {
 	m = w.pickDamageable(m, r)
-	what := ""
+
+	var kind, place string
 	switch r.IntN(4) {
 	case 0:
-		what = m.flipEntry(r)
+		kind = "its log"
+		place = m.flipEntry(r)
 	case 1: // no journal to recover the entry from
-		what = m.flipEntry(r) + ", and no journal"
+		kind = "its log, and no journal"
+		place = m.flipEntry(r)
 		simCheck(os.RemoveAll(filepath.Join(m.dir, datadir.JournalDir)))
 	default:
-		what = m.flipFile(r)
+		kind = "its journal or a snapshot"
+		place = m.flipFile(r)
 	}
 
+	w.t.Logf("at %v, the flipped bit of %s is in %s", simNow(), m.name, place)
 	m.start(false)
-	return fmt.Sprintf("%s starts with a flipped bit in %s", m.name, what)
+	return fmt.Sprintf("%s starts with a flipped bit in %s", m.name, kind)
 }
 
 // flipEntry flips a bit in an entry of Raft's log.
@@ -191,26 +199,31 @@ func simFlipIn(b []byte, r *rand.Rand) string {
 	return fmt.Sprintf("byte %d of %d", i, len(b))
 }
 
-// simExpel removes a machine from the cluster, and then starts it again.
+// simExpel tries for a random time to remove a machine from the cluster, and then starts it again.
 func simExpel(w *simWorld, m *simMachine, r *rand.Rand) string {
 	m = w.pickDamageable(m, r)
-	id, why := simRead(m.dir, datadir.ServerIDFile), "nobody could"
+	id := simRead(m.dir, datadir.ServerIDFile)
+	limit := 50 * time.Millisecond << r.IntN(8)
+	deadline := time.Now().Add(limit)
+
+	err := errors.New("no node runs")
 	for _, n := range w.running() {
-		ctx, cancel := context.WithTimeout(n.ctx, 5*time.Second)
-		err := n.expel(ctx, id)
+		ctx, cancel := context.WithDeadline(n.ctx, deadline)
+		err = n.expel(ctx, id)
 		cancel()
-		why = fmt.Sprint(err)
 		if err == nil {
 			break
 		}
 	}
+	w.t.Logf("at %v, the removal of %s returns %v", simNow(), m.name, err)
+	time.Sleep(time.Until(deadline))
 
 	if r.IntN(2) == 0 {
 		m.wipe()
 	}
 
 	m.start(false)
-	return fmt.Sprintf("%s is removed (%s) and started", m.name, why)
+	return fmt.Sprintf("%s is removed if that takes under %v, and is started", m.name, limit)
 }
 
 // simSetClock makes one machine's wall clock wrong. With two, most of a three-node majority could be wrong.

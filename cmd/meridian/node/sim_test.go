@@ -56,8 +56,11 @@ func simSetting(name string, otherwise int) int {
 	return otherwise
 }
 
-// simulate runs and checks the schedule of one seed.
-func simulate(t *testing.T, seed uint64) {
+// simFormed is when the clients start and the first fault comes. The cluster has formed by then.
+const simFormed = 10 * time.Second
+
+// simulate runs and checks the schedule of one seed, and returns its faults.
+func simulate(t *testing.T, seed uint64) (steps []string) {
 	log, kept := slog.DiscardHandler, new(bytes.Buffer)
 	dir := os.Getenv("MERIDIAN_SIM_LOG")
 	if dir != "" {
@@ -66,7 +69,6 @@ func simulate(t *testing.T, seed uint64) {
 	w := newSimWorld(t, seed, slog.New(log))
 	r := rand.New(rand.NewPCG(seed, 0))
 	w.compacts = r.IntN(2) == 0
-	var steps []string
 	defer func() {
 		if !t.Failed() {
 			return
@@ -92,6 +94,8 @@ func simulate(t *testing.T, seed uint64) {
 	if err := w.repair(); err != nil {
 		t.Fatal(err)
 	}
+	time.Sleep(simFormed - simNow())
+
 	pause := 200 * time.Millisecond << r.IntN(5)
 	for c := range 2 {
 		own := rand.New(rand.NewPCG(seed, uint64(1+c)))
@@ -106,21 +110,19 @@ func simulate(t *testing.T, seed uint64) {
 	if r.IntN(10) == 0 {
 		many = 40
 	}
-	due := time.Now()
 	for range many {
 		steps = append(steps, w.step(rand.New(rand.NewPCG(r.Uint64(), 0))))
-		due = due.Add(time.Duration(r.Int64N(int64(time.Second))))
-		time.Sleep(time.Until(due)) // the previous step may have taken longer
+		time.Sleep(simDuration(r, time.Second))
 	}
 	if err := w.repair(); err != nil {
 		t.Error(err)
-		return
+		return steps
 	}
 	cancel()
 	clients.Wait()
 	if err := w.repair(); err != nil {
 		t.Error(err)
-		return
+		return steps
 	}
 	last := w.machines[0].node.Load().state()
 	w.ledger.checkNoneLost(last)
@@ -129,4 +131,5 @@ func simulate(t *testing.T, seed uint64) {
 			t.Errorf("%s and %s have different states at the end: %x and %x", n.m.name, w.machines[0].name, s.Hash(), last.Hash())
 		}
 	}
+	return steps
 }
