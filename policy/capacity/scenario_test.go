@@ -33,7 +33,8 @@ func TestForecastAgreesWithExplanation(t *testing.T) {
 		"one recovery is not enough":        {[]string{"batch/a@m", "batch/b@m", "batch/c@m"}, []string{"up:endpoint/batch/a"}, "eu"},
 		"a failure takes the region out":    {[]string{"batch/a@m"}, []string{"down:endpoint/batch/b"}, "eu"},
 		"a recovery offsets a failure":      {[]string{"batch/a@m"}, []string{"down:endpoint/batch/b", "up:endpoint/batch/a"}, "us"},
-		"a server is up in a failed region": {[]string{"batch/a@m", "batch/b@m"}, []string{"up:pool/web"}, "us"},
+		"a server is up in a failed region": {[]string{"batch/a@m", "batch/b@m"}, []string{"up:pool/web"}, "eu"},
+		"a repair in a failed region":       {[]string{"web/a@m", "batch/a@m", "batch/b@m"}, []string{"up:pool/web"}, "eu"},
 		"a recovery beside a drain":         {[]string{"batch/a@m", "batch/b@m"}, []string{"drain:endpoint/batch/c", "up:endpoint/batch/a"}, "us"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -90,12 +90,33 @@ func (sc *Scenario) togglesDomainOf(pool *policy.Pool) bool {
 // member is the [Assumption] for a pool that was resolved with the scenario's failure domains.
 func (sc *Scenario) member(p *steer.Pool, i int) steer.Member {
 	m := Statuses(sc.statuses)(p, i)
+	if why := sc.outageOf(p, i); why != "" && sc.statuses[m.ID] == policy.Up && m.Forced == "" {
+		m.Assume(policy.Down)
+		m.Measured = policy.Up
+		m.Why = "assumed up, but " + why
+	}
+
 	if _, ok := sc.Unnoticed[m.ID]; ok && m.Forced == "" && m.Status != policy.Down {
 		m.Remarks = new(*m.Remarks)
 		m.Unnoticed = true
 		m.Why = "assumed down, but it has no monitor, so it keeps its clients"
 	}
 	return m
+}
+
+// outageOf returns why a failure domain of member i of a pool would count as down, or "" if none would.
+func (sc *Scenario) outageOf(p *steer.Pool, i int) string {
+	if len(sc.inputs.Domains) == 0 {
+		return ""
+	}
+
+	spec := &sc.state.Pools.Ref(p.Name).Spec
+	for _, domain := range sc.state.Domains(spec, &spec.Endpoints[i]) {
+		if why := sc.inputs.Domains[domain]; why != "" {
+			return why
+		}
+	}
+	return ""
 }
 
 // RemoveUnnoticed removes from statuses, which is by endpoint ID, the failures that no monitor would find. It returns
