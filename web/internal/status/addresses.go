@@ -1,6 +1,7 @@
 package status
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/meridian-gtm/meridian/policy"
@@ -62,4 +63,29 @@ func (v *survey) addressProblem(code assess.Code) (p problem, addresses []policy
 	}
 
 	return p, addresses
+}
+
+// addressesOf returns the distinct addresses of some endpoints that have checks of their own, in order. An address that
+// is down in one pool is listed as down.
+func (v *survey) addressesOf(endpoints []string) (list []policy.AddressStatus) {
+	wanted := map[string]bool{}
+	pools := map[string]bool{}
+	for _, id := range endpoints {
+		wanted[id] = true
+		pools[policy.PoolOf(id)] = true
+	}
+
+	for name := range pools {
+		pool := &v.snap.State.Pools.Ref(name).Spec
+		for i := range pool.Endpoints {
+			if e := &pool.Endpoints[i]; wanted[policy.EndpointID(name, e.Name)] {
+				list = append(list, v.snap.AddressStatuses(pool, e)...)
+			}
+		}
+	}
+
+	slices.SortFunc(list, func(a, b policy.AddressStatus) int {
+		return cmp.Or(a.Address.Compare(b.Address), cmp.Compare(b.Status, a.Status), cmp.Compare(a.Cause, b.Cause))
+	})
+	return slices.CompactFunc(list, func(a, b policy.AddressStatus) bool { return a.Address == b.Address })
 }

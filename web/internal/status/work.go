@@ -158,6 +158,7 @@ func (v *survey) describeControl(f *finding, p *problem) {
 	}
 	all := len(v.servers.Names(f.endpoints()...))
 	down := len(v.servers.Names(byStatus[policy.Down]...))
+	deadAddresses := snapshot.DeadAddresses(v.addressesOf(byStatus[policy.Up]))
 
 	switch {
 	case c.Action == policy.ForceUp:
@@ -169,6 +170,8 @@ func (v *survey) describeControl(f *finding, p *problem) {
 		p.Next = "It is down. After the repair"
 	case down > 0:
 		p.Next = fmt.Sprintf("%s %s down. After the repair", countOf(down, all, "server"), verb(down, "is", "are"))
+	case deadAddresses != "":
+		p.Next = "It is up, but " + deadAddresses + ". After the repair"
 	case byStatus[policy.Unknown] != nil:
 		p.Next = "If the work is done"
 	default:
