@@ -142,7 +142,7 @@ func PrintChangesInFull(w io.Writer, changes []api.Edit) {
 	for _, e := range changes {
 		line, block := editLine(e), []byte(nil)
 		if e.Op == "add" && strings.IndexAny(e.New, "{[") == 0 && (e.Field == "" || len(line) > MaxLineWidth) {
-			block, _ = document.EncodeValue(json.RawMessage(escapeJSON([]byte(e.New))), document.YAML) // other text stays on its line
+			block, _ = document.EncodeValue(json.RawMessage(e.New), document.YAML) // other text stays on its line
 		}
 		if block != nil {
 			line = strings.TrimSuffix(line, "  "+e.New)

@@ -7,6 +7,19 @@ import (
 	"github.com/meridian-gtm/meridian/web/api"
 )
 
+func TestNewObjectTellsALineBreakFromABackslash(t *testing.T) {
+	var out strings.Builder
+	PrintChangesInFull(&out, []api.Edit{{Op: "add", Object: "monitor/m", New: `{"send":"a\r\n+ b\n","expect":"a\\r\\n"}`}})
+
+	const want = `+ monitor/m
+    send: "a\r\n+ b\n"
+    expect: "a\\r\\n"
+`
+	if out.String() != want {
+		t.Errorf("got\n%swant\n%s", &out, want)
+	}
+}
+
 func TestDeletionSummaryOfTruncatedPlan(t *testing.T) {
 	plan := api.ConfigResult{Changes: make([]api.Edit, 1000)}
 	if got := DeletionSummary(plan); !strings.Contains(got, "unknown number") {
