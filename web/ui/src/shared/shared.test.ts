@@ -145,5 +145,6 @@ describe('lengths of time as the API writes them', () => {
     expect(spoken('the window closes in 6s')).toBe('the window closes in 6\u00a0s')
     expect(spoken('d1046: 12 checks, 33 %, 127.0.0.1:80, web-5s, 177.3ms')).toBe('d1046: 12 checks, 33 %, 127.0.0.1:80, web-5s, 177\u00a0ms')
   })
+  it('stay valid in settings', () => expect(spoken('after 6s, set {confirm: 1s}')).toBe('after 6\u00a0s, set {confirm: 1s}'))
   it('are ages', () => expect(['177.279639ms', '4.2s', '0s'].map(age)).toEqual(['under 1 s', '4 s', 'under 1 s']))
 })
