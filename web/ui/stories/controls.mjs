@@ -14,7 +14,7 @@ export default {
     const submit = (box) => box.locator('button[type=submit]')
     const begin = async (target) => {
       const box = await s.open(page, 'New drain')
-      await page.keyboard.type(target)
+      await page.keyboard.insertText(target) // as if pasted
       await s.sees(page.locator('[data-combobox-selected]:visible').getByText(target))
       await page.keyboard.press('Enter')
       await s.sees(box.getByLabel('Action'))

@@ -108,6 +108,7 @@ function NewControl() {
         onChange={(chosen) => setTarget(chosen ?? '')}
         searchable
         selectFirstOptionOnChange
+        selectFirstOptionOnDropdownOpen // otherwise opening the list undoes the selection of a pasted name
         openOnFocus={false}
         allowDeselect={false}
         limit={80}
