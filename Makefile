@@ -165,15 +165,15 @@ SLOW_TO_RACE += $(addprefix ./cmd/meridian/node/internal/,admission incidents wi
 SLOW_TO_RACE += ./policy/capacity ./policy/geo
 CONFORMANCE = ./cmd/meridian/test/conformance
 
+# These compare Meridian with other DNS servers. The long forms of the rest of SLOW_TO_RACE are left to test-slow.
+COMPARED = $(CONFORMANCE) ./cmd/meridian/migrate
+
 # These take longest under the race detector, which runs the rest of their packages in test-race.
 SLOW_RACED_TESTS = TestSimulation TestSystemdUnit TestRandomNamesDoNotGrowHeap TestReportsAtAConstantRate TestBigWriteAcrossLeaders
 SLOW_RACED_TESTS += TestOthersJoinWhatWasRecovered TestOneDamagedFile TestRekeyWithoutSomeMembers TestRecoverDuringRekey
 SLOW_RACED_TESTS += TestAllKnownNodesAreReplaced TestClientsLeaveABrownoutInTime TestConfirmSurvivesPacketLoss
 SLOW_RACED_TESTS += TestConfirmFindsFailuresQuickly TestHostileResponses TestAgreesWithCurl
 SLOW_RACED_TESTS += TestWhatIsNotABrownout TestTenThousandChecksSpread TestConfirmBoundsProbesPerVantage TestManualLeavesTheRunningCommandAlone
-
-# The quick suite tries a few cases of these property tests in SLOW_TO_RACE, and test-slow tries them all.
-SLOW_PROPERTIES = TestPromises TestGradualMoves TestPagesFollowRandomProblems TestViewsAgree DoesNoHarm TestSafeIsNeverFalse
 
 # any_of turns a list of tests into a pattern for -run or -skip.
 any_of = '$(subst $() ,|,$(strip $1))'
@@ -184,12 +184,12 @@ test-race: peers ## the tests that run Meridian's goroutines in their own proces
 	@$(if $(RACE),,echo 'No C compiler: running without the race detector.')
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -skip $(call any_of,$(SLOW_RACED_TESTS)) $(filter-out $(SLOW_TO_RACE),$(LONGEST)) $(RACED); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -short $(CONCURRENT_TESTS); second=$$?; \
-	$(GO) test $(TEST_FLAGS) -timeout 60m -skip $(call any_of,$(SLOW_PROPERTIES)) $(call shortened,$(SLOW_TO_RACE)) $(CONFORMANCE) && exit $$((first || second))
+	$(GO) test $(TEST_FLAGS) -timeout 60m $(COMPARED) && exit $$((first || second))
 
 test-slow: peers compile-black-box ## the longest black-box and property tests, and the race detector on the tests that mostly compute
 	$(GO) test $(LAZY_GC) -vet off -p 1 -timeout 60m -run $(call any_of,$(SLOW_TESTS)) $(BLACK_BOX); first=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m $(SLOW_TO_RACE); second=$$?; \
-	$(GO) test $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_PROPERTIES)) $(SLOW_TO_RACE); third=$$?; \
+	$(GO) test $(TEST_FLAGS) -timeout 60m $(call shortened,$(SLOW_TO_RACE)); third=$$?; \
 	$(GO_RACE) test $(RACE) $(TEST_FLAGS) -timeout 60m -run $(call any_of,$(SLOW_RACED_TESTS)) $(RACED) && exit $$((first || second || third))
 
 # These two targets only compile, and CI calls them while its cores would otherwise be idle. The black-box tests depend
