@@ -32,6 +32,5 @@ export default defineConfig({
   },
   server: { proxy },
   preview: { proxy, headers: { 'Content-Security-Policy': policy } },
-  // Each worker of vmThreads loads jsdom once. The default pool loads it for each file, which takes five times as long.
-  test: { environment: 'jsdom', pool: 'vmThreads', include: ['src/**/*.test.{ts,tsx}'] },
+  test: { environment: 'jsdom', include: ['src/**/*.test.{ts,tsx}'] },
 })

@@ -13,7 +13,7 @@ import { routes as services } from '../pages/services/route'
 import { first } from '../first'
 import { ahead, answered } from './ahead'
 
-afterEach(() => { vi.unstubAllGlobals(); vi.restoreAllMocks(); vi.useRealTimers() })
+afterEach(() => { vi.unstubAllGlobals(); vi.restoreAllMocks() })
 
 const url = (path: string) => new Request(`http://127.0.0.1/api/v1${path}`)
 const asked: string[] = []
@@ -43,7 +43,6 @@ test('nothing but the session is asked for ahead by who is not logged in', async
 })
 
 test('what is asked ahead is what the pages read', async () => {
-  vi.useFakeTimers({ toFake: ['setTimeout'] }) // a loader gives up waiting after a time
   for (const [page, route] of [['/', overview[0]], ['/services', services[0]]] as const) {
     const read: string[] = []
     vi.stubGlobal('fetch', async (r: Request) => { read.push(r.url.replace(/.*\/api\/v1/, '')); return new Response('{}') })
