@@ -90,10 +90,12 @@ func (sc *Scenario) togglesDomainOf(pool *policy.Pool) bool {
 // member is the [Assumption] for a pool that was resolved with the scenario's failure domains.
 func (sc *Scenario) member(p *steer.Pool, i int) steer.Member {
 	m := Statuses(sc.statuses)(p, i)
-	if why := sc.outageOf(p, i); why != "" && sc.statuses[m.ID] == policy.Up && m.Forced == "" {
-		m.Assume(policy.Down)
-		m.Measured = policy.Up
-		m.Why = "assumed up, but " + why
+	if sc.statuses[m.ID] == policy.Up && m.Forced == "" {
+		if why := sc.outageOf(p, i); why != "" {
+			m.Assume(policy.Down)
+			m.Measured = policy.Up
+			m.Why = "assumed up, but " + why
+		}
 	}
 
 	if _, ok := sc.Unnoticed[m.ID]; ok && m.Forced == "" && m.Status != policy.Down {
