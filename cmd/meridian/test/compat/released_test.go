@@ -25,7 +25,7 @@ func TestReleasedAPI(t *testing.T) {
 	}
 
 	pkgs := loadModule(t, "../../../..")
-	for _, commit := range []string{"2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286"} {
+	for _, commit := range []string{"2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286", "b1ec99f1"} {
 		t.Run(commit, func(t *testing.T) {
 			released := readList(t, commit)
 			compare(t, released, describe(pkgs, released))

@@ -54,4 +54,4 @@ func ReadRepoFile(t *testing.T, path string) string {
 
 // ReleasedCommits lists the versions that clusters are upgraded from, oldest first. Nodes of the first one do not ask
 // for their peers' log positions when they start.
-var ReleasedCommits = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286"}
+var ReleasedCommits = []string{"9042cd6", "523836a", "ae45dfa", "0ac393c", "2cb4030", "28b444f2", "d3ad0b0b", "905939da", "6cf7dd76", "f28da286", "b1ec99f1"}
