@@ -54,6 +54,12 @@ type importerFunc func(path string) (*types.Package, error)
 
 func (f importerFunc) Import(path string) (*types.Package, error) { return f(path) }
 
+// isInternal reports whether a package is only for this module. Package tier is, but has importers all over the module,
+// which has no internal directory at its top.
+func isInternal(path string) bool {
+	return strings.Contains(path+"/", "/internal/") || path == module+"cmd/meridian/test/tier"
+}
+
 // loadModule returns the packages in dir that another module can import. To
 // stay cheap, it type-checks only their declarations, and takes their
 // dependencies from the build cache.
@@ -107,7 +113,7 @@ func loadModule(t *testing.T, dir string) packageSet {
 
 	pkgs := packageSet{}
 	for path, p := range own {
-		if p.Name == "main" || len(p.GoFiles) == 0 || strings.Contains(path+"/", "/internal/") {
+		if p.Name == "main" || len(p.GoFiles) == 0 || isInternal(path) {
 			continue
 		}
 		pkg, err := load(path)

@@ -1,0 +1,55 @@
+// Package tier lets a test state where it runs. A test without a mark is in the gate, which every change must pass. The
+// long tier runs every night and before a release. To run a test of either tier:
+//
+//	MERIDIAN_TIER=long go test -run TestName ./package
+//
+// The package is outside any internal directory only because tests all over the module import it. It is not part of
+// the released API.
+package tier
+
+import (
+	"os"
+	"testing"
+)
+
+// IsLong reports whether the long tier is running. A test can then try more cases than it does in the gate.
+func IsLong() bool {
+	return os.Getenv("MERIDIAN_TIER") == "long" && !testing.Short()
+}
+
+// Long leaves the test to the long tier. reason says why it cannot be in the gate.
+func Long(t testing.TB, reason string) {
+	t.Helper()
+	NotQuick(t)
+
+	if !IsLong() {
+		t.Skipf("long tier: %s", reason)
+	}
+}
+
+// LongWithRace is like Long, but only under the race detector. It is for tests that mostly compute, which the detector
+// makes ten times slower.
+func LongWithRace(t testing.TB, reason string) {
+	t.Helper()
+	if raceDetector && !IsLong() {
+		t.Skipf("long tier under the race detector: %s", reason)
+	}
+}
+
+// NotQuick leaves the test out of `make test`, but not out of the gate. It is for tests that take more than a few
+// seconds. The helpers that start nodes or other servers call it themselves.
+func NotQuick(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("not in the quick suite; run make test-all")
+	}
+}
+
+// Measurement leaves the test out of both tiers, because its result is a figure and needs an idle machine. It runs only
+// if the environment variable is set, as the make target does.
+func Measurement(t testing.TB, variable, target string) {
+	t.Helper()
+	if os.Getenv(variable) == "" {
+		t.Skipf("a measurement: run make %s, which sets %s", target, variable)
+	}
+}
