@@ -155,7 +155,7 @@ func eventually(t testing.TB, what string, f func() bool) {
 		select {
 		case <-tick.C:
 		case <-late:
-			t.Fatalf("it never came about that %s", what)
+			t.Fatalf("%s: not within %v", what, testTimeout)
 		}
 	}
 }

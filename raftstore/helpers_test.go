@@ -52,7 +52,7 @@ func eventually(t testing.TB, what string, ok func() bool) {
 
 	for !ok() {
 		if time.Now().After(deadline) {
-			t.Fatalf("gave up waiting: %s", what)
+			t.Fatalf("%s: not within %v", what, testTimeout)
 		}
 		<-tick.C
 	}

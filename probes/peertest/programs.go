@@ -153,14 +153,15 @@ func Await(t testing.TB, what string, condition func() error) {
 	tick := time.NewTicker(50 * time.Millisecond)
 	defer tick.Stop()
 
-	deadline := time.Now().Add(2 * time.Minute)
+	const limit = 2 * time.Minute
+	deadline := time.Now().Add(limit)
 	for {
 		err := condition()
 		if err == nil {
 			return
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("gave up waiting for %q: %v", what, err)
+			t.Fatalf("%s: not within %v: %v", what, limit, err)
 		}
 		<-tick.C
 	}

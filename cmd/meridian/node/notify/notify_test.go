@@ -227,9 +227,11 @@ func (w *testCluster) lead(n *Notifier) (stop func()) {
 
 func eventually(t *testing.T, what string, ok func() bool) {
 	t.Helper()
-	for end := time.Now().Add(20 * time.Second); !ok(); time.Sleep(2 * time.Millisecond) {
+	const limit = 20 * time.Second
+
+	for end := time.Now().Add(limit); !ok(); time.Sleep(2 * time.Millisecond) {
 		if time.Now().After(end) {
-			t.Fatal("it did not come to pass: " + what)
+			t.Fatalf("%s: not within %v", what, limit)
 		}
 	}
 }

@@ -104,20 +104,21 @@ func (d DocCommand) Run(c *Cluster, dir string) error {
 // matches: neither a slow node nor a new leader can fail it. A write runs once, so its sample must stop before any
 // line that depends on timing, such as the table of nodes.
 func (d DocCommand) Check(t *testing.T, s DocSession, dir string) (printed []string, err error) {
-	var timeout time.Duration
-	if readOnlyCommand.MatchString(d.Command) {
-		timeout = time.Minute
-	}
-
 	tries := 0
-	err = Poll(timeout, func() (err error) {
+	try := func() (err error) {
 		printed, err = d.RunOnce(t, s[tries%len(s)], dir)
 		tries++
 		if err != nil || *updateSamples {
 			return err
 		}
 		return sampleDrift(d.output, printed)
-	})
+	}
+
+	if readOnlyCommand.MatchString(d.Command) {
+		err = Poll(time.Minute, try)
+	} else {
+		err = try()
+	}
 	return printed, err
 }
 

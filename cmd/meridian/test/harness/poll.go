@@ -1,6 +1,7 @@
 package harness
 
 import (
+	"fmt"
 	"testing"
 	"time"
 )
@@ -11,7 +12,8 @@ const (
 	maxPause = 500 * time.Millisecond
 )
 
-// Poll calls fn until it returns nil. After limit, it returns the last error.
+// Poll calls fn until it returns nil. After limit, it returns an error that wraps the last one. Its words
+// tell testrun that the test has timed out.
 //
 // It pauses for twice as long as the last call took. Otherwise a function that starts a program would take a whole core
 // from the nodes that it waits for.
@@ -20,8 +22,11 @@ func Poll(limit time.Duration, fn func() error) error {
 	for {
 		start := time.Now()
 		err := fn()
-		if err == nil || time.Now().After(deadline) {
-			return err
+		if err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("not within %v: %w", limit, err)
 		}
 
 		time.Sleep(min(max(2*time.Since(start), minPause), maxPause))
@@ -32,6 +37,6 @@ func Poll(limit time.Duration, fn func() error) error {
 func Eventually(t *testing.T, limit time.Duration, what string, fn func() error) {
 	t.Helper()
 	if err := Poll(limit, fn); err != nil {
-		t.Fatalf("%s: not within %v: %v", what, limit, err)
+		t.Fatalf("%s: %v", what, err)
 	}
 }

@@ -22,7 +22,7 @@ func Eventually(t *testing.T, what string, f func() bool) {
 		select {
 		case <-tick.C:
 		case <-late:
-			t.Fatalf("it never came about that %s", what)
+			t.Fatalf("%s: not within %v", what, Patience)
 		}
 	}
 }

@@ -1,0 +1,165 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"regexp"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// A runner runs go test with one set of flags, in the root of a module.
+type runner struct {
+	module string // the module's path
+	flags  []string
+	form   form
+	out    io.Writer
+}
+
+func newRunner(flags []string, out io.Writer) (*runner, error) {
+	module, err := goOutput("list", "-m")
+	if err != nil {
+		return nil, err
+	}
+	r := &runner{module: strings.TrimSpace(module), flags: flags, form: gateForm, out: out}
+
+	switch tier := os.Getenv("MERIDIAN_TIER"); {
+	case tier != "" && tier != "gate" && tier != "long":
+		return nil, fmt.Errorf("MERIDIAN_TIER is %q; it can be gate or long", tier)
+	case slices.Contains(flags, "-short"):
+		r.form = quickForm
+	case tier == "long":
+		r.form = longForm
+	}
+	return r, nil
+}
+
+// run tests the packages in units side by side, and then those in nodes with the machine to themselves.
+func (r *runner) run(units, nodes []string) ([]result, error) {
+	var results []result
+	if len(units) > 0 {
+		var err error
+		if results, err = r.test(units, nil); err != nil {
+			return results, err
+		}
+	}
+
+	if len(nodes) == 0 {
+		return results, nil
+	}
+
+	more, err := r.testNodes(nodes)
+	return append(results, more...), err
+}
+
+// testNodes runs at most one test for each core, and repeats those that timed out.
+func (r *runner) testNodes(packages []string) ([]result, error) {
+	// With -p 1, the go command neither compiles nor links while a test runs. It would also compile on one core, so that
+	// is done first. The next command reports any error again.
+	_, _ = r.test(packages, []string{"-c", "-o", os.DevNull})
+
+	results, err := r.test(packages, []string{"-p", "1", "-parallel", strconv.Itoa(runtime.GOMAXPROCS(0))})
+	if err != nil {
+		return results, err
+	}
+
+	for i, first := range results {
+		if !first.timedOut {
+			continue
+		}
+
+		if results[i], err = r.repeat(first); err != nil {
+			return results, err
+		}
+	}
+	return results, nil
+}
+
+// repeat runs a test again, alone. It returns the first result, marked as flaky if the test now passes.
+func (r *runner) repeat(first result) (result, error) {
+	fmt.Fprintf(r.out, "Repeating %s alone, because it timed out or found a port busy.\n", first.name())
+	flags := []string{"-count", "1", "-parallel", "1", "-run", r.pattern(first.Test)}
+	again, err := r.test([]string{"./" + first.Package}, flags)
+	if err != nil {
+		return first, err
+	}
+
+	hasPassed := false
+	hasFailed := false
+	for _, second := range again {
+		hasPassed = hasPassed || (second.Test == first.Test && second.Outcome == passed)
+		if second.Outcome == failed {
+			hasFailed = true
+			first.Output += "\nRepeated alone, it failed again:\n" + second.Output
+		}
+	}
+
+	if hasPassed && !hasFailed {
+		first.Outcome = flaky
+	}
+	return first, nil
+}
+
+// pattern returns a value for -run that selects only test, and the same subtests as the runner's own flags.
+func (r *runner) pattern(test string) string {
+	pattern := "^" + regexp.QuoteMeta(test) + "$"
+	i := slices.Index(r.flags, "-run")
+	if i < 0 {
+		return pattern
+	}
+
+	for alternative := range strings.SplitSeq(r.flags[i+1], "|") {
+		parent, subtests, ok := strings.Cut(alternative, "/")
+		if matches, _ := regexp.MatchString(parent, test); ok && matches {
+			return pattern + "/" + subtests
+		}
+	}
+	return pattern
+}
+
+// test runs go test once. extra overrides the runner's flags. A failed test is a result, and not an error.
+func (r *runner) test(packages, extra []string) ([]result, error) {
+	cmd := goCommand(slices.Concat([]string{"test", "-json", "-fullpath"}, r.flags, extra, packages)...)
+	stream, err := cmd.StdoutPipe()
+	if err != nil {
+		return nil, err
+	}
+
+	if err := cmd.Start(); err != nil {
+		return nil, err
+	}
+	results, readErr := r.collect(stream)
+	err = cmd.Wait()
+
+	if slices.ContainsFunc(results, func(r result) bool { return r.Outcome == failed }) {
+		err = nil
+	}
+	if err = errors.Join(readErr, err); err != nil {
+		return results, fmt.Errorf("go test: %w", err)
+	}
+	return results, nil
+}
+
+// goCommand returns a go command whose errors go to the terminal.
+func goCommand(args ...string) *exec.Cmd {
+	cmd := exec.Command("go", args...)
+	cmd.Stderr = os.Stderr
+
+	// A test that runs this program must not write into the results of its own run.
+	cmd.Env = append(os.Environ(), "MERIDIAN_RESULTS=")
+	return cmd
+}
+
+// goOutput runs a go command and returns its output.
+func goOutput(args ...string) (string, error) {
+	out, err := goCommand(args...).Output()
+	if err != nil {
+		return "", fmt.Errorf("go %s: %w\n%s", args[0], err, out)
+	}
+	return string(out), nil
+}
