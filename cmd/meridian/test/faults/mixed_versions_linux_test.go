@@ -4,8 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -13,37 +11,14 @@ import (
 	"time"
 
 	"github.com/meridian-gtm/meridian/cmd/meridian/test/harness"
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
-
-// forEachRelease builds each released version, and runs test with its binary.
-func forEachRelease(t *testing.T, test func(t *testing.T, old string)) {
-	for _, commit := range harness.ReleasedCommits {
-		t.Run(commit, func(t *testing.T) {
-			if dir := os.Getenv("MERIDIAN_RELEASES"); dir != "" {
-				built := filepath.Join(dir, "meridian-"+commit)
-				if _, err := os.Stat(built); err == nil {
-					test(t, built)
-					return
-				}
-			}
-
-			dir := t.TempDir()
-			script := "cd \"$(git rev-parse --show-toplevel)\" && git archive " + commit + " | tar -x -C " + dir + " && cd " + dir + " && go build -o meridian ./cmd/meridian"
-			if out, err := exec.Command("sh", "-c", script).CombinedOutput(); err != nil {
-				t.Skipf("it cannot be built: %v\n%s", err, out)
-			}
-			test(t, filepath.Join(dir, "meridian"))
-		})
-	}
-}
 
 // A cluster of an earlier version admits a node of this version, is upgraded node by node, and then admits a node of
 // the earlier version. Both new nodes get Raft snapshots from the other version. Nodes of this version never serve an
 // outdated state.
 func TestFaultVersionsAreMixed(t *testing.T) {
-	if os.Getenv("MERIDIAN_FAULTS") == "" {
-		t.Skip("make faults runs it")
-	}
+	tier.Long(t, "builds and runs every earlier release")
 	forEachRelease(t, testMixedVersions)
 }
 
