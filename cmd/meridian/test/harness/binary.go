@@ -21,9 +21,16 @@ var (
 
 // Main runs a package's tests, and then removes this process's link to the binary. Every package that uses [Binary]
 // must call it from TestMain.
+//
+// If MERIDIAN_TEST_RACE is set, the binary is built with the race detector, and any data race in it fails the package.
 func Main(m *testing.M) {
 	mainRunning = true
-	code := m.Run()
+	run := m.Run
+	if raced {
+		run = func() int { return runWatchingForRaces(m) }
+	}
+
+	code := run()
 	if privateDir != "" {
 		os.RemoveAll(privateDir)
 	}
@@ -80,7 +87,13 @@ func build() (string, error) {
 	}
 
 	shared := filepath.Join(dir, "meridian")
-	if err := Build("./cmd/meridian", shared); err != nil {
+	compile := Build
+	if raced {
+		shared += "-race"
+		compile = buildRaced
+	}
+
+	if err := compile("./cmd/meridian", shared); err != nil {
 		return "", err
 	}
 	if privateDir, err = os.MkdirTemp(dir, "run-"); err != nil {

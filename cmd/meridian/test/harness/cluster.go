@@ -7,8 +7,11 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"testing"
 	"time"
+
+	"github.com/meridian-gtm/meridian/cmd/meridian/test/tier"
 )
 
 // AdminToken is the admin token of every test cluster.
@@ -30,7 +33,7 @@ type Cluster struct {
 // quick suite, it skips the test.
 func NewCluster(t *testing.T) *Cluster {
 	t.Helper()
-	SkipInQuickSuite(t)
+	tier.NotQuick(t)
 	return NewQuickCluster(t)
 }
 
@@ -116,13 +119,19 @@ func (c *Cluster) Start(i int) {
 	}(p.Cmd, p.Exited)
 }
 
-// KillAll kills the nodes, and prints their logs if the test has failed.
+// crashReport matches the beginning of what a Go program prints when it crashes.
+var crashReport = regexp.MustCompile(`(?m)^(panic|fatal error): (.*\n){1,30}`)
+
+// KillAll kills the nodes. If the test has failed, it prints the end of each log, and any crash before that.
 func (c *Cluster) KillAll() {
 	for _, p := range c.Nodes {
 		p.Kill()
 		if c.T.Failed() && p.Log != nil {
 			b, _ := os.ReadFile(p.Log.Name())
 			c.T.Logf("log of %s:\n%s", p.Name, Tail(b, 6000))
+			if crash := crashReport.Find(b); crash != nil {
+				c.T.Logf("%s crashed:\n%s", p.Name, crash)
+			}
 		}
 	}
 }
